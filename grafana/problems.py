@@ -26,30 +26,41 @@ _QUORUM_LOST: Final = f"sum by (cluster) ({_ISOLATED}) and on (cluster) min by (
 _SPLIT_BRAIN: Final = f'max by (cluster) (count_values by (cluster) ("term", {LEADERS_TERM})) - 1 > 0'
 
 
-def _reports(*, remembered: bool) -> str:
-    """Return the number of sidecars that report each problem.
+_CHECKS: Final = f"sum by (cluster, check, peer) ({of('raft_health_check')} == 1)"
 
-    With ``remembered``, a sidecar that is down has the name of its node. Else, it is named by its instance.
+
+def _reports(*, one_cluster: bool) -> str:
+    """Return the number of sidecars that report each problem, with the label ``member``.
+
+    For many clusters, only the health checks have the names of members: this is several times faster.
     """
     down = (
-        copied(node(SIDECAR_DOWN), "id", "peer") if remembered else copied(SIDECAR_DOWN, "instance", "peer")
+        copied(node(SIDECAR_DOWN), "id", "peer") if one_cluster else copied(SIDECAR_DOWN, "instance", "peer")
     )
-    problems = (
-        label(_QUORUM_LOST, "check", "quorum_lost"),
-        f"sum by (cluster, check, peer) ({of('raft_health_check')} == 1)",
-        label(_SPLIT_BRAIN, "check", "split_brain"),
-        label(f"count by (cluster, peer) ({down})", "check", "sidecar_down"),
+    others = " or ".join(
+        (
+            label(_QUORUM_LOST, "check", "quorum_lost"),
+            label(_SPLIT_BRAIN, "check", "split_brain"),
+            label(f"count by (cluster, peer) ({down})", "check", "sidecar_down"),
+        )
     )
-    return f"({' or '.join(problems)})"
+    if one_cluster:
+        return _named(f"({others} or {_CHECKS})", remembered=True)
+    return f"{_named(_CHECKS, remembered=False)} or {copied(f'({others})', 'peer', 'member')}"
+
+
+def _named(expression: str, *, remembered: bool) -> str:
+    """Add the label ``member``: the name, or else the id."""
+    named = member(expression, remembered=remembered)
+    return f"({named} or on (cluster, check, peer) {copied(expression, 'peer', 'member')})"
 
 
 _BEGAN: Final = f"min by (cluster, check, peer) ({of('raft_health_check_since_timestamp_seconds')})"
 
 
-def _described(expression: str, *, remembered: bool) -> str:
-    """Replace the labels ``check`` and ``peer`` by ``severity``, ``runbook``, ``step`` and ``member``."""
-    named = member(expression, remembered=remembered)
-    problem = f"({named} or on (cluster, check, peer) {copied(expression, 'peer', 'member')})"
+def _described(problem: str) -> str:
+    """Replace the labels ``check`` and ``peer`` by ``severity``, ``runbook`` and ``step``."""
+    problem = f"({problem})"
     for severity in Severity:
         names = "|".join(name for name, (_, other) in _PROBLEMS.items() if other is severity)
         problem = f'label_replace({problem}, "severity", "{severity}", "check", "{names}")'
@@ -82,11 +93,11 @@ def _steps() -> list[ValueMapping]:
 def problems(size: Size, *, one_cluster: bool = False) -> table.Panel:
     """List all problems, critical ones first."""
     reports = (
-        _described(_reports(remembered=one_cluster), remembered=one_cluster)
+        _described(_reports(one_cluster=one_cluster))
         + _otherwise("ok", _SECTION_WITHOUT_PROBLEMS, f"count({of('raft_up')})")
         + _otherwise("unknown", _SECTION_WITHOUT_SIDECARS, "vector(0)")
     )
-    since = _described(f"(1000 * {_BEGAN})", remembered=one_cluster)
+    since = _described(_named(f"(1000 * {_BEGAN})", remembered=one_cluster))
     panel = tables.rows(
         Words(
             "Problems",

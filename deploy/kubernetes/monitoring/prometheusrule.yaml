@@ -185,8 +185,8 @@ spec:
 
         - alert: RaftReporterMissing
           expr: >
-            group by (cluster, peer) (raft_peer_info{suffrage!="removed"})
-            unless on (cluster, peer) instance:raft_sidecar:last
+            group by (cluster, peer) (cluster_peer_name:raft_member:last unless on (cluster, peer) instance:raft_sidecar:last)
+            unless on (cluster, peer) raft_peer_info{suffrage="removed"}
           for: 10m
           labels: {severity: info}
           annotations:
