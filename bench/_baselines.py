@@ -11,8 +11,8 @@ from collections.abc import Callable, Iterator
 from functools import lru_cache, partial
 from typing import Final, NamedTuple
 
+from bench._connections import Connection
 from bench._measures import Pair, ReportedState, Reports
-from bench._prober import Connection
 from bench._scenarios import Play
 from bench._script import NEVER, NODES, Service
 from bench._spans import Span

@@ -12,9 +12,8 @@ from bisect import bisect_left, bisect_right
 from functools import partial
 from typing import Final, NamedTuple
 
-from bench._fetcher import FETCHING, Fetcher
+from bench._connections import FETCHING, Call, SimulatedFetcher, SimulatedProber, Task
 from bench._measures import Pair, ReportedState, Reports
-from bench._prober import Call, Prober
 from bench._raft import History, RaftState
 from bench._scenarios import Play
 from bench._script import NEVER, NODES, H, Kind, Service, T
@@ -34,11 +33,11 @@ from raft_exporter.cluster.evidence import (
     StatusLost,
 )
 from raft_exporter.cluster.histogram import BOUNDS
-from raft_exporter.cluster.observed_clock import ObservedClock
 from raft_exporter.cluster.saved_state import Memory
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.cluster.thresholds import DEFAULTS, Policy, Thresholds
+from raft_exporter.runtime.observed_clock import ObservedClock
 
 SERVERS: Final = tuple(Server(id=node, address=f"{node}:7000") for node in NODES)
 
@@ -148,25 +147,27 @@ class Sidecar:
             self.state.restore(kept[0], self.world.wall(node, now) - kept[1], 0.0)
         self._observed(NodeIdentity(id=node, address=f"{node}:7000"), now)
         self._last_status_at = now
+        self._fetchers: list[SimulatedFetcher] = []
         for peer in NODES:
             if peer != node:
                 known = self.state.members.get(peer)
                 state = State.UNKNOWN if known is None else known.detected.state
                 reason = Reason.NO_EVIDENCE if known is None else known.detected.reason
                 self.history.states[node, peer].append(Reported(now, state, reason))
-                fetcher = Fetcher(
+                task = Task(self._at, self._phase)
+                fetcher = SimulatedFetcher(
                     self.world,
                     (node, peer),
-                    at=self._at,
+                    task,
+                    self._observed,
                     serve_at=simulation.at,
                     ask=simulation.report,
-                    take=self._observed,
-                    calm=lambda at: self.state.is_calm(self._time(at)),
-                    phase=self._phase,
                 )
-                self._at(now + self._rng.uniform(0, FETCHING.interval), fetcher.begin, timer=True)
-            prober = Prober(self.world, (node, peer), at=self._at, take=self._observed, phase=self._phase)
-            self._at(now + self._rng.uniform(0, 0.05), prober.begin, timer=True)
+                self._fetchers.append(fetcher)
+                task.start(fetcher, now + self._rng.uniform(0, FETCHING.interval))
+            task = Task(self._at, self._phase)
+            prober = SimulatedProber(self.world, (node, peer), task, self._observed)
+            task.start(prober, now + self._rng.uniform(0, 0.05))
         self.history.isolated[node].append((now, False))
         self._at(now + self._rng.uniform(0, T / 10), self._tick, timer=True)
         self._listen(now)
@@ -192,6 +193,9 @@ class Sidecar:
         observed = self._clock.tick(now)
         isolated = self.state.isolated
         self.state.detect(observed)
+        calm = self.state.is_calm(observed)
+        for fetcher in self._fetchers:
+            fetcher.calm = calm
         for peer in NODES:
             if peer != self.node and (member := self.state.members.get(peer)) is not None:
                 detected, reported = member.detected, self.history.states[self.node, peer]

@@ -11,8 +11,8 @@ from functools import lru_cache, partial
 from typing import Final, NamedTuple
 
 from bench._baselines import PAIRS, ReportsByPair, by_pair, processes
+from bench._connections import Connection
 from bench._measures import Pair, ReportedState, Reports
-from bench._prober import Connection
 from bench._scenarios import Play
 from bench._script import NEVER, NODES, Kind, Service
 from bench._spans import Span, Spans

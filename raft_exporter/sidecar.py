@@ -10,7 +10,6 @@ from pathlib import Path
 from typing import Any, Final
 
 from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Server, SidecarPaused, Suffrage
-from raft_exporter.cluster.observed_clock import ObservedClock
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
@@ -23,6 +22,7 @@ from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.restart import RestartAdvice, restart_advice
 from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.runtime.logs import event, setup
+from raft_exporter.runtime.observed_clock import ObservedClock
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.disk import DataDirectory
 from raft_exporter.sources.node_sources import NodeSources, check_tls

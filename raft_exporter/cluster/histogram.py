@@ -16,8 +16,6 @@ BOUNDS: tuple[float, ...] = (
 class Histogram:
     """The number of values per bucket. ``total`` is their sum in seconds."""
 
-    __slots__ = ("buckets", "total")
-
     def __init__(self) -> None:
         self.buckets: list[int] = [0] * (len(BOUNDS) + 1)
         self.total = 0.0

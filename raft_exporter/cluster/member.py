@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter, deque
 from typing import Final
 
-from msgspec import Struct
+from msgspec import Struct, field
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import (
@@ -18,9 +18,9 @@ from raft_exporter.cluster.evidence import (
     Suffrage,
 )
 from raft_exporter.cluster.facts import MemberEvidence, probe_unanswered
-from raft_exporter.cluster.failure_detector import detect
 from raft_exporter.cluster.histogram import Histogram
 from raft_exporter.cluster.reports import ReportSummary
+from raft_exporter.cluster.rules import detect
 from raft_exporter.cluster.saved_state import RememberedMember
 from raft_exporter.cluster.states import NEVER, Detected, Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
@@ -59,15 +59,12 @@ class Transition(Struct, frozen=True):
         return self.server.id
 
 
-class ProbeRecord:
+class ProbeRecord(Struct):
     """The outcomes of the probes of one kind since this sidecar started."""
 
-    __slots__ = ("durations", "failures", "total")
-
-    def __init__(self) -> None:
-        self.total = 0
-        self.failures: Counter[Outcome] = Counter()
-        self.durations = Histogram()
+    total: int = 0
+    failures: Counter[Outcome] = field(default_factory=Counter)
+    durations: Histogram = field(default_factory=Histogram)
 
 
 class Member:

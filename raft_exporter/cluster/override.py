@@ -48,10 +48,3 @@ class Override(Struct, frozen=True, order=True, omit_defaults=True):
     def is_active(self, wall: float) -> bool:
         """Return whether it is active at the Unix time ``wall``."""
         return bool(self.state) and wall < self.expires_at
-
-
-def shown_state(detected: State, override: Override | None) -> State:
-    """Return the state to show: that of the override, or else the detected one."""
-    if override is None or override.state == IGNORE:
-        return detected
-    return State(override.state)

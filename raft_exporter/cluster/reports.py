@@ -53,10 +53,7 @@ class ReceivedReport(Struct, frozen=True):
 
 
 class ReportSummary(Struct, frozen=True):
-    """The content of all credible reports about one member.
-
-    The fields are those of :class:`~raft_exporter.cluster.failure_detector.MemberEvidence`.
-    """
+    """The content of all credible reports about one member, as fields of ``MemberEvidence``."""
 
     reported_at: float = NEVER
     reported_main_loop_at: float = NEVER

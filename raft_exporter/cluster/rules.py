@@ -1,12 +1,13 @@
-"""The rules that turn facts into the state of a member. The first one that applies decides."""
+"""The failure detector: rules turn facts into the state of a member. The first one that applies decides."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
-from raft_exporter.cluster.facts import Contact, Facts, Port
-from raft_exporter.cluster.states import Reason, State
+from raft_exporter.cluster.facts import Contact, Facts, MemberEvidence, Port
+from raft_exporter.cluster.states import Detected, Reason, State
+from raft_exporter.cluster.thresholds import Thresholds
 
 
 class Rule(NamedTuple):
@@ -145,3 +146,22 @@ RULES: Final = (
     Rule(State.UNKNOWN, Reason.NO_EVIDENCE, lambda _: True, "There is no data about it."),
 )
 """The order matters: a newer or more certain fact comes first."""
+
+
+def detect(evidence: MemberEvidence, thresholds: Thresholds, previous: Detected, now: float) -> Detected:
+    """Return the state of one member at the observed time ``now`` (seconds), after the ``previous`` one."""
+    facts = Facts(evidence, thresholds, previous, now)
+    if previous.restored and facts.is_heard:
+        previous = Detected.unknown(now)
+        facts = Facts(evidence, thresholds, previous, now)
+    rule = next(rule for rule in RULES if rule.applies(facts))
+    state, reason = rule.state or previous.state, rule.reason or previous.reason
+    # A member that is offline again before it has recovered has been down for the whole time.
+    same_failure = {previous.state, state} == {State.OFFLINE, State.RECOVERING}
+    return Detected(
+        state=state,
+        reason=reason,
+        since=previous.since if same_failure or state is previous.state else now,
+        down=state is State.OFFLINE or (previous.down and state is not State.ONLINE),
+        restored=previous.restored and (state, reason) == (previous.state, previous.reason),
+    )

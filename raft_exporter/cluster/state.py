@@ -39,7 +39,7 @@ from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.cluster.member import HeartbeatSource, Member, Transition
 from raft_exporter.cluster.membership import Members
 from raft_exporter.cluster.node import Node
-from raft_exporter.cluster.override import Override, shown_state
+from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.cluster.quorum import Quorum, majority
 from raft_exporter.cluster.reports import MAX_REPORTERS, Reports, own_contact_at, summarize
 from raft_exporter.cluster.saved_state import MAX_AGE, Memory
@@ -207,7 +207,8 @@ class ClusterState:
 
     def shown_state(self, peer: str) -> State:
         """Return the state to show for a member. An override takes precedence over the detected state."""
-        return shown_state(self.members[peer].detected.state, self.overrides.get(peer))
+        forced = self.overrides[peer].state if peer in self.overrides else IGNORE
+        return self.members[peer].detected.state if forced == IGNORE else State(forced)
 
     def names(self) -> dict[str, str]:
         """Return the name of each member, by id. It is the id if there is no name or if it is not unique."""
@@ -450,20 +451,17 @@ class ClusterState:
     def _take_configuration(self, configuration: Configuration, now: float) -> None:
         if not configuration.servers:
             return  # the node is not bootstrapped yet
+        node = self.node
+        names_leaders = node.status is not None and node.status.leader_id is not None
+        no_leader = names_leaders and not (self.node_up(now) and (node.leader_id or node.leader_address))
         # The log of a restarted node can be older than what this sidecar knows.
-        self._held_configuration = configuration if self.configuration and self._has_no_leader(now) else None
+        self._held_configuration = configuration if self.configuration and no_leader else None
         if self._held_configuration is not None:
             return
         known, self.configuration = self.configuration, configuration
         if known is None or configuration.servers != known.servers:
             self._reachable_since = NEVER  # the majority changed, not the network: don't wait
         self._update_members(now, grace=None if known is None else self.thresholds.join_grace)
-
-    def _has_no_leader(self, now: float) -> bool:
-        """Return whether the node reports leaders, and has none at present."""
-        status, node = self.node.status, self.node
-        leads_known = status is not None and status.leader_id is not None
-        return leads_known and not (self.node_up(now) and (node.leader_id or node.leader_address))
 
     def _update_members(self, now: float, grace: float | None = None) -> None:
         """Use the Raft configuration, or else the static members, or else those before the restart."""

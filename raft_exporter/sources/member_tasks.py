@@ -19,6 +19,18 @@ def next_turn(now: float, interval: float) -> float:
     return math.ceil(now / interval + MAX_INTERVALS - 1) * interval
 
 
+class Clock:
+    """The time of the event loop. The simulation in bench/ runs the same workers with a clock of its own."""
+
+    def now(self) -> float:
+        """Return the monotonic time in seconds."""
+        return asyncio.get_running_loop().time()
+
+    async def sleep_until(self, due: float) -> None:
+        """Wait until the time ``due``."""
+        await asyncio.sleep(due - self.now())
+
+
 class Worker(Protocol):
     """An object that works for one member."""
 

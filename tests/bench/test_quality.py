@@ -17,6 +17,7 @@ import pytest
 
 from bench import quality
 from bench._baselines import PAIRS, ReportsByPair
+from bench._connections import Call, SimulatedProber, Task
 from bench._detectors import BASELINES, BEST, DETECTORS, OURS, count, setting_of
 from bench._measures import (
     GRACE,
@@ -31,7 +32,6 @@ from bench._measures import (
 )
 from bench._ours import Simulation
 from bench._pings import _deviations
-from bench._prober import Call, Prober
 from bench._raft import Cluster
 from bench._scenarios import SCENARIOS, Play, play, write
 from bench._script import NODES, Kind, Script, Service
@@ -188,14 +188,9 @@ def outcomes(of: Play, until: float) -> list[tuple[float, ProbeResult]]:
     def schedule(at: float, call: Call, *, timer: bool = False) -> None:
         heapq.heappush(heap, (at, timer, len(results) + len(heap), call))
 
-    prober = Prober(
-        of.world,
-        ("n2", "n1"),
-        at=schedule,
-        take=lambda result, now: results.append((now, result)),
-        phase=0.3,
-    )
-    schedule(10.0, prober.begin)
+    task = Task(schedule, phase=0.3)
+    prober = SimulatedProber(of.world, ("n2", "n1"), task, lambda result, now: results.append((now, result)))
+    task.start(prober, 10.0)
     while heap[0][0] < until:
         now, _, _, call = heapq.heappop(heap)
         call(now)

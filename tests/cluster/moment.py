@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raft_exporter.cluster.facts import MemberEvidence
-from raft_exporter.cluster.failure_detector import detect
+from raft_exporter.cluster.rules import detect
 from raft_exporter.cluster.states import Detected, Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
 

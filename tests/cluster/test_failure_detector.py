@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.facts import MemberEvidence
-from raft_exporter.cluster.failure_detector import detect
+from raft_exporter.cluster.rules import detect
 from raft_exporter.cluster.states import NEVER, Detected, Reason, State
 from tests.cluster.moment import BACK, NOW, POLICY, REFUSED_TWICE, SILENT_MAIN_LOOP, START, detected, state_of
 

@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from raft_exporter.cluster.facts import MemberEvidence
-from raft_exporter.cluster.failure_detector import detect
+from raft_exporter.cluster.rules import detect
 from raft_exporter.cluster.states import NEVER, Detected, Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
 

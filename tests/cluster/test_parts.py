@@ -11,9 +11,9 @@ from hypothesis import strategies as st
 from msgspec.structs import asdict
 
 from raft_exporter.cluster.histogram import BOUNDS, Histogram
-from raft_exporter.cluster.observed_clock import ObservedClock
 from raft_exporter.cluster.thresholds import Policy, Thresholds
 from raft_exporter.health.trends import CommitTimes, DiskHistory, LogHistory
+from raft_exporter.runtime.observed_clock import ObservedClock
 
 
 def test_a_pause_of_the_sidecar_does_not_count() -> None:

@@ -9,10 +9,10 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from raft_exporter.cluster.evidence import Configuration, NodeIdentity, SidecarPaused
-from raft_exporter.cluster.observed_clock import ObservedClock
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
+from raft_exporter.runtime.observed_clock import ObservedClock
 from tests.cluster.story import N1, N2, N3, N4
 from tests.cluster.world import PEERS, Behaviour, Node, ReportContent, Scene, scenes
 

@@ -9,8 +9,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from raft_exporter.cluster.override import FORCED, IGNORE, MAX_SECONDS, Override, shown_state
+from raft_exporter.cluster.evidence import Server
+from raft_exporter.cluster.override import FORCED, IGNORE, MAX_SECONDS, Override
+from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
+from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.storage.override_register import Overrides
 
 BASE = Override(
@@ -149,10 +152,13 @@ def test_a_cleared_override_stays_cleared_after_its_tombstone_is_dropped() -> No
 
 @pytest.mark.parametrize("state", FORCED)
 def test_an_override_changes_the_shown_state(state: str) -> None:
-    forced = replace(BASE, state=state)
+    cluster = ClusterState(Thresholds.of(1.0), [Server("n1", "a:1"), Server("n2", "b:1")], 0.0)
+    cluster.overrides["n1"] = replace(BASE, state=state)
     for natural in State:
-        assert shown_state(natural, forced) == (natural if state == IGNORE else state)
-        assert shown_state(natural, None) is natural
+        for member in cluster.members.values():
+            member.detected = replace(member.detected, state=natural)
+        assert cluster.shown_state("n1") == (natural if state == IGNORE else state)
+        assert cluster.shown_state("n2") is natural
 
 
 WORDS = st.lists(

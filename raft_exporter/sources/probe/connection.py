@@ -149,6 +149,17 @@ class Connection(ABC, asyncio.Protocol, Generic[R]):
                 self._abort(error)
         return self._reply
 
+    async def reply(self, patience: float) -> R | None:
+        """Return the result of :meth:`ask`, or None if it is still missing after ``patience`` seconds."""
+        assert self._reply is not None  # noqa: S101 - only called after ask()
+        await asyncio.wait([self._reply], timeout=patience)
+        return self._reply.result() if self._reply.done() else None
+
+    async def closes_before(self, due: float) -> bool:
+        """Wait until the member closes the connection, at most until ``due``. Return whether it did."""
+        await asyncio.wait([self.closed], timeout=due - asyncio.get_running_loop().time())
+        return self.closed.done()
+
     async def ask_once(self, patience: float) -> R:
         """Send a request, return the reply, and close. TimeoutError after ``patience`` seconds."""
         try:

@@ -7,16 +7,16 @@ no connection. Each abandoned connection costs a stuck node a file descriptor, a
 
 from __future__ import annotations
 
-import asyncio
 import logging
 from abc import ABC, abstractmethod
 from collections.abc import Callable
-from typing import ClassVar, Final, Generic
+from typing import ClassVar, Final, Generic, Protocol, TypeVar
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult
 from raft_exporter.runtime.errors import TlsError, WireError
 from raft_exporter.runtime.logs import event
-from raft_exporter.sources.probe.connection import Connection, R, outcome_of
+from raft_exporter.sources.member_tasks import Clock
+from raft_exporter.sources.probe.connection import R, outcome_of
 from raft_exporter.sources.probe.timing import Schedule, Timing
 
 _log = logging.getLogger(__name__)
@@ -34,6 +34,23 @@ connection, to see whether the port is open.
 """
 
 
+_R_co = TypeVar("_R_co", covariant=True)
+
+
+class Channel(Protocol[_R_co]):
+    """What a prober needs of a connection, real or simulated. ``connection.Connection`` describes it."""
+
+    opened_at: float
+
+    def ask(self) -> object: ...  # noqa: D102
+    async def reply(self, patience: float) -> _R_co | None: ...  # noqa: D102
+    def host_silence(self) -> float | None: ...  # noqa: D102
+    async def closes_before(self, due: float) -> bool: ...  # noqa: D102
+    async def close(self, patience: float = 0.0) -> None: ...  # noqa: D102
+    @property
+    def waiting(self) -> float: ...  # noqa: D102
+
+
 class Prober(ABC, Generic[R]):
     """Probes one member and passes each result to ``report``.
 
@@ -41,6 +58,7 @@ class Prober(ABC, Generic[R]):
     """
 
     kind: ClassVar[ProbeKind]
+    clock = Clock()
 
     def __init__(
         self,
@@ -53,7 +71,7 @@ class Prober(ABC, Generic[R]):
         self.address = address
         self.timing = timing
         self._take_result = report
-        self._connection: Connection[R] | None = None
+        self._connection: Channel[R] | None = None
         self._schedule = Schedule(timing)
         self._unanswered = 0
         """The number of successive new connections that the member closed without a valid answer."""
@@ -65,7 +83,7 @@ class Prober(ABC, Generic[R]):
         """Probe until cancelled. Then wait for an outstanding answer, and close the connection."""
         try:
             while True:
-                began = asyncio.get_running_loop().time()
+                began = self.clock.now()
                 try:
                     retry_now = await self._probe()
                 except Exception as error:
@@ -81,7 +99,7 @@ class Prober(ABC, Generic[R]):
                 await self._connection.close(patience=self.timing.timeout)
 
     @abstractmethod
-    async def _open(self) -> Connection[R]:
+    async def _open(self) -> Channel[R]:
         """Open a new connection. OSError if that fails."""
 
     @abstractmethod
@@ -100,12 +118,11 @@ class Prober(ABC, Generic[R]):
                 await self._disconnect()
                 self._report(Outcome.BAD_ANSWER, host_age=0.0)
                 return False
-        self._asked_at = asyncio.get_running_loop().time()
-        reply = connection.ask()
-        while not (await asyncio.wait([reply], timeout=self.timing.timeout))[0]:
-            self._report(Outcome.TIMEOUT, host_age=connection.host_silence(), waiting=connection.waiting)
+        self._asked_at = self.clock.now()
+        connection.ask()
         try:
-            result = reply.result()
+            while (result := await connection.reply(self.timing.timeout)) is None:
+                self._report(Outcome.TIMEOUT, host_age=connection.host_silence(), waiting=connection.waiting)
         except WireError as error:
             # A node that stops closes its connections. Only a new connection shows whether it is back.
             await self._disconnect()
@@ -121,10 +138,10 @@ class Prober(ABC, Generic[R]):
         return False
 
     def _is_silent_port(self) -> bool:
-        is_recent = asyncio.get_running_loop().time() - self._asked_at < _SILENT_PORT_INTERVAL
+        is_recent = self.clock.now() - self._asked_at < _SILENT_PORT_INTERVAL
         return is_recent and self._unanswered >= _LOGGED_AFTER and not self._ever_answered
 
-    async def _connect(self) -> Connection[R] | None:
+    async def _connect(self) -> Channel[R] | None:
         try:
             self._connection = await self._open()
         except OSError as error:
@@ -165,17 +182,15 @@ class Prober(ABC, Generic[R]):
 
         If the connection lasted less than ``timing.retry``, wait anyway: the member may close all of them.
         """
-        loop = asyncio.get_running_loop()
-        due = self._schedule.due(began, loop.time())
+        due = self._schedule.due(began, self.clock.now())
         if self._connection is not None:
-            closed = self._connection.closed
-            if not (await asyncio.wait([closed], timeout=due - loop.time()))[0]:
+            if not await self._connection.closes_before(due):
                 return
-            lifetime = loop.time() - self._connection.opened_at
+            lifetime = self.clock.now() - self._connection.opened_at
             self._connection = None
             if lifetime >= self.timing.retry:
                 return
-        await asyncio.sleep(due - loop.time())
+        await self.clock.sleep_until(due)
 
     def _report(
         self,
@@ -189,7 +204,7 @@ class Prober(ABC, Generic[R]):
         certificate_left: float | None = None,
         other_id: str = "",
     ) -> None:
-        self._schedule.add(outcome, asyncio.get_running_loop().time())
+        self._schedule.add(outcome, self.clock.now())
         if outcome is Outcome.OK:
             self._ever_answered = True
             self._logged.clear()

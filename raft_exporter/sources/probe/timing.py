@@ -1,4 +1,4 @@
-"""When to probe a member. The simulation in bench/ uses this too."""
+"""When to probe a member."""
 
 from __future__ import annotations
 

@@ -19,15 +19,14 @@ from typing import Final
 
 import aiohttp
 from msgspec import Struct
-from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, Report
+from raft_exporter.cluster.evidence import Outcome, ProbeResult, Report
 from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.member_tasks import MAX_INTERVALS, next_turn
 from raft_exporter.sources.node_api.client import read_body
 from raft_exporter.sources.sidecars.addresses import SidecarPlace
+from raft_exporter.sources.sidecars.fetch_loop import FetchLoop, FetchTiming
 from raft_exporter.sources.sidecars.proof import HEADER, OutgoingRequest, Secrets
 from raft_exporter.sources.sidecars.refusals import HINTS, NoReportError, no_report
 from raft_exporter.sources.sidecars.report import MAX_BODY, Message, decode
@@ -37,41 +36,12 @@ _log = logging.getLogger(__name__)
 
 PATH: Final = "/api/v1/report"
 
-CALM_RESTS: Final = 2
-"""How many intervals a fetcher skips while all members are online."""
-
 _LOGGED_AFTER: Final = 3
 """The number of successive failures after which a message is logged."""
 _HEADERS: Final = {"Accept": "application/json", "Accept-Encoding": "identity"}
 _JSON: Final = "application/json"
 _STATUSES: Final = {401: "unauthorized", 429: "too_many_requests", 503: "no_node"}
 _NO_TRUST: Final = ReportTrust()
-
-
-class FetchTiming(Struct, frozen=True):
-    """The timing of requests, in seconds."""
-
-    interval: float
-    """The time from the start of one request to the start of the next."""
-    timeout: float
-    """The timeout for one report, including all connection attempts."""
-    connect: float
-    """The timeout of a connection attempt. It is short: the kernel repeats a lost SYN only after a second."""
-
-    @classmethod
-    def of(cls, unit: float, interval: float | None, timeout: float | None) -> FetchTiming:
-        """Return the timing for T = ``unit`` seconds.
-
-        By default, the interval is T/2 and the timeout 0.8 T, but at least 0.5 s. A report is valid for 2 T.
-        So one request can time out without a gap. With 30 % packet loss, this timeout has the fewest gaps.
-        """
-        longest = max(0.8 * unit, 0.5)
-        limit = min(timeout or longest, longest)
-        return cls(
-            interval=min(interval or unit / 2, unit / MAX_INTERVALS),
-            timeout=limit,
-            connect=min(max(limit / 4, 0.25), limit),
-        )
 
 
 class Callbacks(Struct, frozen=True):
@@ -99,8 +69,8 @@ def open_session() -> aiohttp.ClientSession:
     )
 
 
-class ReportFetcher:
-    """Fetches the report of one member's sidecar again and again.
+class ReportFetcher(FetchLoop):
+    """Fetches the report of one member's sidecar over HTTP.
 
     ``peer`` is the server id of the member. A report with another id is invalid. ``trust`` has the secret and
     the TLS settings.
@@ -117,11 +87,8 @@ class ReportFetcher:
         trust: ReportTrust = _NO_TRUST,
         wall: Callable[[], float] = time.time,
     ) -> None:
-        self.peer = peer
+        super().__init__(peer, timing, callbacks.evidence)
         self.place = place
-        self.timing = timing
-        self.calm = False
-        """Whether all members are online. Then a third of the reports is enough."""
         self._session = session
         self._callbacks = callbacks
         self._trust = trust
@@ -133,24 +100,8 @@ class ReportFetcher:
         self._wall = wall
         self._is_host_known = False
         """Whether a valid report came from this URL. If so, it is on the host of the member."""
-        self._failures = 0
         self._logged_up: bool | None = None
         """Whether the last log message was that reports arrive."""
-
-    async def run(self) -> None:
-        """Fetch until cancelled."""
-        while True:
-            began = asyncio.get_running_loop().time()
-            try:
-                await self._poll()
-            except Exception as error:
-                # This is a bug of the exporter. It must not end the loop.
-                message = "internal error while fetching a report"
-                event(_log, logging.ERROR, message, peer=self.peer, error=repr(error))
-            await self._rest(began)
-            for _ in range(CALM_RESTS):
-                if self.calm:
-                    await self._rest(began)
 
     async def _poll(self) -> None:
         loop = asyncio.get_running_loop()
@@ -163,13 +114,10 @@ class ReportFetcher:
             self._failed(error)
             return
         self._is_host_known, self.hint = True, ""
-        self._tell(Outcome.OK, round_trip=took, host_age=0.0)
+        self._received(message.report, took)
         for _ in range(message.refused):
             self._callbacks.rejected("override")
-        # The sidecar wrote the report at some time during the request. Assume the start.
-        self._callbacks.evidence(replace(message.report, age=took))
         self._callbacks.message(message)
-        self._failures = 0
         if self._logged_up is not True:
             self._logged_up = True
             event(_log, logging.INFO, "receiving reports", peer=self.peer, url=self.place.url)
@@ -247,11 +195,10 @@ class ReportFetcher:
             error.outcome is Outcome.BAD_ANSWER and not self._authenticates
         )
         is_same_host = self.place.on_host or self._is_host_known
-        self._tell(error.outcome, host_age=0.0 if answered and is_same_host else None)
+        self._missed(error.outcome, host_answered=answered and is_same_host)
         self.hint = HINTS.get(error.reason or "", "")
         if error.reason is not None:
             self._callbacks.rejected(error.reason)
-        self._failures += 1
         if self._failures == _LOGGED_AFTER and self._logged_up is not False:
             self._logged_up = False
             event(
@@ -265,26 +212,6 @@ class ReportFetcher:
                 detail=error.detail,
                 hint=self.hint,
             )
-
-    async def _rest(self, began: float) -> None:
-        """Wait until the next request. The last one began at ``began``. After a failure, do not wait long."""
-        now, interval = asyncio.get_running_loop().time(), self.timing.interval
-        urgent = self._failures and not self.calm
-        due = max(began + interval, now + interval / 5) if urgent else next_turn(now, interval)
-        await asyncio.sleep(due - now)
-
-    def _tell(
-        self, outcome: Outcome, *, round_trip: float | None = None, host_age: float | None = None
-    ) -> None:
-        self._callbacks.evidence(
-            ProbeResult(
-                peer=self.peer,
-                kind=ProbeKind.SIDECAR,
-                outcome=outcome,
-                round_trip=round_trip,
-                host_age=host_age,
-            )
-        )
 
 
 def _date(response: aiohttp.ClientResponse) -> float | None:

@@ -22,7 +22,8 @@ from raft_exporter.config.schema import ReportsConfig, SidecarConfig
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars import fetcher as reports
 from raft_exporter.sources.sidecars.addresses import SidecarPlace, sidecar_places
-from raft_exporter.sources.sidecars.fetcher import Callbacks, FetchTiming, ReportFetcher, open_session
+from raft_exporter.sources.sidecars.fetch_loop import FetchTiming
+from raft_exporter.sources.sidecars.fetcher import Callbacks, ReportFetcher, open_session
 from raft_exporter.sources.sidecars.refusals import REJECTIONS, no_report
 from raft_exporter.sources.sidecars.report import Message, encode
 from raft_exporter.sources.sidecars.trust import ReportTrust

@@ -1,0 +1,98 @@
+"""When to fetch the report of another sidecar, and which evidence each result is."""
+
+from __future__ import annotations
+
+import logging
+from abc import ABC, abstractmethod
+from collections.abc import Callable
+from typing import Final
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, Report
+from raft_exporter.runtime.logs import event
+from raft_exporter.sources.member_tasks import MAX_INTERVALS, Clock, next_turn
+
+_log = logging.getLogger(__name__)
+
+_CALM_RESTS: Final = 2
+"""How many intervals a fetcher skips while all members are online."""
+
+
+class FetchTiming(Struct, frozen=True):
+    """The timing of requests, in seconds."""
+
+    interval: float
+    """The time from the start of one request to the start of the next."""
+    timeout: float
+    """The timeout for one report, including all connection attempts."""
+    connect: float
+    """The timeout of a connection attempt. It is short: the kernel repeats a lost SYN only after a second."""
+
+    @classmethod
+    def of(cls, unit: float, interval: float | None, timeout: float | None) -> FetchTiming:
+        """Return the timing for T = ``unit`` seconds.
+
+        By default, the interval is T/2 and the timeout 0.8 T, but at least 0.5 s. A report is valid for 2 T.
+        So one request can time out without a gap. With 30 % packet loss, this timeout has the fewest gaps.
+        """
+        longest = max(0.8 * unit, 0.5)
+        limit = min(timeout or longest, longest)
+        return cls(
+            interval=min(interval or unit / 2, unit / MAX_INTERVALS),
+            timeout=limit,
+            connect=min(max(limit / 4, 0.25), limit),
+        )
+
+
+class FetchLoop(ABC):
+    """Fetches the report of the sidecar of ``peer`` again and again. The subclasses define the request."""
+
+    clock = Clock()
+
+    def __init__(self, peer: str, timing: FetchTiming, take: Callable[[ProbeResult | Report], None]) -> None:
+        self.peer = peer
+        self.timing = timing
+        self.calm = False
+        """Whether all members are online. Then a third of the reports is enough."""
+        self._take = take
+        self._failures = 0
+
+    async def run(self) -> None:
+        """Fetch until cancelled."""
+        while True:
+            began = self.clock.now()
+            try:
+                await self._poll()
+            except Exception as error:
+                # This is a bug of the exporter. It must not end the loop.
+                message = "internal error while fetching a report"
+                event(_log, logging.ERROR, message, peer=self.peer, error=repr(error))
+            await self._rest(began)
+            for _ in range(_CALM_RESTS):
+                if self.calm:
+                    await self._rest(began)
+
+    @abstractmethod
+    async def _poll(self) -> None:
+        """Request the report once, and call :meth:`_received` or :meth:`_missed`."""
+
+    def _received(self, report: Report, took: float) -> None:
+        self._failures = 0
+        self._take(ProbeResult(self.peer, ProbeKind.SIDECAR, Outcome.OK, round_trip=took, host_age=0.0))
+        # The sidecar wrote the report at some time during the request. Assume the start.
+        self._take(replace(report, age=took))
+
+    def _missed(self, outcome: Outcome, *, host_answered: bool) -> None:
+        self._failures += 1
+        self._take(
+            ProbeResult(self.peer, ProbeKind.SIDECAR, outcome, host_age=0.0 if host_answered else None)
+        )
+
+    async def _rest(self, began: float) -> None:
+        """Wait until the next request. The last one began at ``began``. After a failure, do not wait long."""
+        now, interval = self.clock.now(), self.timing.interval
+        urgent = self._failures and not self.calm
+        due = max(began + interval, now + interval / 5) if urgent else next_turn(now, interval)
+        await self.clock.sleep_until(due)
