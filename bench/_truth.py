@@ -1,15 +1,18 @@
-"""The truth about a simulated cluster: which states its sidecars should report."""
+"""The faults of a simulated cluster over time, and for how long they excuse a report after their end."""
 
 from __future__ import annotations
 
 import itertools
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
+from functools import cache
 from typing import Final
 
-from bench._script import MAJORITY, NODES, Service, T
+from bench._script import NODES, Service, T
 from bench._spans import Span, Spans
 from bench._world import World
 from raft_exporter.cluster.states import State
+from tests.harness import expected_states
+from tests.harness.faults import Fault, Kind
 
 _STALL_AFTER: Final = 10 * T
 """Seconds after which a frozen process counts as offline."""
@@ -27,6 +30,20 @@ def _between(edges: Iterable[float]) -> list[Span]:
     return list(itertools.pairwise(sorted(edges)))
 
 
+class _Moment(expected_states.World):
+    """The cluster at one time. The simulation knows exactly since when each member is silent."""
+
+    def __init__(
+        self, faults: list[Fault], at: float, exact: Callable[[str, float], frozenset[State]]
+    ) -> None:
+        super().__init__(faults, at, NODES)
+        self._exact = exact
+
+    def condition(self, host: str) -> frozenset[State]:
+        condition = super().condition(host)
+        return self._exact(host, self._at) if State.STALLED in condition else condition
+
+
 class Truth:
     """The truth about the cluster of a world."""
 
@@ -38,6 +55,22 @@ class Truth:
         self._dead_host = {node: world.host_down[node].joined(world.host_paused[node]) for node in NODES}
         self._cut = {way: Spans(spans) for way, spans in script.cut.items()}
         self._lossy = {way: Spans(spans) for way, spans in script.bursts.items()}
+        faults = [
+            Fault(kind, node, "", *span)
+            for kind, spans in (
+                (Kind.KILL, world.down[Service.RAFT]),
+                (Kind.FREEZE, self._frozen),
+                (Kind.HUNG_STORE, self._hung),
+                (Kind.POWER_OFF, self._dead_host),
+                (Kind.SIDECAR_KILL, world.down[Service.SIDECAR]),
+                (Kind.SIDECAR_FREEZE, world.paused[Service.SIDECAR]),
+            )
+            for node in NODES
+            for span in spans[node]
+        ]
+        faults += [Fault(Kind.ONE_WAY_CUT, *way, *span) for way, spans in self._cut.items() for span in spans]
+        self.at = cache(lambda at: _Moment(faults, at, self._stalled))
+        """The cluster at a time."""
         self.periods = self._periods()
         """The times between two changes."""
         edges = {edge for period in self.periods for edge in period}
@@ -47,33 +80,7 @@ class Truth:
 
     def expected(self, observer: str, target: str, period: Span) -> frozenset[State]:
         """Return the states that ``observer`` should report about ``target`` at the end of a long period."""
-        at = sum(period) / 2
-        if self._linked(observer, target, at):
-            return self._named(target, at)
-        if not self._reaches_majority(observer, at):
-            return frozenset({State.UNKNOWN, State.OFFLINE} if self._failed(target, at) else {State.UNKNOWN})
-        if any(self._linked(other, target, at) for other in self.witnesses(observer, target, at)):
-            named = self._named(target, at)
-            return frozenset({State.ASYMMETRIC}) if State.ONLINE in named else named
-        return frozenset({State.OFFLINE})
-
-    def witnesses(self, observer: str, target: str, at: float) -> list[str]:
-        """Return the nodes whose sidecars can report to ``observer`` about ``target``."""
-        return [
-            node
-            for node in NODES
-            if node not in {observer, target}
-            and self._linked(observer, node, at)
-            and self.reports(node, at)
-            and self._reaches_majority(node, at)
-        ]
-
-    def reports(self, node: str, at: float) -> bool:
-        """Return whether the sidecar of a node runs."""
-        return (
-            at not in self._world.down[Service.SIDECAR][node]
-            and at not in self._world.paused[Service.SIDECAR][node]
-        )
+        return expected_states.true_states(self.at(sum(period) / 2), observer, target)
 
     def lossy(self, node: str, at: float) -> bool:
         """Return whether the links of a node lose packets, or everything is slow."""
@@ -133,7 +140,7 @@ class Truth:
 
         def is_incident(period: Span) -> bool:
             expected = self.expected(observer, target, period)
-            returned = not self._reaches_majority(observer, period[0] - 0.01)
+            returned = self.at(period[0] - 0.01).isolated(observer)
             also = State.OFFLINE if returned and problem is State.STALLED else problem
             return not expected.isdisjoint({problem, also})
 
@@ -156,35 +163,14 @@ class Truth:
             edges.update(edge for spans in links.values() for span in spans for edge in span)
         return _between(edge for edge in edges if edge <= world.until)
 
-    def _named(self, node: str, at: float) -> frozenset[State]:
-        """Return how to report a reachable node. If it stalls before it recovers, it can stay offline."""
-        condition, stalls = self._condition(node, at), self._frozen[node].joined(self._hung[node])
-        if at in stalls:
-            since = stalls.starts[stalls.begun(at) - 1]
-            if any(start < since < end + _RECOVERY for start, end in self._away(node)):
-                return frozenset({State.STALLED, State.OFFLINE})
-        return frozenset({condition})
-
-    def _condition(self, node: str, at: float) -> State:
-        if at in self._world.down[Service.RAFT][node]:
-            return State.OFFLINE
-        if at in self._frozen[node]:
-            mute = self._mute(node)
-            since = mute.starts[mute.begun(at) - 1]
-            return State.OFFLINE if at - since >= _STALL_AFTER else State.STALLED
-        return State.STALLED if at in self._hung[node] else State.ONLINE
-
-    def _failed(self, node: str, at: float) -> bool:
-        return at in self._dead_host[node] or self._condition(node, at) is State.OFFLINE
-
-    def _linked(self, one: str, other: str, at: float) -> bool:
-        """Return whether both hosts run, and the link between them works in both directions."""
-        if at in self._dead_host[one] or at in self._dead_host[other]:
-            return False
-        return at not in self._cut[one, other] and at not in self._cut[other, one]
-
-    def _reaches_majority(self, node: str, at: float) -> bool:
-        return 1 + sum(self._linked(node, other, at) for other in NODES if other != node) >= MAJORITY
+    def _stalled(self, node: str, at: float) -> frozenset[State]:
+        """Return the states of a node that stalls. If it had not recovered before, it can stay offline."""
+        stalls, mute = self._frozen[node].joined(self._hung[node]), self._mute(node)
+        since = stalls.starts[stalls.begun(at) - 1]
+        if any(start < since < end + _RECOVERY for start, end in self._away(node)):
+            return frozenset({State.STALLED, State.OFFLINE})
+        for_long = at in self._frozen[node] and at - mute.starts[mute.begun(at) - 1] >= _STALL_AFTER
+        return frozenset({State.OFFLINE if for_long else State.STALLED})
 
     def _unreached(self, node: str) -> Spans:
-        return Spans(period for period in self.periods if not self._reaches_majority(node, period[0]))
+        return Spans(period for period in self.periods if self.at(period[0]).isolated(node))

@@ -30,6 +30,7 @@ from bench._summary import finish, table
 from bench._truth import Truth
 from bench._world import World
 from raft_exporter.cluster.states import Reason, State
+from tests.harness.faults import SIDECAR_FAULTS
 
 SETTLED: Final = 8.0
 """Seconds after the last change after which all sidecars must report the correct states."""
@@ -120,11 +121,11 @@ def _at_rest(truth: Truth, pair: tuple[str, str], states: States) -> Iterator[Vi
     for period in truth.periods:
         start, end = period
         lossy = truth.lossy(observer, start) or truth.lossy(target, start)
-        alone = len(truth.witnesses(observer, target, start)) < 2
+        alone = len(truth.at(start).others(observer, target)) < 2
         returned = truth.returned(observer, start)
         settled = start + (SETTLED_LATE if lossy or alone or returned else SETTLED)
         end -= _MARGIN
-        if settled >= end or not truth.reports(observer, start):
+        if settled >= end or truth.at(start).has(observer, *SIDECAR_FAULTS):
             continue
         expected, state = truth.expected(observer, target, period), state_at(states, end)
         about = f"{observer} about {target}, {start:.2f} to {end:.2f} s"

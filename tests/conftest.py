@@ -12,7 +12,7 @@ from raft_exporter.demo import cluster
 from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.errors import RaftExporterError
 from raft_exporter.sources.node_api.finder import Finder
-from tests.chaos.network import Network
+from tests.harness.network import Network
 
 _T = TypeVar("_T")
 

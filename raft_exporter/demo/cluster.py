@@ -58,6 +58,16 @@ class Settings(Struct, frozen=True):
     alertmanager: str = ""
     name: str = ""
 
+    def node_flags(self, data: Path) -> list[str]:
+        """Return the flags of a raftnode. A store on disk is in ``data``."""
+        return [
+            *("-heartbeat-timeout", self.heartbeat_timeout, "-election-timeout", self.election_timeout),
+            *("-leader-lease-timeout", self.leader_lease_timeout),
+            *("-transport-timeout", self.transport_timeout, "-log-level", self.node_log_level),
+            *("-store", self.store, "-snapshot-threshold", str(self.snapshot_threshold)),
+            *(("-data", str(data)) if self.store == "bolt" else ()),
+        ]
+
 
 def find_go() -> str | None:
     """Return the path of the program ``go``, or None if it is not installed."""
@@ -230,7 +240,10 @@ class RaftNode(Process, ABC):
 
 
 class SidecarProcess(Process):
-    """A sidecar. ``program`` are the arguments of Python that run raft-exporter."""
+    """A sidecar. ``program`` are the arguments of Python that run raft-exporter.
+
+    It listens on ``host``. ``before`` is a command that starts it, such as in a network namespace.
+    """
 
     def __init__(
         self,
@@ -239,11 +252,15 @@ class SidecarProcess(Process):
         flags: Sequence[str],
         home: Path,
         program: Sequence[str] = ("-m", "raft_exporter"),
+        *,
+        host: str = _HOST,
+        before: Sequence[str] = (),
     ) -> None:
-        self.address = f"{_HOST}:{port}"
+        self.host, self.port = host, port
+        self.address = f"{host}:{port}"
         self.url = f"http://{self.address}"
         self.client = SidecarClient(self.url, Credentials(token=Secret(TOKEN)))
-        command = [sys.executable, *program, "run", "--listen", self.address, *flags]
+        command = [*before, sys.executable, *program, "run", "--listen", self.address, *flags]
         super().__init__(f"sidecar of {node_id}", command, home / f"{node_id}.sidecar.log")
         self.env = {"RAFT_EXPORTER_TOKEN": TOKEN}
 
@@ -337,15 +354,29 @@ class RaftCluster(ProcessGroup, Generic[_N]):
 
 
 class Node(RaftNode):
-    """A raftnode, the example service in observer/cmd/raftnode."""
+    """A raftnode, the example service in observer/cmd/raftnode.
 
-    def __init__(self, node_id: str, ports: Sequence[int], flags: Sequence[str], home: Path) -> None:
+    ``host`` is that of its Raft port. ``before`` is a command that starts it, such as in a network namespace.
+    """
+
+    def __init__(
+        self,
+        node_id: str,
+        ports: Sequence[int],
+        flags: Sequence[str],
+        home: Path,
+        *,
+        host: str = _HOST,
+        before: Sequence[str] = (),
+    ) -> None:
         self.id = node_id
-        self.address, http, self._faults = (f"{_HOST}:{port}" for port in ports)
+        self.address = f"{host}:{ports[0]}"
+        http, self._faults = (f"{_HOST}:{port}" for port in ports[1:])
+        self.request: Callable[..., requests.Response] = requests.request
         self.url = f"http://{http}"
         self.observer_socket = home / f"{node_id}.sock"
         command = [
-            *(str(raftnode()), "-id", node_id, "-raft", self.address, "-http", http),
+            *(*before, str(raftnode()), "-id", node_id, "-raft", self.address, "-http", http),
             *("-fault", self._faults, *flags),
         ]
         super().__init__(node_id, command, home / f"{node_id}.log")
@@ -358,21 +389,21 @@ class Node(RaftNode):
     def put(self, key: str, value: str, timeout: float = 2.0) -> bool:
         """Write a key. Return False if the write was not committed in time."""
         try:
-            return requests.put(f"{self.url}/kv/{key}", data=value, timeout=timeout).ok
+            return self.request("PUT", f"{self.url}/kv/{key}", data=value, timeout=timeout).ok
         except requests.RequestException:
             return False
 
     def ask(self, path: str, timeout: float = 2.0) -> Any | None:
         """GET a JSON document. Return None if the node does not answer."""
         try:
-            response = requests.get(f"{self.url}{path}", timeout=timeout)
+            response = self.request("GET", f"{self.url}{path}", timeout=timeout)
         except requests.RequestException:
             return None
         return response.json() if response.ok else None
 
-    def post(self, path: str, body: dict[str, object]) -> None:
+    def post(self, path: str, body: dict[str, object], timeout: float = 5.0) -> None:
         """POST a JSON document; DemoError if the request fails."""
-        self._post(f"{self.url}{path}", body)
+        self._post(f"{self.url}{path}", body, timeout)
 
     def fault(self, target: str, mode: str, ms: int = 0) -> None:
         """Change the ``log`` or ``fsm``: ``stall`` or ``release`` it, or delay it (``slow``) by ``ms``."""
@@ -383,9 +414,9 @@ class Node(RaftNode):
         answer = self.ask("/observations")
         return list(answer["events"]) if answer else []
 
-    def _post(self, url: str, body: dict[str, object]) -> None:
+    def _post(self, url: str, body: dict[str, object], timeout: float = 5.0) -> None:
         try:
-            response = requests.post(url, json=body, timeout=5)
+            response = self.request("POST", url, json=body, timeout=timeout)
         except requests.RequestException as error:
             raise DemoError(f"{self.name}: {url}: {error}") from error
         if not response.ok:
@@ -432,11 +463,8 @@ class Cluster(RaftCluster[Node]):
         stream = f"unix:{self.home / node_id}.sock"
         flags = [
             *(("-statsd", statsd) if s.telemetry else ("-observer", stream)),
-            *("-heartbeat-timeout", s.heartbeat_timeout, "-election-timeout", s.election_timeout),
-            *("-leader-lease-timeout", s.leader_lease_timeout, "-transport-timeout", s.transport_timeout),
-            *("-log-level", s.node_log_level, "-store", s.store),
-            *("-snapshot-threshold", str(s.snapshot_threshold), "-cut", str(self.cut_file(node_id))),
-            *(("-data", str(self.home / node_id)) if s.store == "bolt" else ()),
+            *s.node_flags(self.home / node_id),
+            *("-cut", str(self.cut_file(node_id))),
             *flags,
         ]
         node = self.nodes[node_id] = Node(node_id, ports[:3], flags, self.home)

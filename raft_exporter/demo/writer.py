@@ -6,17 +6,12 @@ import threading
 import time
 from collections.abc import Iterable
 from types import TracebackType
-from typing import Final, Protocol, Self
+from typing import Final, Self
+
+from raft_exporter.demo.cluster import RaftNode
 
 _TIMEOUT: Final = 1.0
 _KEYS: Final = 16
-
-
-class Store(Protocol):
-    """A node that accepts writes while it leads. See ``RaftNode``."""
-
-    def leads(self, timeout: float) -> bool | None: ...  # noqa: D102
-    def put(self, key: str, value: str, timeout: float) -> bool: ...  # noqa: D102
 
 
 class Writer:
@@ -25,7 +20,7 @@ class Writer:
     ``committed`` and ``failed`` count the writes that began after :meth:`reset`.
     """
 
-    def __init__(self, nodes: Iterable[Store], per_second: float = 5.0) -> None:
+    def __init__(self, nodes: Iterable[RaftNode], per_second: float = 5.0) -> None:
         self.committed = 0
         self.failed = 0
         self.accepted: bool | None = None

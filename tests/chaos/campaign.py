@@ -28,14 +28,13 @@ from raft_exporter.demo.receiver import Notification
 from raft_exporter.demo.writer import Writer
 from raft_exporter.runtime.errors import DemoError
 from tests.chaos import verdict
-from tests.chaos.expected_states import World
-from tests.chaos.faults import LINK_FAULTS, SIDECAR_FAULTS, Fault, Kind, PlannedFault, planned_round
-from tests.chaos.faulty_cluster import FaultyCluster
-from tests.chaos.ground_truth import NODES
-from tests.chaos.recorder import Reader
-from tests.chaos.timeline import GAP, Timeline
+from tests.chaos.reader import Reader
+from tests.chaos.timeline import Timeline
 from tests.chaos.verdict import Usage, Violation
 from tests.e2e.alert_log import AlertLog
+from tests.harness.expected_states import World
+from tests.harness.faults import LINK_FAULTS, NODES, SIDECAR_FAULTS, Fault, Kind, PlannedFault, planned_round
+from tests.harness.namespace_cluster import NamespaceCluster
 
 _POLL: Final = 0.5
 _WATCHED: Final = 2.0
@@ -112,7 +111,8 @@ class Campaign:
         self.usable = True
         self._seed = seed
         self._history = home / "history.txt"
-        self._cluster = FaultyCluster(ip, home, seed)
+        faster = "policy: {join_grace: 5}"  # like the alert rules
+        self._cluster = NamespaceCluster(ip, home, seed=seed, timeout=1.0, config=faster)
         self._timeline = Timeline()
         self._usage: defaultdict[tuple[str, int], list[Usage]] = defaultdict(list)
         self._read: Counter[Path] = Counter()
@@ -121,11 +121,11 @@ class Campaign:
     def __enter__(self) -> Self:
         with ExitStack() as stack:
             stack.enter_context(self._cluster)
-            stack.enter_context(Writer(self._cluster.hosts))
+            stack.enter_context(Writer(self._cluster.nodes.values()))
             reader = Reader(self._cluster.hosts, _POLL, self._timeline.add)
             stack.callback(reader.stop)
             reader.start()
-            until("all members are online", self._healthy, _RECOVERY)
+            until("all members are online", self._timeline.healthy, _RECOVERY)
             self._stack = stack.pop_all()
         return self
 
@@ -145,7 +145,7 @@ class Campaign:
         try:
             overrides = self._play(result, planned or planned_round(self._seed, number))
             self._check_rest(result, overrides)
-            until("all members are online", self._healthy, _RECOVERY)
+            until("all members are online", self._timeline.healthy, _RECOVERY)
             until("all pages are resolved", self._no_pages, _RECOVERY)
         except DemoError as error:
             self.usable = False
@@ -180,16 +180,12 @@ class Campaign:
             fault = Fault(each.kind, order[each.target], other, 0.0)
             actions += [
                 (each.start, partial(self._cluster.begin, fault)),
-                (each.end, partial(self._end, fault)),
+                (each.end, partial(self._cluster.end, fault)),
             ]
         for at, action in sorted(actions, key=lambda each: each[0]):
             time.sleep(max(result.began + at - time.monotonic(), 0))
             action()
         return overrides[0]
-
-    def _end(self, fault: Fault) -> None:
-        if fault in self._cluster.faults:
-            self._cluster.end(fault)
 
     def _override(
         self, number: int, planned: Sequence[PlannedFault], order: Sequence[str]
@@ -211,7 +207,7 @@ class Campaign:
         faults = result.faults
         crashed = True
         while crashed:
-            until("all sidecars answer", self._all_answer, _RECOVERY)
+            until("all sidecars answer", self._timeline.all_answer, _RECOVERY)
             rest = time.monotonic() + verdict.AGREEMENT
             end = rest + _WATCHED
             time.sleep(end - time.monotonic())
@@ -262,22 +258,6 @@ class Campaign:
             process.start()
             result.faults.append(Fault(kind, node, "", written, time.monotonic()))
         return bool(crashed)
-
-    def _all_answer(self) -> bool:
-        """Return whether all sidecars have answered recently."""
-        reports = self._timeline.latest.copy().values()
-        return len(reports) == len(NODES) and all(time.monotonic() - each.at < GAP for each in reports)
-
-    def _healthy(self) -> bool:
-        """Return whether all sidecars report all members as online, and the same leader."""
-        reports = list(self._timeline.latest.copy().values())
-        online = dict.fromkeys(NODES, str(State.ONLINE))
-        return (
-            self._all_answer()
-            and all(each.states == online for each in reports)
-            and len({each.leader for each in reports}) == 1
-            and reports[0].leader is not None
-        )
 
     def _no_pages(self) -> bool:
         """Return whether no page is active."""

@@ -8,10 +8,9 @@ import pytest
 
 from raft_exporter.demo.receiver import Alert, Notification
 from tests.chaos import verdict
-from tests.chaos.faults import Fault, Kind
-from tests.chaos.ground_truth import NODES
 from tests.chaos.timeline import Span
 from tests.chaos.verdict import Usage, Violation
+from tests.harness.faults import NODES, Fault, Kind
 
 END = 60.0
 

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import threading
+import time
 from collections import Counter, defaultdict
 from typing import Final
 
 from msgspec import Struct
 
-from tests.chaos.expected_states import ABSENT
-from tests.chaos.ground_truth import NODES
-from tests.chaos.recorder import SidecarReport
+from raft_exporter.cluster.states import State
+from tests.chaos.reader import SidecarReport
+from tests.harness.expected_states import ABSENT
+from tests.harness.faults import NODES
 
 GAP: Final = 2.5
 """Seconds without an answer after which a sidecar counts as silent."""
@@ -71,6 +73,22 @@ class Timeline:
         """Return the leader that most sidecars report, or an empty text."""
         leaders = Counter(report.leader or "" for report in self.latest.copy().values())
         return leaders.most_common(1)[0][0] if leaders else ""
+
+    def all_answer(self) -> bool:
+        """Return whether all sidecars have answered recently."""
+        reports = self.latest.copy().values()
+        return len(reports) == len(NODES) and all(time.monotonic() - each.at < GAP for each in reports)
+
+    def healthy(self) -> bool:
+        """Return whether all sidecars report all members as online, and the same leader."""
+        reports = list(self.latest.copy().values())
+        online = dict.fromkeys(NODES, str(State.ONLINE))
+        return (
+            self.all_answer()
+            and all(each.states == online for each in reports)
+            and len({each.leader for each in reports}) == 1
+            and reports[0].leader is not None
+        )
 
     def _extend(self, spans: list[Span], reporter: str, at: float, value: str, reason: str) -> None:
         since = self._answering_since[reporter]

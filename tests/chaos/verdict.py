@@ -16,10 +16,9 @@ from msgspec import Struct
 
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.receiver import Notification
-from tests.chaos.expected_states import ABSENT, Expected, World, changes, expected
-from tests.chaos.faults import SIDECAR_FAULTS, Fault, Kind
-from tests.chaos.ground_truth import NODES
 from tests.chaos.timeline import Span
+from tests.harness.expected_states import ABSENT, Expected, World, changes, expected
+from tests.harness.faults import NODES, SIDECAR_FAULTS, Fault, Kind
 
 MARGIN: Final = 2.0
 _RETURN: Final = 1.5
@@ -63,7 +62,10 @@ def periods(faults: Sequence[Fault], reporter: str, member: str, end: float) -> 
 
 
 def wrong_states(
-    faults: Sequence[Fault], states: Mapping[tuple[str, str], Sequence[Span]], end: float
+    faults: Sequence[Fault],
+    states: Mapping[tuple[str, str], Sequence[Span]],
+    end: float,
+    margin: float = MARGIN,
 ) -> Iterator[Violation]:
     """Yield the reported states that are false, late or missing.
 
@@ -78,7 +80,8 @@ def wrong_states(
                 for each in truth
             )
             was_offline = span.value == State.OFFLINE and justified
-            wrong = next(_wrong_times(span, truth, patient=span.value != State.OFFLINE or justified), None)
+            patient = span.value != State.OFFLINE or justified
+            wrong = next(_wrong_times(span, truth, margin, patient=patient), None)
             if wrong is not None:
                 began, ended, right = wrong
                 false_offline = span.value == State.OFFLINE and State.ONLINE in right
@@ -93,13 +96,13 @@ def wrong_states(
 
 
 def _wrong_times(
-    span: Span, truth: Sequence[Period], *, patient: bool
+    span: Span, truth: Sequence[Period], margin: float, *, patient: bool
 ) -> Iterator[tuple[float, float, frozenset[str]]]:
     """Yield when the reported state was wrong, and what was right. ``patient`` allows the detection time."""
     for period in truth:
         began = max(span.began, period.began)
         if patient:
-            began = max(began, max(period.began, span.answering_since) + period.expected.within + MARGIN)
+            began = max(began, max(period.began, span.answering_since) + period.expected.within + margin)
         ended = min(span.ended, period.ended)
         if span.value not in period.expected.states and began <= ended:
             yield began, ended, period.expected.states

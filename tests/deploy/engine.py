@@ -20,8 +20,8 @@ import requests
 
 from raft_exporter.demo.cluster import Process, raftnode
 from raft_exporter.runtime.errors import DemoError
-from tests.chaos.network import NamespaceThread, Network
 from tests.deploy.stack import ROOT, Service
+from tests.harness.network import NamespaceThread, Network
 
 _SCRIPT: Final = Path(__file__).parent / "root.sh"
 

@@ -10,10 +10,10 @@ from typing import Any
 import pytest
 
 from raft_exporter.demo.cluster import until
-from tests.chaos.network import Network
 from tests.conftest import Need
 from tests.deploy.engine import Container, Engine, program_of
 from tests.deploy.stack import services
+from tests.harness.network import Network
 
 RUN = [service for name, service in services().items() if name != "grafana"]
 SIDECARS = ("sidecar1", "sidecar2", "sidecar3")

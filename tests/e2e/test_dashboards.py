@@ -13,10 +13,10 @@ from msgspec import Struct
 
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.monitoring import Monitoring, Watch
-from tests.chaos.hosts import Host
-from tests.e2e.namespace_cluster import NamespaceCluster
 from tests.e2e.runner import TIMEOUT
 from tests.grafana.queries import Query, load, names, queries
+from tests.harness.hosts import Host
+from tests.harness.namespace_cluster import NamespaceCluster
 
 pytestmark = pytest.mark.slow
 
@@ -71,7 +71,7 @@ def _cause_faults(
 
     One sidecar also receives invalid input, and one is killed.
     """
-    killed = cluster.leader()
+    killed = cluster.host(cluster.leader().id)
     ignored = next(host for host in cluster.hosts if host is not killed)
 
     def until_all_see(expression: str, among: Collection[Monitoring] = servers) -> None:
@@ -93,7 +93,7 @@ def _cause_faults(
     assert killed.override(ignored.id, "ignore")
     until_all_see("min(sum by (cluster) (raft_peer_override{state='ignore'})) == 5")
     with socket.socket(socket.AF_UNIX) as stream:
-        stream.connect(str(ignored.stream))
+        stream.connect(str(ignored.node.observer_socket))
         stream.sendall(b"not a message\n")
         until_all_see("sum(raft_exporter_rejected_total{source='observer'}) >= 1")
     ignored.sidecar.kill()
@@ -109,7 +109,9 @@ def _cause_faults(
     killed.node.start()
     until_online()
 
-    frozen, isolated, *_ = [host for host in cluster.hosts if host not in {ignored, cluster.leader()}]
+    frozen, isolated, *_ = [
+        host for host in cluster.hosts if host not in {ignored, cluster.host(cluster.leader().id)}
+    ]
     frozen.node.freeze()
     until_reported("stalled", frozen)
     moments["frozen"] = time.time()

@@ -11,8 +11,8 @@ import pytest
 from raft_exporter.demo.cluster import until
 from tests.e2e.alert_log import FIRED_ONCE, ReceivedAlert
 from tests.e2e.conftest import Delays
-from tests.e2e.namespace_cluster import NamespaceCluster
 from tests.e2e.runner import TIMEOUT, Result
+from tests.harness.namespace_cluster import NamespaceCluster
 
 pytestmark = pytest.mark.slow
 
@@ -26,7 +26,7 @@ def cluster(alerting_parts: None, ip: str, tmp_path: Path) -> Iterator[Namespace
 def test_an_isolated_minority_with_the_leader_raises_each_expected_alert_once(
     cluster: NamespaceCluster, delays: Delays
 ) -> None:
-    leader = cluster.leader()
+    leader = cluster.host(cluster.leader().id)
     minority = [leader, next(host for host in cluster.hosts if host is not leader)]
     expected = {ReceivedAlert("pager", "RaftQuorumAtRisk")}
     expected |= {ReceivedAlert("ticket", "RaftPeerOffline", host.id) for host in minority}

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-import sys
 from pathlib import Path
 
 import requests
 
-from raft_exporter.demo.cluster import Process, free_ports, until
+from raft_exporter.demo.cluster import SidecarProcess, free_ports, until
 from tests.integration.scrape import PATIENCE, Scrape
 
 
-class StandaloneSidecar:
+class StandaloneSidecar(SidecarProcess):
     """A ``raft-exporter run`` process with its files in ``home``.
 
     ``before`` is a command that starts it. ``code`` replaces the main program.
@@ -21,23 +20,14 @@ class StandaloneSidecar:
         self, home: Path, *flags: str, before: tuple[str, ...] = (), code: str | None = None
     ) -> None:
         self.home = home
-        self.port = free_ports(1)[0]
         self.observer = home / "observer.sock"
-        python = [sys.executable, *(("-m", "raft_exporter") if code is None else ("-c", code))]
-        standard = ["--listen", f":{self.port}", "--observer", f"unix:{self.observer}"]
-        command = [*before, *python, "run", *standard, *(flag.format(home=home) for flag in flags)]
-        self.process = Process("sidecar", command, home / "log")
-
-    @property
-    def log(self) -> str:
-        return (self.home / "log").read_text()
+        program = ("-m", "raft_exporter") if code is None else ("-c", code)
+        flags = ("--observer", f"unix:{self.observer}", *(flag.format(home=home) for flag in flags))
+        super().__init__("alone", free_ports(1)[0], flags, home, program, host="", before=before)
+        self.url, self.env = f"http://127.0.0.1:{self.port}", {}
 
     def get(self, path: str) -> requests.Response:
-        return requests.get(f"http://127.0.0.1:{self.port}{path}", timeout=5)
-
-    def metrics(self) -> str:
-        """Return the metrics as text."""
-        return self.get("/metrics").text
+        return requests.get(f"{self.url}{path}", timeout=5)
 
     def scrape(self) -> Scrape | None:
         """Return the parsed metrics, or None if the sidecar does not respond."""
@@ -47,12 +37,10 @@ class StandaloneSidecar:
             return None
 
     def until_ready(self) -> Scrape:
-        result = until(
-            "the sidecar serves or exits", lambda: self.scrape() or not self.process.running, PATIENCE
-        )
-        assert isinstance(result, Scrape), self.log
+        result = until("the sidecar serves or exits", lambda: self.scrape() or not self.running, PATIENCE)
+        assert isinstance(result, Scrape), self.log.read_text()
         return result
 
-    def stop(self) -> None:
+    def stop_cleanly(self) -> None:
         """Send SIGTERM, and check that the exit code is 0."""
-        assert self.process.stop() == 0, self.log
+        assert self.stop() == 0, self.log.read_text()

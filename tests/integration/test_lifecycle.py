@@ -121,8 +121,8 @@ def sidecars(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, Sta
             home = tmp_path_factory.mktemp("life")
             before = tuple(word.replace("{home}", str(home)) for word in case.before)
             started[name] = sidecar = StandaloneSidecar(home, *case.flags, before=before)
-            stack.callback(sidecar.process.stop)
-            sidecar.process.start()
+            stack.callback(sidecar.stop)
+            sidecar.start()
         yield started
 
 
@@ -134,9 +134,9 @@ def test_a_sidecar_starts_and_stops_with(
         request.getfixturevalue("unshare")
     sidecar = sidecars[name]
     assert sidecar.until_ready().value("raft_exporter_config_last_reload_successful") == 1
-    sidecar.stop()
-    assert re.search(START_CASES[name].log, sidecar.log)
-    assert "Traceback" not in sidecar.log
+    sidecar.stop_cleanly()
+    assert re.search(START_CASES[name].log, sidecar.log.read_text())
+    assert "Traceback" not in sidecar.log.read_text()
     assert not sidecar.observer.exists()
 
 
@@ -167,13 +167,13 @@ def test_without_a_network_members_are_unknown_and_the_sidecar_serves_when_it_is
 
     def scrape_in_namespace() -> Scrape | None:
         """Enable the loopback device in the network namespace, and scrape."""
-        command = ["nsenter", "-t", str(sidecar.process.pid), "-n", "bash", "-c", f"ip link set lo up; {get}"]
+        command = ["nsenter", "-t", str(sidecar.pid), "-n", "bash", "-c", f"ip link set lo up; {get}"]
         answer = subprocess.run(command, capture_output=True, text=True, check=False)
         return Scrape(answer.stdout.partition("\n\n")[2]) if answer.returncode == 0 else None
 
-    until("the sidecar has started", lambda: " msg=started" in sidecar.log, PATIENCE)
+    until("the sidecar has started", lambda: " msg=started" in sidecar.log.read_text(), PATIENCE)
     metrics = until("the sidecar serves", scrape_in_namespace, PATIENCE)
-    sidecar.stop()
+    sidecar.stop_cleanly()
     failures = metrics.by("reason", "raft_peer_probe_failures_total", peer="n2", probe="raft")
     assert sum(failures.values()) == failures["local_error"] > 0
     assert metrics.states["n2"] == "unknown"
@@ -184,13 +184,13 @@ def test_a_correction_of_the_system_clock_does_not_change_the_last_contact(
 ) -> None:
     correct_clock = sidecars[CORRECT_CLOCK]
     correct_clock.until_ready()
-    correct_clock.stop()
+    correct_clock.stop_cleanly()
     sidecar = StandaloneSidecar(correct_clock.home, *OTHER_CASES[CORRECT_CLOCK].flags, code=WRONG_CLOCK)
-    sidecar.process.start()
+    sidecar.start()
     try:
         metrics = sidecar.until_ready()
         assert metrics.value("raft_exporter_config_last_reload_success_timestamp_seconds") < 3600
-        os.kill(sidecar.process.pid, signal.SIGUSR1)
+        os.kill(sidecar.pid, signal.SIGUSR1)
         until(
             "the clock is correct",
             lambda: " 1970 " not in sidecar.get("/-/healthy").headers["Date"],
@@ -201,9 +201,9 @@ def test_a_correction_of_the_system_clock_does_not_change_the_last_contact(
         assert all(0 <= age < 3600 for age in after.by("peer", "raft_peer_judged_state_age_seconds").values())
         assert after.value("raft_peer_silence_seconds", peer="n2", source="any") < 3600
     finally:
-        sidecar.process.stop()
-    assert "ts=1970-" in sidecar.log
-    assert "Traceback" not in sidecar.log
+        sidecar.stop()
+    assert "ts=1970-" in sidecar.log.read_text()
+    assert "Traceback" not in sidecar.log.read_text()
 
 
 class FakeRaftPort:
@@ -246,9 +246,9 @@ def test_a_sidecar_stops_with_connected_clients_and_reads_the_answers_to_its_pro
         sidecar = StandaloneSidecar(
             tmp_path, "--peer", f"n2={silent.address}", "--peer", f"n3={slow.address}"
         )
-        sidecar.process.env = {"RAFT_EXPORTER_TOKEN": "hush"}
-        stack.callback(sidecar.process.stop)
-        sidecar.process.start()
+        sidecar.env = {"RAFT_EXPORTER_TOKEN": "hush"}
+        stack.callback(sidecar.stop)
+        sidecar.start()
         sidecar.until_ready()
         observer = connect_observer(sidecar, stack)
         head = "GET /{} HTTP/1.1\nHost: 127.0.0.1\n"
@@ -263,15 +263,15 @@ def test_a_sidecar_stops_with_connected_clients_and_reads_the_answers_to_its_pro
             send_request(sidecar, stack, put + "Content-Length: 99\n\n{")
         connections = [member.until_probed() for member in (silent, slow)]
 
-        os.kill(sidecar.process.pid, signal.SIGTERM)
+        os.kill(sidecar.pid, signal.SIGTERM)
         while observer.recv(4096):
             pass
         connections[1].sendall(ANSWER)
         # If the sidecar does not read an answer before it closes the connection, recv() raises an error.
         assert [connection.recv(4096) for connection in connections] == [b"", b""]
-        until("the sidecar exits", lambda: not sidecar.process.running, PATIENCE)
-        assert sidecar.process.stop() == 0
-        assert not re.search(r"level=error|Traceback", sidecar.log), sidecar.log
+        until("the sidecar exits", lambda: not sidecar.running, PATIENCE)
+        assert sidecar.stop() == 0
+        assert not re.search(r"level=error|Traceback", sidecar.log.read_text()), sidecar.log.read_text()
 
 
 def test_a_sidecar_stops_while_its_database_is_locked(tmp_path: Path) -> None:
@@ -279,13 +279,13 @@ def test_a_sidecar_stops_while_its_database_is_locked(tmp_path: Path) -> None:
     with closing(sqlite3.connect(database)) as locked:
         locked.execute("BEGIN EXCLUSIVE")
         sidecar = StandaloneSidecar(tmp_path, "--store", str(database))
-        sidecar.process.start()
-        files = Path(f"/proc/{sidecar.process.pid}/fd")
+        sidecar.start()
+        files = Path(f"/proc/{sidecar.pid}/fd")
         try:
             until("the sidecar opens its database", lambda: str(database) in links(files), PATIENCE)
-            sidecar.stop()
+            sidecar.stop_cleanly()
         finally:
-            sidecar.process.stop()
+            sidecar.stop()
 
 
 def links(directory: Path) -> set[str]:

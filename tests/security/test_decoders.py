@@ -167,7 +167,7 @@ async def test_oversized_answers_of_members_use_little_memory(tmp_path: Path) ->
         ports = [await stack.enter_async_context(serving(answer)) for _ in range(MEMBERS)]
         peers = [part for port in ports for part in ("--peer", f"n{port}=127.0.0.1:{port}")]
         sidecar = StandaloneSidecar(tmp_path, *peers)
-        sidecar.process.start()
+        sidecar.start()
         try:
 
             def probed() -> bool:
@@ -175,9 +175,9 @@ async def test_oversized_answers_of_members_use_little_memory(tmp_path: Path) ->
                 return len(counts) == MEMBERS and min(counts.values()) >= 3
 
             await asyncio.to_thread(until, "every member is probed", probed, PATIENCE)
-            assert memory(sidecar.process.pid, "VmHWM") < SIDECAR + GROWTH
+            assert memory(sidecar.pid, "VmHWM") < SIDECAR + GROWTH
         finally:
-            await asyncio.to_thread(sidecar.process.stop)
+            await asyncio.to_thread(sidecar.stop)
 
 
 def growth(case: Case) -> float:

@@ -35,9 +35,9 @@ def start(tmp_path: Path) -> Iterator[Start]:
         def start_sidecar(**web: str) -> StandaloneSidecar:
             (tmp_path / "sidecar.yml").write_text(json.dumps({"node": {"id": "n1"}, "web": web}))
             sidecar = StandaloneSidecar(tmp_path, "--config", "{home}/sidecar.yml", "--peer", f"n2={HOST}:9")
-            stack.callback(sidecar.process.stop)
-            sidecar.process.start()
-            until("the sidecar serves", lambda: "serving" in sidecar.log, PATIENCE)
+            stack.callback(sidecar.stop)
+            sidecar.start()
+            until("the sidecar serves", lambda: "serving" in sidecar.log.read_text(), PATIENCE)
             return sidecar
 
         yield start_sidecar

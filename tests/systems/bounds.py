@@ -9,11 +9,8 @@ from typing import Final
 AGREED_WITHIN: Final = 10.0
 """From the start of the sidecars until all report the same leader, roles, members and failure tolerance."""
 
-OFFLINE_WITHIN: Final = 1.5
-"""From the kill of a server."""
-
-STALLED_WITHIN: Final = 3.0
-"""From the freeze of a server."""
+SLACK: Final = 0.5
+"""Added to the times of ``expected_states.py``: a large server needs a moment to end."""
 
 LEADER_WITHIN: Final = 1.5
 """From the election of a leader."""

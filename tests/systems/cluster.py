@@ -6,14 +6,13 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
-from raft_exporter.demo.cluster import Process, ProcessGroup, until
+from raft_exporter.demo.cluster import Process, ProcessGroup, SidecarProcess, until
 from tests.systems.consul import ConsulServer
 from tests.systems.disk import Disk, why_no_disks
 from tests.systems.nomad import NomadServer
 from tests.systems.openbao import OpenBaoServer
 from tests.systems.rqlite import RqliteServer
 from tests.systems.server import Server
-from tests.systems.sidecar import Sidecar
 from tests.systems.variants import Variant
 from tests.systems.vault import VaultServer
 
@@ -34,7 +33,7 @@ class Cluster(ProcessGroup):
         self.home = home
         self.variant = variant
         self.servers: Sequence[Server] = [server(host, hosts, home, variant) for host in hosts]
-        self.sidecars: list[Sidecar] = []
+        self.sidecars: list[SidecarProcess] = []
         self._token_file = home / server.token_file
 
     @property
@@ -103,6 +102,6 @@ class Cluster(ProcessGroup):
             self.write_token()
         (self.home / "sidecars.secret").write_text("a-secret-of-the-sidecars")
         token_file = self._token_file if self.variant.token else None
-        self.sidecars = [Sidecar(server, token_file) for server in self.servers]
+        self.sidecars = [server.sidecar(token_file) for server in self.servers]
         for sidecar in self.sidecars:
             sidecar.start()

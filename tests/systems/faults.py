@@ -8,15 +8,13 @@ from functools import partial
 from typing import Final
 
 from raft_exporter.cli.safe_to_restart import next_advice, wait_until_safe
-from raft_exporter.cluster.states import State
 from raft_exporter.demo.cluster import until
 from raft_exporter.health.checks.node import TOKEN_REFUSED
+from tests.harness.faults import Kind
 from tests.systems.bounds import (
     AGREED_WITHIN,
     MEMBERS_WITHIN,
-    OFFLINE_WITHIN,
     REFUSED_WITHIN,
-    STALLED_WITHIN,
 )
 from tests.systems.cluster import PATIENCE
 from tests.systems.disk import why_no_disks
@@ -157,14 +155,14 @@ def _kill(watch: Watch, *servers: Server, then: Callable[[], object] = _nothing)
         server.kill()
     then()
     for server in servers:
-        watch.expect_state(server, since, OFFLINE_WITHIN, State.OFFLINE)
+        watch.expect_state(server, since, Kind.KILL)
 
 
 def _freeze(watch: Watch, server: Server, then: Callable[[], object] = _nothing) -> None:
     since = watch.mark_down(server)
     server.freeze()
     then()
-    watch.expect_state(server, since, STALLED_WITHIN, State.STALLED, State.OFFLINE)
+    watch.expect_state(server, since, Kind.FREEZE)
 
 
 def _thaw(watch: Watch, server: Server) -> None:

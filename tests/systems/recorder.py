@@ -12,11 +12,11 @@ from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.states import State
+from raft_exporter.demo.cluster import SidecarProcess
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.cluster_view import ClusterView
 from tests.systems.caused_lines import ports_of
 from tests.systems.server import host_of, name_of
-from tests.systems.sidecar import Sidecar
 
 _INTERVAL: Final = 0.1
 """Seconds between two requests."""
@@ -103,7 +103,7 @@ class Span(Struct, frozen=True):
 class Recorder:
     """Requests the state from each sidecar ten times a second, in one thread each, and keeps the changes."""
 
-    def __init__(self, sidecars: Iterable[Sidecar]) -> None:
+    def __init__(self, sidecars: Iterable[SidecarProcess]) -> None:
         self._changes: dict[str, list[tuple[float, Reported]]] = {each.host: [] for each in sidecars}
         self.ports = set[int]()
         """The local ports of all connections of the sidecars."""
@@ -132,7 +132,7 @@ class Recorder:
             if end > since
         ]
 
-    def _record(self, sidecar: Sidecar) -> None:
+    def _record(self, sidecar: SidecarProcess) -> None:
         changes = self._changes[sidecar.host]
         while not self._stopped.wait(_INTERVAL):
             try:

@@ -9,7 +9,8 @@ from typing import Any, ClassVar, Final
 
 import requests
 
-from raft_exporter.demo.cluster import Process, until
+from raft_exporter.demo.cluster import Process, SidecarProcess, until
+from tests.harness.hosts import SIDECAR_PORT
 from tests.systems.disk import Disk, why_no_disks
 from tests.systems.variants import EXAMPLES, VARIANTS, Variant
 
@@ -118,6 +119,21 @@ class Server(Process, ABC):
         response = self.try_to_send(method, path, body, timeout=30)
         assert response.ok, f"{self.name}: {method} {path}: {response.status_code} {response.text}"
         return response.json() if response.text.strip() else None
+
+    def sidecar(self, token_file: Path | None) -> SidecarProcess:
+        """Return its sidecar, as the documentation starts it."""
+        if self.variant.example:
+            config = self.home / f"raft-exporter-{self.host}.yml"
+            config.write_text(self.example("raft-exporter.yml"))
+            self.store.mkdir(exist_ok=True)
+            flags = ["--config", str(config)]
+        else:
+            flags = ["--node", self.url]
+            if token_file is not None:
+                flags += ["--node-token-file", str(token_file)]
+            if not self.reports_data_dir:
+                flags += ["--data-dir", str(self.data)]
+        return SidecarProcess(self.name, SIDECAR_PORT, flags, self.home, host=self.host)
 
     def telemetry(self) -> list[Path]:
         """Write the telemetry settings of the example, and return the file. Other variants have none."""

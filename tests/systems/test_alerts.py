@@ -14,7 +14,6 @@ from tests.e2e.acceleration import accelerated_rules, alertmanager_config
 from tests.e2e.alert_log import FIRED_ONCE, AlertLog, ReceivedAlert
 from tests.e2e.runner import SPEED, TIMEOUT
 from tests.systems.cluster import SYSTEMS, Cluster
-from tests.systems.sidecar import PORT
 
 pytestmark = pytest.mark.slow
 
@@ -29,7 +28,7 @@ def test_a_dead_server_raises_each_alert_once_although_the_cluster_removes_it(
             pytest.skip(f"{program} is not on PATH")
     with Receiver() as receiver, Cluster(system, server.variants[0], tmp_path) as cluster:
         watch = Watch(
-            {"": [f"{sidecar.host}:{PORT}" for sidecar in cluster.sidecars]},
+            {"": [sidecar.address for sidecar in cluster.sidecars]},
             accelerated_rules(tmp_path, SPEED),
             interval="2s",
             alertmanager=alertmanager_config(receiver.url, SPEED),

@@ -11,18 +11,17 @@ import sys
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
-from types import TracebackType
-from typing import Final, Self
+from typing import Final
 
 import pytest
 from msgspec import Struct
 
 from raft_exporter.cluster.states import State
-from raft_exporter.demo.cluster import Process, until
+from raft_exporter.demo.cluster import Process, ProcessGroup, until
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.cluster_view import ClusterView
 from raft_exporter.web.client import SidecarClient
-from tests.chaos.network import NamespaceThread, Network
+from tests.harness.network import NamespaceThread, Network
 
 pytestmark = pytest.mark.slow
 
@@ -91,7 +90,7 @@ COMMANDS: Final = dict(
 (TELEMETRY,) = re.findall(r"^```yaml\n(node:\n  heartbeat_timeout:.*?)^```$", PAGE, re.MULTILINE | re.DOTALL)
 
 
-class Cluster:
+class Cluster(ProcessGroup):
     """Three servers, and a sidecar next to each with the documented flags."""
 
     def __init__(self, program: str, network: Network, home: Path) -> None:
@@ -112,16 +111,12 @@ class Cluster:
             server = SERVERS[program](own, self.members, home / own.id)
             self.servers.append(Process(own.id, network.command(host, server), home / f"{own.id}.log"))
 
-    def __enter__(self) -> Self:
-        for process in (*self.servers, *self._sidecars):
-            process.start()
-        return self
+    @property
+    def processes(self) -> Sequence[Process]:
+        return [*self._sidecars, *self.servers]
 
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
-        for process in (*self._sidecars, *self.servers):
-            process.stop()
+    def stop(self) -> None:
+        super().stop()
         for thread in self._inside:
             thread.close()
 

@@ -15,7 +15,10 @@ from raft_exporter.health.checks.check import Check
 from raft_exporter.health.checks.members import PEER_FLAPPING
 from raft_exporter.health.checks.quorum import LEADER_STALLED, NO_LEADER, QUORUM_LOST
 from raft_exporter.runtime.errors import DemoError
-from tests.systems.bounds import BUSY, LEADER_WITHIN, ONLINE_WITHIN, PATIENCE
+from tests.harness import expected_states
+from tests.harness.expected_states import World
+from tests.harness.faults import Fault, Kind
+from tests.systems.bounds import BUSY, LEADER_WITHIN, ONLINE_WITHIN, PATIENCE, SLACK
 from tests.systems.cluster import PATIENCE as CLUSTER_PATIENCE
 from tests.systems.cluster import Cluster
 from tests.systems.finding import Condition, FalseReport, Finding, Observation, Show
@@ -83,7 +86,7 @@ class Watch:
 
         until(f"{self.event}: {', '.join(each.name for each in servers)} work", all_serve, CLUSTER_PATIENCE)
         for server in servers:
-            self.expect_state(server, since[server], ONLINE_WITHIN, State.ONLINE)
+            self.expect_state(server, since[server])
 
     def expect_healthy(self, since: float | None = None, within: float = ONLINE_WITHIN) -> None:
         """Wait until the cluster is healthy, and expect all sidecars to report that."""
@@ -104,8 +107,14 @@ class Watch:
             condition=lambda reported: not reported.differences(expected),
         )
 
-    def expect_state(self, server: Server, since: float, within: float, *states: State) -> None:
-        """Expect all sidecars to report the server in one of these states."""
+    def expect_state(self, server: Server, since: float, *kinds: Kind) -> None:
+        """Expect all sidecars to report the state that follows from these faults of the server."""
+        hosts = [each.host for each in self.cluster.servers]
+        world = World([Fault(kind, server.host, "", since) for kind in kinds], since, hosts)
+        right = expected_states.expected(
+            world, next(each for each in hosts if each != server.host), server.host
+        )
+        states, within = right.states, right.within + SLACK
         self.expect(
             f"{server.name} {' or '.join(states)}",
             since,

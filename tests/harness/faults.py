@@ -1,4 +1,4 @@
-"""The faults of a campaign, and the schedule that a seed defines."""
+"""The kinds of faults, and the schedule of a campaign that a seed defines."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from tests.chaos.ground_truth import NODES
+NODES: Final = ("n1", "n2", "n3", "n4", "n5")
 
 
 class Kind(StrEnum):

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.chaos.expected_states import ABSENT, ANY, NOT_OFFLINE, World, expected
-from tests.chaos.faults import Fault, Kind
+from tests.harness.expected_states import ABSENT, ANY, NOT_OFFLINE, World, expected
+from tests.harness.faults import Fault, Kind
 
 
 def states(reporter: str, member: str, *faults: tuple[Kind, str, str], age: float = 1.0) -> frozenset[str]:

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.chaos import stepped_clock
+from tests.harness import stepped_clock
 
 
 def test_a_step_changes_only_the_wall_clock_of_the_process(

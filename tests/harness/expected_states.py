@@ -1,20 +1,19 @@
 """What a sidecar must report about a member while a set of faults is active.
 
-The rules follow docs/development/architecture.md, for HeartbeatTimeout 1 s. A sidecar need not report what it
-can't know.
+The tests of real clusters, the campaign and the simulation all use :func:`true_states`. :func:`expected` adds
+how soon a real sidecar must report it, and what it can't know. Times are for a HeartbeatTimeout of 1 s.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import Final
 
 from msgspec import Struct
 
 from raft_exporter.cluster.states import State
 from raft_exporter.cluster.thresholds import Thresholds
-from tests.chaos.faults import SIDECAR_FAULTS, Fault, Kind
-from tests.chaos.ground_truth import NODES
+from tests.harness.faults import NODES, SIDECAR_FAULTS, Fault, Kind
 
 ABSENT: Final = "absent"
 """The sidecar does not list the member."""
@@ -39,7 +38,6 @@ _CONTINUED: Final = 1.5
 
 Until then, hashicorp/raft counts a heartbeat that has waited as a new contact.
 """
-_CONFIRMATIONS: Final = (len(NODES) - 1) // 2
 
 
 class Expected(Struct, frozen=True):
@@ -52,7 +50,8 @@ class Expected(Struct, frozen=True):
 class World:
     """The true state of the cluster at a monotonic time."""
 
-    def __init__(self, faults: Iterable[Fault], at: float) -> None:
+    def __init__(self, faults: Iterable[Fault], at: float, nodes: Sequence[str] = NODES) -> None:
+        self.nodes = nodes
         past = [fault for fault in faults if fault.began <= at]
         active = [fault for fault in past if at < fault.ended]
         self.had_removal = any(fault.kind is Kind.REMOVAL for fault in past)
@@ -74,7 +73,7 @@ class World:
             for fault in past
             if fault.kind in _PAUSES and fault.ended <= at < fault.ended + _CONTINUED
         }
-        self.voters = [each for each in NODES if not self.has(each, Kind.REMOVAL)]
+        self.voters = [each for each in self.nodes if not self.has(each, Kind.REMOVAL)]
         self.quorum = len(self.voters) // 2 + 1
 
     def has(self, host: str, *kinds: Kind) -> bool:
@@ -107,7 +106,7 @@ class World:
         """Return the hosts whose reports about the member reach the reporter, and are credible."""
         return [
             each
-            for each in NODES
+            for each in self.nodes
             if each not in {reporter, member}
             and self.linked(each, reporter)
             and not self.isolated(each)
@@ -122,7 +121,7 @@ class World:
         """Return whether a majority of healthy nodes can commit entries."""
         healthy = [
             each
-            for each in NODES
+            for each in self.nodes
             if not self.isolated(each)
             and not self.dead(each)
             and not self.has(each, Kind.FREEZE, Kind.HUNG_STORE, Kind.REJECTED_PORT, Kind.REMOVAL)
@@ -132,6 +131,14 @@ class World:
     def long_frozen(self, host: str) -> bool:
         """Return whether the process has been frozen for so long that it may be offline."""
         return self._at >= self._began.get((Kind.FREEZE, host), self._at) + _LONG_FREEZE
+
+    def condition(self, host: str) -> frozenset[State]:
+        """Return the state of a member for a sidecar that reaches its host."""
+        if self.dead(host):
+            return frozenset({State.OFFLINE})
+        if self.long_frozen(host):
+            return frozenset({State.STALLED, State.OFFLINE})
+        return frozenset({State.STALLED if self.has(host, *_PAUSES) else State.ONLINE})
 
     def has_continued(self, host: str) -> bool:
         """Return whether the process was paused until a moment ago."""
@@ -150,6 +157,18 @@ def changes(faults: Iterable[Fault]) -> set[float]:
     return times
 
 
+def true_states(world: World, reporter: str, member: str) -> frozenset[State]:
+    """Return the states that are right for the sidecar of ``reporter``, once the faults have lasted."""
+    condition = world.condition(member)
+    if world.linked(reporter, member):
+        return condition
+    if world.isolated(reporter):
+        return condition & {State.OFFLINE} | {State.UNKNOWN}
+    if not world.reported_by_another(reporter, member):
+        return frozenset({State.OFFLINE})
+    return frozenset({State.ASYMMETRIC}) if State.ONLINE in condition else condition
+
+
 def expected(world: World, reporter: str, member: str) -> Expected:
     """Return what the sidecar of ``reporter`` must report about ``member``."""
     unsure = Expected(ANY if _may_be_offline(world, reporter, member) else NOT_OFFLINE, _ONLINE)
@@ -157,12 +176,10 @@ def expected(world: World, reporter: str, member: str) -> Expected:
         return unsure
     if world.has(member, Kind.REMOVAL):
         return _removed(world, reporter, member)
-    if world.linked(reporter, member):
-        found = _reached(world, reporter, member)
-    else:
-        found = _not_reached(world, reporter, member)
-    if found is None or (world.isolated(reporter) and world.had_removal):
+    within = (_reached if world.linked(reporter, member) else _not_reached)(world, reporter, member)
+    if within is None or (world.isolated(reporter) and world.had_removal):
         return unsure  # an isolated node may not know that a removed member was added again
+    found = Expected(true_states(world, reporter, member), within)
     if world.has(reporter, Kind.LOSS) or world.has(member, Kind.LOSS, Kind.SLOW_CPU):
         if found.states & {State.ONLINE, State.ASYMMETRIC}:
             return unsure
@@ -200,33 +217,33 @@ def _may_be_offline(world: World, reporter: str, member: str) -> bool:
     )
 
 
-def _reached(world: World, reporter: str, member: str) -> Expected | None:
+def _reached(world: World, reporter: str, member: str) -> float | None:
+    """Return the seconds until the sidecar knows the true state, or None if it need not know it."""
     if world.dead(member):
-        return Expected(frozenset({State.OFFLINE}), _REFUSED)
+        return _REFUSED
     if reporter != member and (world.isolated(reporter) or world.has(member, Kind.REJECTED_PORT)):
         return None
     if world.has(member, Kind.FREEZE):
-        states = {State.STALLED, State.OFFLINE} if world.long_frozen(member) else {State.STALLED}
-        return Expected(frozenset(states), _STALLED)
+        return _STALLED
     if world.has(member, Kind.HUNG_STORE):
         # Without new entries, the node does not use its store, and does not hang.
         writes = world.commits() and not (
             world.isolated(member) or world.broken_link(member) or world.has(member, Kind.REJECTED_PORT)
         )
-        return Expected(frozenset({State.STALLED}), _STALLED + 1) if writes else None
-    return Expected(frozenset({State.ONLINE}), _ONLINE)
+        return _STALLED + 1 if writes else None
+    return _ONLINE
 
 
-def _not_reached(world: World, reporter: str, member: str) -> Expected | None:
+def _not_reached(world: World, reporter: str, member: str) -> float | None:
     if world.has_continued(reporter):
         return None
     if world.has(member, Kind.REJECTED_PORT):
         return None  # if the link is cut in one direction only, the refusals still arrive
     if world.isolated(reporter):
-        return None if world.dead(member) else Expected(frozenset({State.UNKNOWN}), _ISOLATED)
+        return None if world.dead(member) else _ISOLATED
     if world.has(member, Kind.FREEZE, Kind.HUNG_STORE) and not world.isolated(member):
         return None
     if world.dead(member) or not world.reported_by_another(reporter, member):
-        confirmed = len(world.others(reporter, member)) >= _CONFIRMATIONS
-        return Expected(frozenset({State.OFFLINE}), _SILENT if confirmed else _THRESHOLDS.alone_after)
-    return Expected(frozenset({State.ASYMMETRIC}), _SILENT)
+        confirmed = len(world.others(reporter, member)) >= (len(world.nodes) - 1) // 2
+        return _SILENT if confirmed else _THRESHOLDS.alone_after
+    return _SILENT

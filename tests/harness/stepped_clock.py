@@ -1,4 +1,4 @@
-"""Runs raft-exporter with a wall clock that can be stepped: ``-m tests.chaos.stepped_clock FILE ARGS...``.
+"""Runs raft-exporter with a wall clock that can be stepped: ``-m tests.harness.stepped_clock FILE ARGS...``.
 
 FILE contains the difference from the clock of the machine, which does not change. A time namespace would not
 help: it has its own monotonic clock, but no wall clock.

@@ -16,8 +16,8 @@ from types import TracebackType
 from typing import Final, ParamSpec, Self, TypeVar
 
 from raft_exporter.demo.cluster import Process, until
-from tests.chaos import switch
-from tests.chaos.switch import Delay, Loss
+from tests.harness import switch
+from tests.harness.switch import Delay, Loss
 
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
@@ -118,11 +118,6 @@ class Network:
     def host_name(host: int) -> str:
         """Return the name of a host for :meth:`set_names`."""
         return f"host{host}.example"
-
-    def drop_ratio(self) -> float:
-        """Return the share of frames dropped since the last change."""
-        forwarded, dropped = self._set_loss(self._loss)
-        return dropped / max(forwarded + dropped, 1)
 
     def links(self) -> list[tuple[int, int]]:
         """Return all links."""

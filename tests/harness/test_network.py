@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.chaos.network import NamespaceThread, Network
+from tests.harness.network import NamespaceThread, Network
 
 pytestmark = pytest.mark.slow
 
