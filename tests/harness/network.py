@@ -94,11 +94,11 @@ class Network:
 
     def drop(self, links: Iterable[tuple[int, int]], share: float = 1.0) -> None:
         """Drop this share of the frames on these links. Earlier losses remain. OSError if it fails."""
-        self._set_loss(self._loss | dict.fromkeys(links, share))
+        self.set_faults(self._loss | dict.fromkeys(links, share), {}, {})
 
     def heal(self) -> None:
         """End all faults."""
-        self._set_loss({})
+        self.set_faults({}, {}, {})
 
     def set_faults(self, loss: Loss, delay: Delay, rejected: Mapping[int, int]) -> None:
         """Replace all faults. ``rejected`` is the rejected TCP port by host. OSError if it fails."""
@@ -126,11 +126,6 @@ class Network:
     def links_across(self, side: Collection[int]) -> list[tuple[int, int]]:
         """Return all links, in both directions, between the hosts of one side and the others."""
         return [(a, b) for a, b in self.links() if (a in side) != (b in side)]
-
-    def _set_loss(self, loss: Loss) -> tuple[int, int]:
-        counts = switch.send_command(self._control, loss)
-        self._loss = loss
-        return counts
 
     def _make(self) -> None:
         self._run("netns", "add", self._switch_namespace)

@@ -54,7 +54,6 @@ class Switch:
         self._delayed: list[tuple[float, int, int, bytes]] = []
         """The time to send, a serial number, the target and the frame, as a heap."""
         self._serial = itertools.count()
-        self._forwarded = self._dropped = 0
         self._random = random.Random(seed)
         self._ports = {number: _raw_socket(name) for number, name in enumerate(ports, 1)}
         self._frame = bytearray(1 << 17)
@@ -88,8 +87,7 @@ class Switch:
             self.loss = {(source, target): each for source, target, each in loss}
             self.delay = {(source, target): each for source, target, each in delay}
             self.rejected = dict(rejected)
-            lines.write(json.dumps([self._forwarded, self._dropped]).encode() + b"\n")
-            self._forwarded = self._dropped = 0
+            lines.write(b"ok\n")
 
     def _forward(self, source: int) -> None:
         port, frame = self._ports[source], memoryview(self._frame)
@@ -105,9 +103,7 @@ class Switch:
     def _forward_to(self, source: int, to: int, frame: memoryview) -> None:
         loss, delay = self.loss.get((source, to), 0.0), self.delay.get((source, to), 0.0)
         if loss and self._random.random() < loss:
-            self._dropped += 1
             return
-        self._forwarded += 1
         if to in self.rejected and _is_for_port(frame, self.rejected[to]):
             self._send(source, reset(frame))
         elif delay:
@@ -166,11 +162,8 @@ def send_command(
     delay: Delay | None = None,
     rejected: dict[int, int] | None = None,
     patience: float = 10.0,
-) -> tuple[int, int]:
-    """Replace all faults. ``rejected`` is the rejected TCP port by host. OSError if there is no answer.
-
-    Returns the numbers of frames that were forwarded and dropped since the last command.
-    """
+) -> None:
+    """Replace all faults. ``rejected`` is the rejected TCP port by host. OSError if there is no answer."""
     with socket.socket(socket.AF_UNIX) as command:
         command.settimeout(patience)
         command.connect(str(control))
@@ -181,8 +174,6 @@ def send_command(
             answer = lines.readline()
     if not answer:
         raise OSError("the switch did not answer")
-    forwarded, dropped = json.loads(answer)
-    return forwarded, dropped
 
 
 def _raw_socket(interface: str) -> socket.socket:
