@@ -263,6 +263,7 @@ class Sidecar:
         began, ended = self.health.update(self.state, now, self._status())
         self._evidence.add_detection(now)
         self._events.record_states(transitions, now)
+        self._events.record_leader(self.state, now)
         names = self.state.names() if began or ended else {}
         self._events.raised(began, names)
         self._events.cleared(ended, names, now)

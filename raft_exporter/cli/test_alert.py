@@ -36,12 +36,13 @@ class _Server:
     """Prometheus or Alertmanager at the base URL ``url``."""
 
     def __init__(self, url: str) -> None:
-        self.url = url.rstrip("/")
+        self._with_password = url.rstrip("/")
+        self.url = re.sub(r"[^/]*@", "", self._with_password)
 
     def text(self, path: str, **query: str) -> str:
         """Return the body of the answer to a GET request; ClientError if there is none."""
         try:
-            answer = requests.get(f"{self.url}{path}", params=query, timeout=_TIMEOUT)
+            answer = requests.get(f"{self._with_password}{path}", params=query, timeout=_TIMEOUT)
         except requests.RequestException as error:
             raise ClientError(f"{self.url}: {cause_of(error)}") from error
         if answer.status_code != 200:
@@ -162,18 +163,20 @@ def _follow(
         lambda: f"Alertmanager does not receive it. See {monitoring.url}/status and its log",
     )
 
-    def receivers() -> list[str]:
+    def is_suppressed() -> bool:
+        return any(alert["status"]["state"] == "suppressed" for alert in manager.alerts())
+
+    def is_accepted() -> bool:
+        # The counters are those of all alerts. A request for another one must not hide a failure.
         sent, failed = manager.requests()
-        new = {each: sent[each] - before[0][each] - (failed[each] - before[1][each]) for each in sent}
-        return [each for each, number in new.items() if number > 0]
+        return bool(sent - before[0]) and not failed - before[1] and not is_suppressed()
 
     def why_no_receiver() -> str:
-        for alert in manager.alerts():
-            if alert["status"]["state"] == "suppressed":
-                return f"a silence or another alert suppresses it. See {manager.url}/#/alerts"
+        if is_suppressed():
+            return f"a silence or another alert suppresses it. See {manager.url}/#/alerts"
         failing = manager.requests()[1] - before[1]
         if failing:
             return f"the receiver fails ({', '.join(failing)}). See the log of Alertmanager"
         return "Alertmanager sends no notification. Check the routes and receivers in its configuration"
 
-    journey.arrives("the receiver accepted a notification", receivers, why_no_receiver)
+    journey.arrives("the receiver accepted a notification", is_accepted, why_no_receiver)

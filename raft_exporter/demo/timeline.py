@@ -51,7 +51,7 @@ def from_sidecar(node: str, events: Iterable[Event]) -> Iterator[Report]:
     for event in events:
         if event.kind is EntryKind.STATE:
             text = f"{event.peer} is {event.after} ({event.reason}), was {event.before}"
-            yield Report(event.at, f"sidecar of {node}", text)
+            yield Report(event.at, f"sidecar of {node}", event.text if event.leads else text)
 
 
 def from_alertmanager(notifications: Iterable[Notification]) -> Iterator[Report]:

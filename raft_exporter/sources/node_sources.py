@@ -21,7 +21,7 @@ from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.watched_files import state_of
 from raft_exporter.sources.node_api.client import TokenFile, socket_of
 from raft_exporter.sources.node_api.finder import Finder
-from raft_exporter.sources.node_api.registry import headers_of
+from raft_exporter.sources.node_api.registry import headers_of, tls_of
 from raft_exporter.sources.node_api.source import SOURCE as API
 from raft_exporter.sources.node_api.source import ApiTiming, NodeSource
 from raft_exporter.sources.observer.source import SOURCE as OBSERVER
@@ -92,7 +92,7 @@ class NodeSources:
 
     async def apply(self, config: Config) -> None:
         """Start the HTTP clients, or restart them if the HeartbeatTimeout or a TLS file has changed."""
-        use = config.node.heartbeat_timeout, state_of(config.node.api.tls.files)
+        use = config.node.heartbeat_timeout, state_of(tls_of(config.node.api).files)
         if use != self._clients_use:
             self._clients_use = use
             await self._stop_clients()
@@ -168,10 +168,10 @@ class NodeSources:
 
     def _start_clients(self, config: Config) -> None:
         node = self._found or config.node
-        api, prometheus = node.api, config.telemetry.prometheus
+        api, prometheus = replace(node.api, tls=tls_of(node.api)), config.telemetry.prometheus
         if api.url is not None:
             self._api = NodeSource(
-                replace(node, heartbeat_timeout=config.node.heartbeat_timeout),
+                replace(node, api=api, heartbeat_timeout=config.node.heartbeat_timeout),
                 self._session(socket_of(api.url)),
                 timing=lambda: ApiTiming.of(self._state.thresholds.unit, api),
                 take=self._take_from_api,

@@ -6,13 +6,18 @@ import logging
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Final
 
+from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.member import Transition
 from raft_exporter.cluster.override import Override
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import State
 from raft_exporter.health.checks.check import Problem
 from raft_exporter.runtime.logs import event
 from raft_exporter.storage.events import Entry, EntryKind, EventLog, evidence_ages
 
 _log = logging.getLogger(__name__)
+
+_FAILED: Final = {State.SUSPECT, State.STALLED, State.OFFLINE}
 
 _MESSAGES: Final = {
     EntryKind.STARTED: "started",
@@ -38,6 +43,8 @@ class EventRecorder:
         self.log = log
         self._wall = wall
         self._store = store
+        self._leader: str | None = None
+        self._leaderless_since: float | None = None
 
     def record(self, kind: EntryKind) -> None:
         """Record an event of this node: it started, is isolated, or is no longer isolated."""
@@ -46,6 +53,28 @@ class EventRecorder:
     def record_states(self, transitions: Sequence[Transition], now: float) -> None:
         """Record state changes of members at the observed time ``now``."""
         self._record([self._of(transition, now) for transition in transitions])
+
+    def record_leader(self, state: ClusterState, now: float) -> None:
+        """Record a new leader, if there is one at the observed time ``now``."""
+        leader, since = leadership(state, now), self._leaderless_since
+        member = state.members.get(leader.id or "")
+        if member is not None and leader.id != self._leader:
+            if self._leader is not None:
+                entry = self._entry(
+                    EntryKind.STATE,
+                    peer=leader.id,
+                    name=member.server.name or None,
+                    before=member.detected.state,
+                    after=member.detected.state,
+                    reason=member.detected.reason,
+                    before_for=max(now - member.detected.since, 0.0),
+                    leads=True,
+                    leaderless_for=None if since is None else now - since,
+                )
+                self._record([entry])
+            self._leader, since = leader.id, None
+        missing = leader.exists is False or (member is not None and member.detected.state in _FAILED)
+        self._leaderless_since = (since or now) if missing and not state.isolated else None
 
     def raised(self, problems: Iterable[Problem], names: Mapping[str, str]) -> None:
         """Record that health checks became active. ``names`` are those of the members by id."""
@@ -98,7 +127,8 @@ class EventRecorder:
     def _record(self, entries: Sequence[Entry]) -> None:
         added = [self.log.add(entry) for entry in entries]
         for entry in added:
-            event(_log, logging.INFO, _MESSAGES[entry.kind], exc_info=None, **_log_fields(entry))
+            message = "new leader" if entry.leads else _MESSAGES[entry.kind]
+            event(_log, logging.INFO, message, exc_info=None, **_log_fields(entry))
         if added:
             self._store(added)
 

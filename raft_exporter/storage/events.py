@@ -56,6 +56,10 @@ class Entry(Struct, frozen=True, omit_defaults=True):
     """The name of the health check."""
     summary: str | None = None
     """The summary of the health check."""
+    leads: bool = False
+    """The member is the new leader. The kind is ``state``, because released clients refuse unknown kinds."""
+    leaderless_for: float | None = None
+    """For how many seconds before that this node had no leader that worked."""
 
 
 class EventLog:

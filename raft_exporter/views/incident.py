@@ -51,7 +51,7 @@ class Moment(Struct):
 
 def _facts(event: Event) -> tuple[object, ...]:
     override = event.override and (event.override.peer, event.override.set_at)
-    return event.kind, event.peer, event.after, event.check, override
+    return event.kind, event.peer, event.leads or event.after, event.check, override
 
 
 def timeline(events: Mapping[str, Sequence[Event]], since: float) -> list[Moment]:
@@ -94,15 +94,16 @@ def active(events: Sequence[Event], until: float) -> Iterator[Period]:
     yield from (Period(each, (each.at, until)) for each in began.values())
 
 
-def blocked(periods: Mapping[str, Sequence[Period]]) -> list[Span]:
+def blocked(events: Mapping[str, Sequence[Event]], until: float) -> list[Span]:
     """Return when the cluster accepted no writes, as most sidecars detected it, or the only one that can."""
     alone, changes = [], []
-    for own in periods.values():
-        stops = [each for each in own if each.raised.check in _BLOCKING]
+    for own in events.values():
+        stops = [each for each in active(own, until) if each.raised.check in _BLOCKING]
+        elections = [(each.at - each.leaderless_for, each.at) for each in own if each.leaderless_for]
         alone += [each.span for each in stops if each.raised.check in _ONE_SIDECAR]
-        for start, end in union([each.span for each in stops]):
+        for start, end in union([each.span for each in stops] + elections):
             changes += [(start, 1), (end, -1)]
-    agreed, count, majority = [], 0, len(periods) // 2 + 1
+    agreed, count, majority = [], 0, len(events) // 2 + 1
     for at, change in sorted(changes):
         if change > 0 and count + change == majority:
             began = at
@@ -148,7 +149,7 @@ def _lines(
     yield "## Impact"
     yield ""
     periods = {reporter: tuple(active(own, until)) for reporter, own in events.items()}
-    spans = [span for span in blocked(periods) if span[1] >= since]
+    spans = [span for span in blocked(events, until) if span[1] >= since]
     if spans:
         total = sum(end - start for start, end in spans)
         yield f"Writes were blocked for at least {duration(total)}:"
@@ -158,7 +159,7 @@ def _lines(
     else:
         yield "Most sidecars did not detect that writes were blocked."
     yield ""
-    yield "The sidecars do not detect pauses of a few seconds, such as an election."
+    yield "The sidecars do not detect pauses of a few seconds under the same leader."
     yield ""
     yield from _still_active(health)
     yield "## Problems"

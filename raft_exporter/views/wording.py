@@ -107,18 +107,19 @@ def sentence(entry: Entry) -> str:
     # The time of a recovering member is that since it went offline.
     before = "down" if entry.before is State.RECOVERING else entry.before
     was = f" (was {before} for {duration(entry.before_for)})" if before is not None else ""
-    if entry.kind in _NODE_EVENTS:
-        return _NODE_EVENTS[entry.kind]
     match entry.kind:
         case EntryKind.JOINED:
             return f"{name} joined the cluster"
         case EntryKind.LEFT:
             return f"{name} left the cluster{was}"
+        case EntryKind.STATE if entry.leads:
+            pause = f", after {duration(entry.leaderless_for)} without one" if entry.leaderless_for else ""
+            return f"{name} is the new leader{pause}"
         case EntryKind.STATE:
             why = f": {REASONS[entry.reason]}" if entry.reason is not None else ""
             return f"{name} is {entry.after}{why}{was}"
         case _:
-            return f"{name}: {entry.kind.replace('_', ' ')}"
+            return _NODE_EVENTS.get(entry.kind, f"{name}: {entry.kind.replace('_', ' ')}")
 
 
 def _override_event(kind: EntryKind, override: Override, peer: str) -> str:

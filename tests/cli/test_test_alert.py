@@ -61,7 +61,7 @@ class Way:
         return [{"status": {"state": self.status}}] if self.has(4) else []
 
     def metrics(self) -> str:
-        sent = 7 + (self.has(5) or (self.failed and self.active))
+        sent = 7 + self.has(5) + (self.failed and self.active)
         return REQUESTS.format("", sent) + REQUESTS.format("_failed", int(self.failed and self.active))
 
 
@@ -101,6 +101,9 @@ def test_each_stage_is_shown_when_it_has_the_alert(requests_mock: Mocker) -> Non
         ("rule", {"managers": []}, "Prometheus has no Alertmanager"),
         ("manager", {"status": "suppressed"}, "a silence or another alert suppresses it"),
         ("manager", {"failed": True}, "the receiver fails (webhook)"),
+        # Meanwhile, the notification of another alert succeeds.
+        ("receiver", {"status": "suppressed"}, "a silence or another alert suppresses it"),
+        ("receiver", {"failed": True}, "the receiver fails (webhook)"),
         ("manager", {}, "Alertmanager sends no notification"),
     ],
 )
@@ -126,3 +129,9 @@ def test_a_wrong_address_of_prometheus_is_named(requests_mock: Mocker) -> None:
     Way(requests_mock, "receiver")
     requests_mock.get(f"{PROMETHEUS}/api/v1/query", status_code=404)
     assert f"{PROMETHEUS}/api/v1/query: expected status 200, got 404" in run().stderr
+
+
+def test_the_password_in_a_url_is_sent_but_not_shown(requests_mock: Mocker) -> None:
+    requests_mock.get("http://ann:hush@prometheus/api/v1/query", status_code=403)
+    assert f"{PROMETHEUS}/api/v1/query: expected" in run("--prometheus", "http://ann:hush@prometheus").stderr
+    assert requests_mock.last_request.headers["Authorization"] == "Basic YW5uOmh1c2g="

@@ -130,7 +130,7 @@ class World:
 
     def long_frozen(self, host: str) -> bool:
         """Return whether the process has been frozen for so long that it may be offline."""
-        return self._at >= self._began.get((Kind.FREEZE, host), self._at) + _LONG_FREEZE
+        return self._at >= self._began.get((Kind.FREEZE, host), float("inf")) + _LONG_FREEZE
 
     def condition(self, host: str) -> frozenset[State]:
         """Return the state of a member for a sidecar that reaches its host."""

@@ -18,7 +18,7 @@ from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.sources.node_api.adapter import NO_CONFIG
 from raft_exporter.sources.node_api.client import Api, socket_of
 from raft_exporter.sources.node_api.hashicorp_agent import Agent
-from raft_exporter.sources.node_api.registry import SYSTEMS, adapter_of, detect, headers_of
+from raft_exporter.sources.node_api.registry import SYSTEMS, adapter_of, detect, headers_of, tls_of
 from raft_exporter.sources.tls import tls_context
 
 _TIMEOUT: Final = 1.0
@@ -52,11 +52,13 @@ class Finder:
         ``stored_id`` is the id of the node whose state is stored. Another server is not this node.
         """
         systems = SYSTEMS.values()
-        named = {each.url: each.tls for system in systems for each in system.variables if each.url}
-        usual = {f"http://127.0.0.1:{system.api_port}": TlsConfig() for system in systems}
+        named = [each.url for system in systems for each in system.variables if each.url]
+        usual = [f"http://127.0.0.1:{system.api_port}" for system in systems]
+        secure = [url.replace("http:", "https:") for url in usual]
+        tls = {url: tls_of(replace(node.api, url=url)) for url in named + usual + secure}
         self.hint = ""
-        for places in (named, usual):
-            asked = await asyncio.gather(*(self._ask(url, tls) for url, tls in places.items()))
+        for urls in (named, usual + [url for url in secure if tls[url] != TlsConfig()]):
+            asked = await asyncio.gather(*(self._ask(url, tls[url]) for url in dict.fromkeys(urls)))
             found = [each for each in asked if each is not None and each.id in {stored_id or each.id, None}]
             if len(found) == 1:
                 (server,), self.hint = found, ""

@@ -12,10 +12,11 @@ from __future__ import annotations
 
 from importlib import import_module
 from typing import Final, get_args
+from urllib.parse import urlsplit
 
 from msgspec.json import Decoder
 
-from raft_exporter.config.schema import Kind, NodeConfig, System
+from raft_exporter.config.schema import ApiConfig, Kind, NodeConfig, System, TlsConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.node_api.adapter import Adapter, read
@@ -51,6 +52,20 @@ def headers_of(kind: Kind | None, token: Secret | None) -> dict[str, str]:
     """
     adapter = class_of(kind)
     return {} if kind is None else adapter.headers(token or adapter.environment_token())
+
+
+def tls_of(api: ApiConfig) -> TlsConfig:
+    """Return the TLS settings of an API: the configured ones, or else those of its system's variables.
+
+    Its kind, its URL or its port names the system. The variables of another system never apply.
+    """
+    if api.tls != TlsConfig() or api.url is None:
+        return api.tls
+    named = [each for each in SYSTEMS.values() if api.url in {variables.url for variables in each.variables}]
+    usual = [each for each in SYSTEMS.values() if each.api_port == urlsplit(api.url).port]
+    systems = [class_of(api.kind)] if api.kind else named or usual
+    found = (variables.tls for each in systems for variables in reversed(each.variables))
+    return next((each for each in found if each != api.tls), api.tls)
 
 
 def class_of(kind: str | None) -> type[Adapter]:

@@ -9,11 +9,11 @@ from typing import Any
 import aiohttp
 import pytest
 
-from raft_exporter.config.schema import NodeConfig, TlsConfig
+from raft_exporter.config.schema import ApiConfig, NodeConfig, TlsConfig
 from raft_exporter.demo.cluster import free_ports
 from raft_exporter.sources.node_api.consul import ConsulAdapter
 from raft_exporter.sources.node_api.finder import Finder
-from raft_exporter.sources.node_api.registry import SYSTEMS
+from raft_exporter.sources.node_api.registry import SYSTEMS, tls_of
 from raft_exporter.sources.node_api.rqlite import RqliteAdapter
 from raft_exporter.sources.node_api.vault import VaultAdapter
 from tests.sources.node_api import bodies
@@ -144,3 +144,22 @@ async def test_a_server_that_requires_tls_needs_its_url(monkeypatch: pytest.Monk
         found, hint = await search()
         assert found is None
         assert "begin the URL with https:" in hint
+
+
+@pytest.mark.parametrize(
+    ("api", "tls"),
+    [
+        (ApiConfig(url="https://127.0.0.1:8200"), TlsConfig(ca_file="vault.pem")),
+        (ApiConfig(url="https://127.0.0.1:9", kind="vault"), TlsConfig(ca_file="vault.pem")),
+        (ApiConfig(url="https://127.0.0.1:8501"), TlsConfig(verify=False)),
+        (ApiConfig(url="https://127.0.0.1:4646"), TlsConfig()),
+        (ApiConfig(url="https://127.0.0.1:9"), TlsConfig()),
+        (ApiConfig(url="https://127.0.0.1:8501", tls=TlsConfig(ca_file="own")), TlsConfig(ca_file="own")),
+    ],
+)
+def test_a_configured_url_uses_the_tls_variables_of_its_system_only(monkeypatch, api, tls):
+    monkeypatch.setattr(VaultAdapter, "api_port", 8200)
+    monkeypatch.setenv("VAULT_CACERT", "vault.pem")
+    monkeypatch.setenv("CONSUL_HTTP_ADDR", "https://127.0.0.1:8501")
+    monkeypatch.setenv("CONSUL_HTTP_SSL_VERIFY", "false")
+    assert tls_of(api) == tls

@@ -1,0 +1,43 @@
+"""New leaders in the event log, and the elections in the report of an incident."""
+
+import pytest
+
+from raft_exporter.cluster.evidence import NodeIdentity, NodeStatus, Role, Server
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.thresholds import Thresholds
+from raft_exporter.storage.event_recorder import EventRecorder
+from raft_exporter.storage.events import EventLog
+from raft_exporter.views.api_responses import Event
+from raft_exporter.views.incident import blocked
+
+
+def recorded(*leaders):
+    """Return the events if the node names a leader each second: "" for none, None if it can't tell."""
+    state = ClusterState(Thresholds.of(1.0), [Server(each, f"{each}:1") for each in ("n2", "n3")], 0.0)
+    state.take(NodeIdentity("n1", "n1:1"), 0.0)
+    recorder = EventRecorder(EventLog(10), lambda: state.node.status_at, lambda _: None)
+    for now, leader in enumerate(leaders, 1):
+        state.take(NodeStatus(role=Role.FOLLOWER, leader_id=leader), now)
+        recorder.record_leader(state, now)
+    return [Event.of(each) for each in recorder.log.after(0, 10)]
+
+
+@pytest.mark.parametrize(
+    ("leaders", "texts"),
+    [
+        (["n2", "n2"], []),
+        (["n2", "", "n2"], []),
+        (["n2", "n3", "n3"], ["n3 is the new leader"]),
+        (["n2", "", "", "n3"], ["n3 is the new leader, after 2.00s without one"]),
+        (["n2", "", "n2", "n3"], ["n3 is the new leader"]),
+        (["n2", "", None, "n3"], ["n3 is the new leader"]),
+    ],
+)
+def test_each_new_leader_is_one_event_of_a_kind_that_released_clients_read(leaders, texts):
+    assert [(each.kind, each.text) for each in recorded(*leaders)] == [("state", text) for text in texts]
+
+
+def test_an_election_blocks_the_writes_while_most_nodes_have_no_leader():
+    early, late = recorded("n2", "", "", "", "n3"), recorded("n2", "n2", "", "", "n3")
+    assert blocked({"n1": early, "n2": [], "n3": late}, 10) == [(3, 5)]
+    assert blocked({"n1": early, "n2": [], "n3": []}, 10) == []
