@@ -13,6 +13,7 @@ RUN python3 -m venv /build \
 COPY pyproject.toml README.md LICENSE ./
 COPY raft_exporter raft_exporter
 COPY rules/*.yml rules/
+COPY docs/alerts.md docs/
 COPY deploy/alertmanager deploy/alertmanager
 COPY deploy/examples/openbao/policy.hcl deploy/examples/openbao/
 COPY grafana/dashboards grafana/dashboards

@@ -149,7 +149,7 @@ groups:
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftreportersdisagree
 
       - alert: RaftOverrideActive
-        expr: max by (cluster, peer, state) (raft_peer_override) == 1
+        expr: max by (cluster, peer, state) (raft_peer_override_active)
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.peer }} has an override."
@@ -177,6 +177,10 @@ groups:
           (cluster_peer_name:raft_member:last and on (cluster, peer) cluster:raft_health_check:active)
           or on (cluster, peer)
           label_replace(group by (cluster, peer) (raft_peer_info), "name", "$1", "peer", "(.*)")
+
+      # The sidecars that have a vote, for queries of your own.
+      - record: instance:raft_voting_sidecar:group
+        expr: group by (cluster, job, instance) (raft_cluster_quorum > 0) unless instance:raft_voteless_sidecar:group
 
       - alert: RaftReporterMissing
         expr: >

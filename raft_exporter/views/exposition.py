@@ -12,6 +12,7 @@ from prometheus_client import CollectorRegistry, GCCollector, PlatformCollector,
 
 from raft_exporter import __version__
 from raft_exporter.cluster.evidence import ObservationKind, Outcome, Role, Suffrage, Timer
+from raft_exporter.cluster.override import IGNORE
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.config.reloader import Reloads
@@ -156,8 +157,12 @@ class Exposition:
                 for source, seconds in asdict(view.silence_seconds).items()
                 if seconds is not None
             ]
+            # Released alert rules need the 0: they count the lost voters that have no override.
+            rows[metrics.PEER_OVERRIDE].append(
+                ((peer, override.state), 1) if override else ((peer, IGNORE), 0)
+            )
             if override:
-                rows[metrics.PEER_OVERRIDE].append(((peer, override.state), 1))
+                rows[metrics.PEER_OVERRIDE_ACTIVE].append(((peer, override.state), 1))
                 rows[metrics.PEER_OVERRIDE_EXPIRY].append(((peer,), override.expires_at))
             rows[metrics.PEER_FLAPPING].append(((peer,), view.flapping))
             contact_age = member.contact_age(now)

@@ -272,7 +272,13 @@ PEER_FLAPPING: Final = Metric(
 PEER_OVERRIDE: Final = Metric(
     "raft_peer_override",
     _G,
-    "1 for the active override of the member: a state, or ignore. Without an override, there is no series.",
+    "1 for the active override of the member: a state, or ignore. Without an override, ignore is 0.",
+    ("peer", "state"),
+)
+PEER_OVERRIDE_ACTIVE: Final = Metric(
+    "raft_peer_override_active",
+    _G,
+    "The series of raft_peer_override that are 1. The alert rules read only these.",
     ("peer", "state"),
 )
 PEER_OVERRIDE_EXPIRY: Final = Metric(

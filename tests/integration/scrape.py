@@ -81,7 +81,10 @@ class Scrape:
 
     def probes(self, peers: Iterable[str]) -> dict[str, float]:
         """Return the number of completed Raft probes of each peer."""
-        return {peer: self.value("raft_peer_probes_total", peer=peer, probe="raft") for peer in peers}
+        return {
+            peer: sum(each.value for each in self.rows("raft_peer_probes_total", peer=peer, probe="raft"))
+            for peer in peers
+        }
 
     def names_with(self, text: str) -> set[str]:
         """Return the names of all metrics that have a label with this value."""

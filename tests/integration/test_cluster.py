@@ -70,7 +70,8 @@ def test_only_the_leader_counts_heartbeats_of_its_peers(cluster: Cluster) -> Non
 
     def counts(metrics: Scrape) -> dict[str, float]:
         for peer, total in metrics.by("peer", "raft_peer_heartbeats_total").items():
-            assert metrics.value("raft_peer_heartbeat_duration_seconds_count", peer=peer) == total
+            timed = metrics.rows("raft_peer_heartbeat_duration_seconds_count", peer=peer)
+            assert [each.value for each in timed] == ([total] if total else [])
         return metrics.by("peer", "raft_peer_heartbeats_total")
 
     before = counts(scrape(cluster.sidecars[leader]))

@@ -141,7 +141,7 @@ def dry_run(command: str, need: Need) -> str:
 @pytest.mark.parametrize("command", commands(MAKE))
 def test_make_has_the_target(command: str, need: Need) -> None:
     target = shlex.split(command)[1]
-    assert {"demo": "raft-exporter demo", "test": "-m pytest"}[target] in dry_run(command, need)
+    assert {"demo": "-m raft_exporter demo", "test": "-m pytest"}[target] in dry_run(command, need)
 
 
 @pytest.mark.parametrize(("command", "shown"), SAMPLES, ids=commands(SAMPLES))
@@ -154,7 +154,7 @@ def test_the_demo_prints_the_documented_output(
 ) -> None:
     for part in ("prometheus", "prometheus-alertmanager"):
         need(part, lambda name=part: shutil.which(name))  # type: ignore[misc]
-    flags = shlex.split(dry_run(command, need).splitlines()[-1])[2:]
+    flags = shlex.split(dry_run(command, need).splitlines()[-1])[4:]
     demo = Demo(tmp_path_factory.mktemp("demo"), *flags)  # a short path, for the Unix sockets
     demo.until("FAULT:")
     demo.until_all_report("stalled")

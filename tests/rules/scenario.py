@@ -113,9 +113,9 @@ class Cluster:
     def override(self, node: str, peer: str, start: int, expires: int, cleared: int | None = None) -> None:
         """Let one sidecar ignore a member until the override expires or is cleared."""
         end = cleared or expires
-        self.set(node, "raft_peer_override", {0: 0, start: 1, end: 0}, peer=peer, state="ignore")
+        self.set(node, "raft_peer_override_active", {start: 1, end: None}, peer=peer, state="ignore")
         expiry = "raft_peer_override_expiry_timestamp_seconds"
-        self.set(node, expiry, {0: 0, start: expires, end: 0}, peer=peer)
+        self.set(node, expiry, {start: expires, end: None}, peer=peer)
 
     def stop(self, node: str, outage: range) -> None:
         """Let a sidecar not answer Prometheus for some seconds."""

@@ -171,8 +171,8 @@ async def test_oversized_answers_of_members_use_little_memory(tmp_path: Path) ->
         try:
 
             def probed() -> bool:
-                counts = sidecar.until_ready().by("peer", "raft_peer_probes_total", probe="raft")
-                return len(counts) == MEMBERS and min(counts.values()) >= 3
+                counts = sidecar.until_ready().rows("raft_peer_probes_total", probe="raft")
+                return len(counts) == MEMBERS and min(each.value for each in counts) >= 3
 
             await asyncio.to_thread(until, "every member is probed", probed, PATIENCE)
             assert memory(sidecar.pid, "VmHWM") < SIDECAR + GROWTH

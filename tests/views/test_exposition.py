@@ -332,7 +332,7 @@ ONLY_WHEN_USED: Final = {
     "raft_health_check",
     "raft_health_check_since_timestamp_seconds",
     "raft_peer_heartbeat_duration_seconds",
-    "raft_peer_override",
+    "raft_peer_override_active",
     "raft_peer_override_expiry_timestamp_seconds",
     "raft_peer_probe_duration_seconds",
     "raft_peer_probe_failures_total",
