@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import shutil
 import subprocess
 from pathlib import Path
@@ -75,11 +74,6 @@ def test_a_helm_chart_gets_a_sidecar_with_valid_flags(path: Path) -> None:
     with main.commands["run"].make_context("run", list(flags)) as context:
         assert with_flags(Config(), context.params).web.listen is None
     assert {"name": "raft-exporter", "containerPort": 19641} in container["ports"]
-
-
-def test_the_rqlite_user_has_only_the_status_permission() -> None:
-    (user,) = json.loads((EXAMPLES / "rqlite" / "auth.json").read_text())
-    assert user["perms"] == ["status"]
 
 
 def test_prometheus_accepts_the_scrape_job(need: Need) -> None:

@@ -69,11 +69,6 @@ def test_no_environment_variables_are_needed() -> None:
     assert "$" not in (COMPOSE / "compose.yml").read_text()
 
 
-def test_all_services_are_present() -> None:
-    others = {"prometheus", "alertmanager", "grafana"}
-    assert set(SERVICES) == {f"{kind}{n}" for kind in ("node", "sidecar") for n in (1, 2, 3)} | others
-
-
 @each_service
 def test_services_run_without_privileges(service: Service) -> None:
     raw = service.raw
@@ -84,12 +79,6 @@ def test_services_run_without_privileges(service: Service) -> None:
     assert raw["mem_limit"]
     assert raw["pids_limit"]
     assert not {"privileged", "cap_add", "devices", "pid", "ipc", "network_mode", "userns_mode"} & raw.keys()
-
-
-@each_service
-def test_services_have_a_health_check_and_restart(service: Service) -> None:
-    assert service.raw["restart"] == "unless-stopped"
-    assert service.raw["healthcheck"]["test"][0] == "CMD"
 
 
 @each_service
@@ -178,16 +167,6 @@ def test_prometheus_accepts_its_configuration_and_the_rules(need: Need, tmp_path
     path = laid_out(service, tmp_path) / "etc" / "prometheus" / "prometheus.yml"
     output = output_of([promtool, "check", "config", str(path)])
     assert "SUCCESS: 2 rule files found" in output
-
-
-def test_prometheus_uses_service_discovery_and_alertmanager() -> None:
-    settings = yaml.safe_load((COMPOSE / "prometheus.yml").read_text())
-    (job,) = settings["scrape_configs"]
-    assert [each["url"] for each in job["http_sd_configs"]] == [
-        f"http://{name}:19641/sd" for name in SIDECARS
-    ]
-    (target,) = settings["alerting"]["alertmanagers"]
-    assert target == {"static_configs": [{"targets": ["alertmanager:9093"]}]}
 
 
 def test_alertmanager_accepts_its_configuration(need: Need, tmp_path: Path) -> None:

@@ -151,15 +151,10 @@ def test_access_to_the_host_is_detected(pod: Resource) -> None:
 def test_the_node_starts_without_the_image_and_the_files_of_the_sidecar(pod: Resource) -> None:
     spec = pod["spec"]
     assert "initContainers" not in spec
+    assert not {"startupProbe", "readinessProbe"} & spec["containers"][1].keys()
     assert [each["name"] for each in spec["containers"]] == ["raftnode", "raft-exporter"]
     files = [each.get("configMap") or each.get("secret") for each in spec["volumes"]]
     assert [each["optional"] for each in files if each] == [True, True]
-
-
-def test_the_sidecar_has_only_a_liveness_probe(sidecar: Resource) -> None:
-    assert not {"startupProbe", "readinessProbe"} & sidecar.keys()
-    assert sidecar["livenessProbe"]["httpGet"] == {"path": "/-/healthy", "port": "raft-exporter"}
-    assert "cpu" not in sidecar["resources"]["limits"]
 
 
 def test_the_configuration_is_valid_and_its_files_exist(

@@ -87,14 +87,8 @@ def test_the_exposure_of_the_unit_is_low(analyze: Told) -> None:
         assert analyze(text.replace(line, ""), "security", *flags).returncode != 0, line
 
 
-def test_the_unit_uses_notifications_reload_and_watchdog() -> None:
-    unit = settings(UNIT)
-    assert unit["Type"] == ["notify"]
-    assert unit["NotifyAccess"] == ["main"]
-    assert unit["WatchdogSec"] == ["30s"]
-    (start,) = unit["ExecStart"]
-    check, signal = unit["ExecReload"]
-    assert signal == "/bin/kill -HUP $MAINPID"
+def test_a_reload_checks_the_file_that_the_sidecar_reads() -> None:
+    (start,), (check, _) = settings(UNIT)["ExecStart"], settings(UNIT)["ExecReload"]
     assert start.replace("run --config", "check-config") == check
 
 

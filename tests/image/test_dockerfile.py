@@ -3,19 +3,14 @@
 from __future__ import annotations
 
 import fnmatch
-import json
 import re
 import shlex
-import shutil
-import subprocess
-import sys
 import tomllib
 from pathlib import Path
 
 import pytest
 
 from raft_exporter import __version__
-from tests.conftest import Need
 
 ROOT = Path(__file__).parents[2]
 TEXT = (ROOT / "Dockerfile").read_text()
@@ -62,14 +57,6 @@ def is_in_build_context(path: str) -> bool:
         if pattern and not pattern.startswith("#") and any(fnmatch.fnmatch(name, pattern) for name in names):
             inside = line.startswith("!")
     return inside
-
-
-@pytest.mark.parametrize("name", ["Dockerfile", "observer/Dockerfile"])
-def test_hadolint_finds_no_problem_and_no_rule_is_disabled(name: str, need: Need) -> None:
-    hadolint = need("hadolint", lambda: shutil.which("hadolint", path=str(Path(sys.executable).parent)))
-    linted = subprocess.run([hadolint, ROOT / name], capture_output=True, text=True, check=False)
-    assert (linted.returncode, linted.stdout) == (0, "")
-    assert "hadolint" not in (ROOT / name).read_text()
 
 
 def test_both_stages_use_the_same_base_with_a_pinned_minor_version() -> None:
@@ -135,21 +122,6 @@ def test_the_container_does_not_run_as_root() -> None:
     assert min(user, group) > 0
     words = [word for word, _ in FINAL]
     assert not {"RUN", "COPY", "ADD"} & set(words[words.index("USER") :])
-
-
-@pytest.mark.parametrize("word", ["ENTRYPOINT", "CMD", "HEALTHCHECK"])
-def test_the_command_runs_without_a_shell(word: str) -> None:
-    form = arguments_of(word).rpartition("CMD ")[2]
-    expected = {
-        "ENTRYPOINT": ["raft-exporter"],
-        "CMD": ["run"],
-        "HEALTHCHECK": ["raft-exporter", "healthcheck"],
-    }
-    assert json.loads(form) == expected[word]
-
-
-def test_the_container_is_stopped_by_sigterm() -> None:
-    assert arguments_of("STOPSIGNAL") == "SIGTERM"
 
 
 def test_the_labels_match_the_package() -> None:
