@@ -10,7 +10,6 @@ from pathlib import Path
 from typing import Any, Final
 
 from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Server, SidecarPaused, Suffrage
-from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.cluster.thresholds import Thresholds
@@ -19,7 +18,7 @@ from raft_exporter.config.protection import check_kept
 from raft_exporter.config.reloader import Reloader
 from raft_exporter.config.web_file import WebSettings
 from raft_exporter.health.health_checks import HealthChecks
-from raft_exporter.health.restart import RestartAdvice, restart_advice
+from raft_exporter.health.restart import restart_advice
 from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.runtime.logs import event, setup
 from raft_exporter.runtime.observed_clock import ObservedClock
@@ -32,7 +31,7 @@ from raft_exporter.sources.sidecars.peers import Peers
 from raft_exporter.sources.sidecars.trust import ReportTrust
 from raft_exporter.storage.database import Stored
 from raft_exporter.storage.event_recorder import EventRecorder
-from raft_exporter.storage.events import Entry, EntryKind, EventLog
+from raft_exporter.storage.events import EntryKind, EventLog
 from raft_exporter.storage.evidence_log import EvidenceLog
 from raft_exporter.storage.overrides import OverrideService
 from raft_exporter.storage.store import MAX_EVENTS, Store
@@ -43,6 +42,7 @@ from raft_exporter.views.discovery import TargetGroup, target_groups
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.web.access import HTTP_REASONS, Access, token_from
 from raft_exporter.web.alertmanager import Alertmanager, alert
+from raft_exporter.web.api import Parts
 from raft_exporter.web.app import make_app
 from raft_exporter.web.server import FULL, WebServer
 
@@ -88,9 +88,9 @@ class Sidecar:
         self._store = Store(config.store, self._to_store, self._restore, self._wall)
         self._stored_node: str | None = None
         self._events = EventRecorder(EventLog(MAX_EVENTS), self._wall, self._store.append)
-        self._overrides = OverrideService(self.state, self._events, self._wall)
+        self.overrides = OverrideService(self.state, self._events, self._wall)
         self._access = Access(self._rejected)
-        self._peers = Peers(self.state, self._take, self._overrides.take, lambda: self._access.token)
+        self._peers = Peers(self.state, self._take, self.overrides.take, lambda: self._access.token)
         self._node = NodeSources(self.state, self._take, self._now, lambda: self._stored_node)
         self._probing = ProbeSource(self.state, self._take, lambda: self._node.kind)
         self._environment_token = token
@@ -161,49 +161,9 @@ class Sidecar:
         """Return the present state of the cluster."""
         return cluster_view(self.state, self._now(), self._wall(), self.health, self._node.kind)
 
-    def report(self) -> bytes | None:
-        """Return the body of this node's report, or None while the node's id is unknown."""
-        return self._peers.report(self._now(), self._overrides.entries(), self.health.own)
-
-    def events(self, after: int, limit: int, peer: str | None) -> Sequence[Entry]:
-        """Return the latest ``limit`` events after the event number ``after``, oldest first."""
-        return self._events.log.after(after, limit, peer)
-
-    def evidence(self) -> bytes:
-        """Return the evidence of the last 15 minutes as a gzip file of JSON lines."""
-        return self._evidence.export()
-
-    def overrides(self) -> Sequence[Override]:
-        """Return the active overrides."""
-        return list(self.state.overrides.values())
-
-    def configuration(self) -> Config:
-        """Return the configuration in use. It has the paths of secret files, but not their contents."""
-        return self._config
-
-    def test_alert(self, *, active: bool) -> None:
-        """Start or end the test alert. It also ends by itself."""
-        self._test_alert_until = self._real() + _TEST_ALERT_SECONDS if active else NEVER
-
-    def restart_advice(self, peer: str) -> RestartAdvice:
-        """Return whether a member may be restarted now."""
-        return restart_advice(self.state, self.health, peer, self._now())
-
     def targets(self) -> Sequence[TargetGroup] | None:
         """Return the sidecars of all members, or None while the members are unknown."""
         return target_groups(self.state, self._peers.urls())
-
-    async def set_override(
-        self, peer: str, state: str, seconds: float, author: str, reason: str, *, until_online: bool
-    ) -> tuple[Override, bool]:
-        """Set an override. Return it, and whether it is stored."""
-        override = self._overrides.set(peer, state, seconds, author, reason, until_online=until_online)
-        return override, await self._store.save()
-
-    async def clear_override(self, peer: str, author: str, reason: str) -> bool | None:
-        """Clear a member's override. Return whether that is stored, or None if there was no override."""
-        override = self._overrides.clear(peer, author, reason)
-        return None if override is None else await self._store.save()
 
     def checkup(self) -> Checkup:
         """Return the diagnostics of this sidecar."""
@@ -269,7 +229,7 @@ class Sidecar:
         self._events.cleared(ended, names, now)
         if self.state.isolated is not isolated:
             self._events.record(EntryKind.REJOINED if isolated else EntryKind.ISOLATED)
-        self._overrides.update(members_known=self.state.configuration is not None)
+        self.overrides.update(members_known=self.state.configuration is not None)
         self._probing.update()
         self._peers.update(now)
 
@@ -301,7 +261,7 @@ class Sidecar:
         if None not in {stored_node, self.state.node.id} and stored_node != self.state.node.id:
             event(_log, logging.WARNING, _FOREIGN, stored=stored_node, node=self.state.node.id)
             return
-        self._overrides.restore(stored.overrides)
+        self.overrides.restore(stored.overrides)
         if stored.memory is None:
             return
         self._stored_node = stored_node
@@ -314,14 +274,14 @@ class Sidecar:
     def _to_store(self) -> Stored:
         """Return the state to save. Without members, the stored ones are kept."""
         memory = self.state.remember(self._now()) if self.state.members else None
-        return Stored(memory, self._wall(), self._overrides.entries())
+        return Stored(memory, self._wall(), self.overrides.entries())
 
     def _check_stored_node(self, node: str) -> None:
         """Remove the stored overrides if they belong to another node. The state removes stored members."""
         stored, self._stored_node = self._stored_node, None
         if stored is not None and stored != node:
             event(_log, logging.WARNING, _FOREIGN, stored=stored, node=node)
-            self._overrides.forget()
+            self.overrides.forget()
 
     def _make_server(self) -> WebServer:
         exposition = Exposition(
@@ -337,8 +297,28 @@ class Sidecar:
         )
         for reason in (*HTTP_REASONS, FULL):
             self.state.inputs.rejected[_HTTP, reason] = 0
-        app = make_app(exposition.text, self.view, self.ready, self, self._access)
-        return WebServer(app, self._rejected)
+        parts = Parts(
+            metrics=exposition.text,
+            view=self.view,
+            ready=self.ready,
+            events=self._events.log,
+            overrides=self.overrides,
+            save=self._store.save,
+            report=lambda: self._peers.report(self._now(), self.overrides.entries(), self.health.own),
+            evidence=self._evidence.export,
+            checkup=self.checkup,
+            restart_advice=lambda peer: restart_advice(self.state, self.health, peer, self._now()),
+            configuration=lambda: self._config,
+            targets=self.targets,
+            test_alert=self._set_test_alert,
+            reload=self.reload,
+            wall=self._wall,
+        )
+        return WebServer(make_app(parts, self._access), self._rejected)
+
+    def _set_test_alert(self, active: bool) -> None:
+        """Start or end the test alert. It also ends by itself."""
+        self._test_alert_until = self._real() + _TEST_ALERT_SECONDS if active else NEVER
 
     def _rejected(self, reason: str) -> None:
         self.state.inputs.rejected[_HTTP, reason] += 1

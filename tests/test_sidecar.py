@@ -213,10 +213,10 @@ async def test_the_stored_state_of_another_node_is_not_restored(caplog: pytest.L
         wall = 4e9  # far in the future, so that the override has not expired
         override = Override(wall - 60, "n9", "offline", wall, "eve", "elsewhere", "n1")
         sidecar._restore(Stored(Memory("n9", (member,)), wall, (override,)))
-        assert not sidecar.overrides()
+        assert not sidecar.overrides.active()
         assert "the stored state is of another node" in caplog.text
         sidecar._restore(Stored(Memory("n1", (member,)), wall, (override,)))
-        assert list(sidecar.overrides()) == [override]
+        assert list(sidecar.overrides.active()) == [override]
 
 
 async def test_a_replay_of_the_served_evidence_gives_the_same_state() -> None:

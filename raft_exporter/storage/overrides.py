@@ -38,6 +38,10 @@ class OverrideService:
         """Return all overrides, including cleared ones, for the other sidecars and the database."""
         return self._overrides.entries()
 
+    def active(self) -> tuple[Override, ...]:
+        """Return the active overrides, in the order of the members' ids."""
+        return tuple(each for _, each in sorted(self._state.overrides.items()))
+
     def restore(self, entries: Iterable[Override]) -> None:
         """Merge stored overrides, without events."""
         self._overrides.merge(entries)

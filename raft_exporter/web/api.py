@@ -4,20 +4,20 @@ from __future__ import annotations
 
 import asyncio
 import re
-import time
-from collections.abc import Callable, Sequence
-from typing import Annotated, Final, Protocol
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Annotated, Final
 
 import msgspec
 from aiohttp import web
 from msgspec import Meta, Struct
 
-from raft_exporter.cluster.override import DEFAULT_SECONDS, FORCED, MAX_SECONDS, MAX_TEXT, Override
+from raft_exporter.cluster.override import DEFAULT_SECONDS, FORCED, MAX_SECONDS, MAX_TEXT
 from raft_exporter.config import Config
 from raft_exporter.config.types import is_text, one_line, shown
 from raft_exporter.health.restart import RestartAdvice
 from raft_exporter.runtime.errors import RaftExporterError
-from raft_exporter.storage.events import Entry
+from raft_exporter.storage.events import EventLog
+from raft_exporter.storage.overrides import OverrideService
 from raft_exporter.views.api_responses import (
     MAX_EVENTS,
     ActiveOverride,
@@ -45,46 +45,24 @@ _BODY_SECONDS: Final = 5.0
 """Seconds until the body of a request must be received."""
 
 
-class Operations(Protocol):
-    """The functions of the sidecar that the API uses."""
+class Parts(Struct, frozen=True, kw_only=True):
+    """The parts of the sidecar that the HTTP server uses."""
 
-    def report(self) -> bytes | None:
-        """Return the body of this node's report, or None while the node's id is unknown."""
-
-    def events(self, after: int, limit: int, peer: str | None) -> Sequence[Entry]:
-        """Return the latest ``limit`` events after the event number ``after``, oldest first."""
-
-    def evidence(self) -> bytes:
-        """Return the evidence of the last 15 minutes as a gzip file of JSON lines."""
-
-    def overrides(self) -> Sequence[Override]:
-        """Return the active overrides."""
-
-    def checkup(self) -> Checkup:
-        """Return the diagnostics of the sidecar."""
-
-    def restart_advice(self, peer: str) -> RestartAdvice:
-        """Return whether a member may be restarted now."""
-
-    def configuration(self) -> Config:
-        """Return the configuration of the sidecar."""
-
-    def test_alert(self, *, active: bool) -> None:
-        """Start or end the test alert."""
-
-    def targets(self) -> Sequence[TargetGroup] | None:
-        """Return the sidecars of all members, or None while the members are unknown."""
-
-    async def reload(self) -> Sequence[str]:
-        """Reload the configuration. Return the changed keys that need a restart."""
-
-    async def set_override(
-        self, peer: str, state: str, seconds: float, author: str, reason: str, *, until_online: bool
-    ) -> tuple[Override, bool]:
-        """Set an override. Return it, and whether it is stored."""
-
-    async def clear_override(self, peer: str, author: str, reason: str) -> bool | None:
-        """Clear a member's override. Return whether that is stored, or None if there was no override."""
+    metrics: Callable[..., str]
+    view: Callable[[], ClusterView]
+    ready: Callable[[], bool]
+    events: EventLog
+    overrides: OverrideService
+    save: Callable[[], Awaitable[bool]]
+    report: Callable[[], bytes | None]
+    evidence: Callable[[], bytes]
+    checkup: Callable[[], Checkup]
+    restart_advice: Callable[[str], RestartAdvice]
+    configuration: Callable[[], Config]
+    targets: Callable[[], Sequence[TargetGroup] | None]
+    test_alert: Callable[[bool], None]
+    reload: Callable[[], Awaitable[Sequence[str]]]
+    wall: Callable[[], float]
 
 
 LAST_NUMBER: Final = 2**63 - 1
@@ -111,21 +89,11 @@ class WantedOverride(Struct, forbid_unknown_fields=True):
 
 
 class Api:
-    """The request handlers. ``access`` authorizes changes, ``wall`` returns the Unix time."""
+    """The request handlers. ``access`` authorizes changes."""
 
-    def __init__(
-        self,
-        operations: Operations,
-        view: Callable[[], ClusterView],
-        ready: Callable[[], bool],
-        access: Access,
-        wall: Callable[[], float] = time.time,
-    ) -> None:
-        self._operations = operations
-        self._view = view
-        self._ready = ready
+    def __init__(self, parts: Parts, access: Access) -> None:
+        self._parts = parts
         self._access = access
-        self._wall = wall
 
     def routes(self) -> list[web.RouteDef]:
         """Return all routes of the API."""
@@ -154,38 +122,38 @@ class Api:
         return web.Response(text="ok\n")
 
     async def _is_ready(self, _: web.Request) -> web.Response:
-        if not self._ready():
+        if not self._parts.ready():
             raise web.HTTPServiceUnavailable(reason="waiting for the first evidence")
         return web.Response(text="ok\n")
 
     async def _reload(self, request: web.Request) -> web.Response:
         self._access.check_change(request)
         try:
-            keys = ", ".join(await self._operations.reload())
+            keys = ", ".join(await self._parts.reload())
         except RaftExporterError as error:
             raise web.HTTPUnprocessableEntity(reason=one_line(str(error))) from error
         return web.Response(text=f"ok, restart needed for: {keys}\n" if keys else "ok\n")
 
     async def _discovery(self, request: web.Request) -> web.Response:
-        groups = self._operations.targets()
+        groups = self._parts.targets()
         if groups is None:
             raise web.HTTPServiceUnavailable(reason="the members or their sidecars are not known yet")
         if not came_through_socket(request):  # the host of such a request is no address
-            own, config = self._view().node.id, self._operations.configuration()
+            own, config = self._parts.view().node.id, self._parts.configuration()
             groups = with_own_address(groups, own, config, f"{request.scheme}://{request.host}")
         return _json(groups)
 
     async def _report(self, _: web.Request) -> web.Response:
-        body = self._operations.report()
+        body = self._parts.report()
         if body is None:
             raise web.HTTPServiceUnavailable(reason="the id of the node is not known yet")
         return web.Response(body=body, content_type="application/json")
 
     async def _cluster(self, _: web.Request) -> web.Response:
-        return _json(self._view())
+        return _json(self._parts.view())
 
     async def _health(self, _: web.Request) -> web.Response:
-        return _json(self._view().health)
+        return _json(self._parts.view().health)
 
     async def _events(self, request: web.Request) -> web.Response:
         after = _number(request, "after", 0, 0, LAST_NUMBER)
@@ -193,40 +161,40 @@ class Api:
         peer = request.query.get("peer")
         if peer is not None:
             peer = self._find(peer) or peer  # the log also has events of members that left
-        entries = self._operations.events(after, limit, peer)
-        latest = self._operations.events(0, 1, None)
+        entries = self._parts.events.after(after, limit, peer)
+        latest = self._parts.events.after(0, 1, None)
         return _json(Events(tuple(map(Event.of, entries)), latest[-1].id if latest else 0))
 
     async def _evidence(self, _: web.Request) -> web.Response:
-        return web.Response(body=self._operations.evidence(), content_type="application/gzip")
+        return web.Response(body=self._parts.evidence(), content_type="application/gzip")
 
     async def _checkup(self, _: web.Request) -> web.Response:
-        return _json(self._operations.checkup())
+        return _json(self._parts.checkup())
 
     async def _safe_to_restart(self, request: web.Request) -> web.Response:
         name = request.match_info.get("peer")
         peer = self._member(name) if name else self._own_member()
-        return _json(self._operations.restart_advice(peer))
+        return _json(self._parts.restart_advice(peer))
 
     async def _configuration(self, _: web.Request) -> web.Response:
-        body = _QUERY.sub(rb"\1?hidden", msgspec.json.encode(self._operations.configuration()))
+        body = _QUERY.sub(rb"\1?hidden", msgspec.json.encode(self._parts.configuration()))
         return web.Response(body=body, content_type="application/json")
 
     async def _test_alert(self, request: web.Request) -> web.Response:
         self._access.check_change(request)
-        self._operations.test_alert(active=request.method == "POST")
+        self._parts.test_alert(request.method == "POST")
         return web.Response(text="ok\n")
 
     async def _overrides(self, _: web.Request) -> web.Response:
-        now = self._wall()
-        active = sorted(self._operations.overrides(), key=lambda override: override.peer)
+        now = self._parts.wall()
+        active = self._parts.overrides.active()
         return _json(ActiveOverrides(tuple(ActiveOverride.of(each, now) for each in active)))
 
     async def _set_override(self, request: web.Request) -> web.Response:
         self._access.check_change(request)
         wanted = await _wanted(request)
         peer = self._member(request.match_info["peer"])
-        override, stored = await self._operations.set_override(
+        override = self._parts.overrides.set(
             peer,
             wanted.state,
             wanted.for_seconds,
@@ -234,7 +202,8 @@ class Api:
             wanted.reason,
             until_online=wanted.until_online,
         )
-        return _json(OverrideSet(ActiveOverride.of(override, self._wall()), stored=stored))
+        stored = await self._parts.save()
+        return _json(OverrideSet(ActiveOverride.of(override, self._parts.wall()), stored=stored))
 
     async def _clear_override(self, request: web.Request) -> web.Response:
         self._access.check_change(request)
@@ -243,14 +212,13 @@ class Api:
         if reason:
             reason = _text("reason", reason)
         peer = self._member(request.match_info["peer"])
-        stored = await self._operations.clear_override(peer, author, reason)
-        if stored is None:
+        if self._parts.overrides.clear(peer, author, reason) is None:
             raise web.HTTPNotFound(reason=f"{shown(peer)} has no override")
-        return _json(OverrideCleared(peer, stored=stored))
+        return _json(OverrideCleared(peer, stored=await self._parts.save()))
 
     def _own_member(self) -> str:
         """Return the id of the node next to this sidecar."""
-        view = self._view()
+        view = self._parts.view()
         own = next((each.id for each in view.members if each.own), None)
         if own is None:
             causes = (f"{each.summary} {each.action}" for each in view.health.checks)
@@ -262,13 +230,13 @@ class Api:
         """Return the id of the member with this name."""
         peer = self._find(name)
         if peer is None:
-            known = _listed(self._view().members) or "none is known"
+            known = _listed(self._parts.view().members) or "none is known"
             raise web.HTTPNotFound(reason=f"expected a member of the cluster ({known}), got {shown(name)}")
         return peer
 
     def _find(self, name: str) -> str | None:
         """Return the id of the only member that the name fits, or None if it fits none."""
-        found = find_members(self._view().members, name)
+        found = find_members(self._parts.view().members, name)
         if len(found) > 1:
             raise web.HTTPBadRequest(reason=f"{shown(name)} fits several members: {_listed(found)}")
         return found[0].id if found else None

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import gzip
 import logging
-from collections.abc import Callable
 from typing import Final
 
 import msgspec
@@ -13,10 +12,9 @@ from aiohttp.typedefs import Handler
 
 from raft_exporter.runtime.logs import event
 from raft_exporter.views.api_responses import Fault
-from raft_exporter.views.cluster_view import ClusterView
 from raft_exporter.views.text_format import CONTENT_TYPE, OPENMETRICS, OPENMETRICS_CONTENT_TYPE
 from raft_exporter.web.access import Access, prove_answer
-from raft_exporter.web.api import Api, Operations
+from raft_exporter.web.api import Api, Parts
 from raft_exporter.web.page import page_routes
 from raft_exporter.web.runbook import runbook_route
 from raft_exporter.web.stream import PageStream, Seconds
@@ -33,18 +31,8 @@ _HEADERS: Final = {
 }
 
 
-def make_app(
-    metrics: Callable[..., str],
-    view: Callable[[], ClusterView],
-    ready: Callable[[], bool],
-    operations: Operations,
-    access: Access,
-) -> web.Application:
-    """Create the application.
-
-    ``metrics`` returns the text of a scrape, ``view`` the state of the cluster, and ``ready`` whether the
-    sidecar has received evidence.
-    """
+def make_app(parts: Parts, access: Access) -> web.Application:
+    """Create the application."""
 
     @web.middleware
     async def authenticate(request: web.Request, handler: Handler) -> web.StreamResponse:
@@ -57,7 +45,7 @@ def make_app(
 
     async def scrape(request: web.Request) -> web.Response:
         openmetrics = OPENMETRICS in request.headers.get("Accept", "")
-        body = metrics(openmetrics=openmetrics).encode()
+        body = parts.metrics(openmetrics=openmetrics).encode()
         headers = {"Content-Type": OPENMETRICS_CONTENT_TYPE if openmetrics else CONTENT_TYPE}
         if "gzip" in request.headers.get("Accept-Encoding", ""):
             body, headers["Content-Encoding"] = gzip.compress(body, compresslevel=1), "gzip"
@@ -70,7 +58,7 @@ def make_app(
         access.close()
 
     pace = Seconds()
-    stream = PageStream(view, operations.events, pace, lambda: access.rights)
+    stream = PageStream(parts.view, parts.events.after, pace, lambda: access.rights)
     app = web.Application(
         middlewares=[prove_answer, _errors_as_json, authenticate], client_max_size=_MAX_BODY
     )
@@ -78,7 +66,7 @@ def make_app(
     app.on_shutdown.append(close_streams)
     app.on_cleanup.append(close_access)
     app.add_routes([*page_routes(), runbook_route()])
-    app.add_routes(Api(operations, view, ready, access).routes())
+    app.add_routes(Api(parts, access).routes())
     app.add_routes(
         [
             web.get("/metrics", scrape),

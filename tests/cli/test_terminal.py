@@ -5,7 +5,7 @@ from __future__ import annotations
 import io
 import json
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from pathlib import Path
 
 import click
@@ -65,6 +65,8 @@ class HostileSidecar(FakeSidecar):
         problem = replace(offline_check(HOSTILE), action=HOSTILE)
         super().__init__(replace(view, health=HealthView("warning", (problem,))))
         self.event_log.add(Entry(0, time.time(), EntryKind.JOINED, peer=HOSTILE))
+        now = time.time()
+        self.overrides.restore([Override(now, "n1", "offline", now + 60, HOSTILE, HOSTILE, HOSTILE)])
 
     def evidence(self) -> bytes:
         state = ClusterState(Thresholds.of(1.0), (Server(HOSTILE, "b:1"),), 0.0)
@@ -73,15 +75,8 @@ class HostileSidecar(FakeSidecar):
         log.add_detection(2.0)
         return log.export()
 
-    def overrides(self) -> Sequence[Override]:
-        now = time.time()
-        return [Override(now, "n1", "offline", now + 60, HOSTILE, HOSTILE, HOSTILE)]
-
     def checkup(self) -> Checkup:
         return Checkup((Check(HOSTILE, ok=False, text=HOSTILE, hint=HOSTILE),))
-
-    def test_alert(self, *, active: bool) -> None:
-        self.testing = active
 
     def restart_advice(self, peer: str) -> RestartAdvice:
         return replace(super().restart_advice(peer), safe=False, reasons=(HOSTILE,))

@@ -35,9 +35,6 @@ class Busy(FakeSidecar):
 
     refusals = 0
 
-    def test_alert(self, *, active: bool) -> None:
-        self.testing = active
-
     def restart_advice(self, peer: str) -> RestartAdvice:
         self.refusals -= 1
         return replace(super().restart_advice(peer), safe=self.refusals < 0)

@@ -235,6 +235,6 @@ async def test_a_compromised_sidecar_can_only_falsify_its_last_contacts(tmp_path
         for _ in range(3):
             await n1.until_report_from("n3")
         assert set(n1.sidecar.state.members) == before == {"n1", "n2", "n3"}
-        assert not n1.sidecar.overrides()
+        assert not n1.sidecar.overrides.active()
         assert address not in str(n1.sidecar.targets())
         assert not connections

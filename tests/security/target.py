@@ -11,7 +11,6 @@ from typing import Final
 
 from raft_exporter.views.metrics import Kind, Metric
 from raft_exporter.views.text_format import render
-from raft_exporter.web.app import make_app
 from raft_exporter.web.server import WebServer
 from tests.integration.kernel import descriptors, memory
 from tests.web.fake_sidecar import FakeSidecar, cluster, member
@@ -58,9 +57,7 @@ async def _serve() -> None:
     series = Metric("raft_series", Kind.GAUGE, "Sample series.", ("number",))
     text = render([(series, [((str(number),), number) for number in range(SERIES)])])
     sidecar = FakeSidecar(cluster(member("n1"), member("n2"), member("n3")))
-    server = WebServer(
-        make_app(lambda **_: text, lambda: sidecar.view, lambda: True, sidecar, sidecar.access)
-    )
+    server = WebServer(sidecar.app(metrics=lambda **_: text))
     await server.listen((f"{HOST}:0",))
     await server.serve(None)
     sys.stdout.write(f"{server.urls[0].rpartition(':')[2]}\n")

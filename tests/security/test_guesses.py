@@ -13,7 +13,6 @@ from aiohttp.test_utils import TestServer
 
 from raft_exporter.config.web_file import WebSettings
 from raft_exporter.web.access import Access
-from raft_exporter.web.app import make_app
 from tests.waiting import until
 from tests.web.fake_sidecar import FakeSidecar, cluster, member
 
@@ -27,7 +26,7 @@ async def test_a_correct_password_is_accepted_while_many_clients_guess(
     monkeypatch.setattr(bcrypt, "checkpw", lambda *given: go_on.wait(60) and compare(*given))
     access, sidecar = Access(lambda _: None), FakeSidecar(cluster(member("n1")))
     access.take(None, WebSettings(users={"prometheus": bcrypt.hashpw(b"right", bcrypt.gensalt(4))}))
-    app = make_app(lambda **_: "", lambda: sidecar.view, lambda: True, sidecar, access)
+    app = sidecar.app(access)
     async with TestServer(app) as server, ClientSession(connector=TCPConnector(limit=0)) as session:
 
         async def scrape(password: str) -> int:

@@ -20,9 +20,8 @@ from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config import Config, ReportsConfig, SidecarConfig, WebConfig
 from raft_exporter.views.discovery import TargetGroup, target_groups, with_own_address
 from raft_exporter.web.access import Access
-from raft_exporter.web.app import make_app
 from tests.conftest import Need
-from tests.web.test_api import Desk
+from tests.web.fake_sidecar import FakeSidecar
 
 ROOT: Final = Path(__file__).parents[2]
 URLS = {"n1": "http://10.0.0.1:19641", "n2": "https://n2.example", "n3": "http://[fd00::3]:19641"}
@@ -123,25 +122,17 @@ def test_there_are_no_target_groups_while_the_members_are_unknown(
     assert targets(known, URLS) == found
 
 
-class Found(Desk):
-    """Operations with known sidecars."""
-
-    known: ClusterState = table()
-
-    def targets(self) -> Sequence[TargetGroup] | None:
-        return target_groups(self.known, URLS)
-
-
 async def test_prometheus_is_answered_in_its_own_form_or_with_an_error_and_never_with_an_empty_list() -> None:
-    desk = Found()
-    app = make_app(lambda **_: "", lambda: desk.seen, lambda: True, desk, Access(lambda _: None))
+    sidecar = FakeSidecar()
+    sidecar.groups = target_groups(table(), URLS)
+    app = sidecar.app(Access(lambda _: None))
     async with TestServer(app) as server, ClientSession() as session:
         url = server.make_url("/sd")
         async with session.get(url) as response:
             assert (response.status, response.headers["Content-Type"]) == (200, "application/json")
             found = [group["targets"] for group in await response.json()]
             assert found == [["10.0.0.1:19641"], ["n2.example:443"], ["[fd00::3]:19641"]]
-        desk.known = table((), own=None)
+        sidecar.groups = target_groups(table((), own=None), URLS)
         async with session.get(url) as response:
             assert response.status == 503
             assert (await response.json())["error"].startswith("the members or their sidecars are not known")
@@ -177,12 +168,10 @@ def test_the_own_address_is_that_of_the_request_if_the_configuration_does_not_ha
 
 
 async def test_a_sidecar_on_another_port_returns_the_host_of_the_request(tmp_path: Path) -> None:
-    class Moved(Found):
-        def configuration(self) -> Config:
-            return Config(web=WebConfig(listen=(":9700",)))
-
-    desk = Moved()
-    app = make_app(lambda **_: "", lambda: desk.seen, lambda: True, desk, Access(lambda _: None))
+    sidecar = FakeSidecar()
+    sidecar.groups = target_groups(table(), URLS)
+    sidecar.config = Config(web=WebConfig(listen=(":9700",)))
+    app = sidecar.app(Access(lambda _: None))
     path = str(tmp_path / "socket")
     async with TestServer(app) as server, ClientSession() as session:
         async with session.get(server.make_url("/sd")) as response:

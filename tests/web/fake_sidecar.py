@@ -8,21 +8,26 @@ import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from typing import Final
+from unittest.mock import AsyncMock
 
 from aiohttp import web
 from msgspec.structs import replace
 
 from raft_exporter import __version__
-from raft_exporter.cluster.evidence import Role, Suffrage
-from raft_exporter.cluster.override import Override
+from raft_exporter.cluster.evidence import Report, Role, Server, Suffrage
 from raft_exporter.cluster.quorum import Quorum
+from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
+from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config import Config
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.restart import RestartAdvice
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.sources.sidecars.report import encode
+from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
-from raft_exporter.views.api_responses import Checkup
+from raft_exporter.storage.overrides import OverrideService
+from raft_exporter.views.api_responses import Check, Checkup
 from raft_exporter.views.cluster_view import (
     CheckView,
     ClusterView,
@@ -36,6 +41,7 @@ from raft_exporter.views.cluster_view import (
 )
 from raft_exporter.views.discovery import TargetGroup
 from raft_exporter.web.access import Access
+from raft_exporter.web.api import Parts
 from raft_exporter.web.app import make_app
 
 TOKEN: Final = "the-token"
@@ -138,13 +144,40 @@ class FakeSidecar:
     It serves HTTP while its context is open.
     """
 
-    def __init__(self, view: ClusterView) -> None:
-        self.view = view
-        self.event_log = EventLog(1000)
+    def __init__(self, view: ClusterView | None = None, wall=time.time) -> None:
+        self.view = view or cluster(*map(member, ("n1", "n2", "a/b", "50% ü")))
+        self.event_log = EventLog(5000)
         self.access = access_with_token()
         self.groups: Sequence[TargetGroup] | None = None
         self.config = Config()
-        self._port = 0
+        self.report: Report | None = Report("n1", ())
+        self.stored = True
+        self.reload = AsyncMock(return_value=())
+        self._wall, self._port = wall, 0
+        self._state = ClusterState(Thresholds.of(1.0), (), 0.0)
+        self._state.node.id = "n1"
+        self.overrides = OverrideService(self._state, EventRecorder(EventLog(1), wall, lambda _: None), wall)
+
+    def app(self, access: Access | None = None, **changed) -> web.Application:
+        """Return the application. ``changed`` replaces some of its parts."""
+        parts = Parts(
+            metrics=lambda **_: "",
+            view=self._current_view,
+            ready=lambda: True,
+            events=self.event_log,
+            overrides=self.overrides,
+            save=AsyncMock(side_effect=lambda: self.stored),
+            report=lambda: self.report and encode(self.report),
+            evidence=self.evidence,
+            checkup=self.checkup,
+            restart_advice=self.restart_advice,
+            configuration=lambda: self.config,
+            targets=lambda: self.groups,
+            test_alert=lambda _: None,
+            reload=self.reload,
+            wall=self._wall,
+        )
+        return make_app(replace(parts, **changed), access or self.access)
 
     @property
     def url(self) -> str:
@@ -178,59 +211,24 @@ class FakeSidecar:
         entry = Entry(0, time.time(), kind, peer=peer, after=after)
         self._loop.call_soon_threadsafe(self.event_log.add, entry)
 
-    def report(self) -> bytes | None:
-        """Return no report."""
-        return None
-
-    def events(self, after: int, limit: int, peer: str | None) -> Sequence[Entry]:
-        """Return events of the log."""
-        return self.event_log.after(after, limit, peer)
-
     def evidence(self) -> bytes:
-        """No evidence."""
-        return b""
-
-    def overrides(self) -> Sequence[Override]:
-        """Return no overrides."""
-        return ()
+        return b"evidence"
 
     def checkup(self) -> Checkup:
-        """Return no diagnostics."""
-        return Checkup(())
-
-    def configuration(self) -> Config:
-        """Return ``config``."""
-        return self.config
-
-    def test_alert(self, *, active: bool) -> None:
-        self.testing = active
+        return Checkup((Check("store", None, "nothing outlives a restart", "--store PATH"),))
 
     def restart_advice(self, peer: str) -> RestartAdvice:
         """Allow every restart."""
         return RestartAdvice(id=peer, name=peer, safe=True, reasons=(), leader=False, away_seconds=60.0)
 
-    def targets(self) -> Sequence[TargetGroup] | None:
-        """Return ``groups``."""
-        return self.groups
-
-    async def set_override(
-        self, peer: str, state: str, seconds: float, author: str, reason: str, *, until_online: bool
-    ) -> tuple[Override, bool]:
-        """Return the override without storing it."""
-        now = time.time()
-        return Override(now, "n1", state, now + seconds, author, reason, peer), False
-
-    async def reload(self) -> Sequence[str]:
-        """Change nothing."""
-        return ()
-
-    async def clear_override(self, peer: str, author: str, reason: str) -> bool | None:
-        """Find no override."""
-        return None
+    def _current_view(self) -> ClusterView:
+        """Return the view, and let the overrides know its members."""
+        servers = [Server(each.id, each.address) for each in self.view.members]
+        self._state.adopt(self._state.thresholds, servers, 0.0)
+        return self.view
 
     async def _serve(self) -> web.AppRunner:
-        app = make_app(lambda **_: "", lambda: self.view, lambda: True, self, self.access)
-        runner = web.AppRunner(app, shutdown_timeout=1.0)
+        runner = web.AppRunner(self.app(), shutdown_timeout=1.0)
         await runner.setup()
         site = web.TCPSite(runner, _HOST, self._port, reuse_address=True)
         await site.start()

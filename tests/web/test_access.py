@@ -35,9 +35,7 @@ from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.proof import HEADER, OutgoingRequest
 from raft_exporter.web import credentials
 from raft_exporter.web.access import HTTP_REASONS, Access, token_from
-from raft_exporter.web.app import make_app
-from tests.web.fake_sidecar import cluster, member
-from tests.web.test_api import Desk
+from tests.web.fake_sidecar import FakeSidecar
 
 PASSWORD = "hush"
 TOKEN = Secret("a-token")
@@ -353,8 +351,8 @@ async def test_the_rate_limit_applies_to_all_requests(gate: Gate) -> None:
 class Served:
     """A served application and a client session."""
 
-    def __init__(self, gate: Gate, desk: Desk, server: TestServer, session: ClientSession) -> None:
-        self.gate, self.desk = gate, desk
+    def __init__(self, gate: Gate, sidecar: FakeSidecar, server: TestServer, session: ClientSession) -> None:
+        self.gate, self.sidecar = gate, sidecar
         self.server, self._session = server, session
 
     async def ask(
@@ -373,17 +371,15 @@ async def serving(
     tls: ssl.SSLContext | None = None,
     client: ssl.SSLContext | None = None,
 ) -> AsyncIterator[Served]:
-    gate, desk = Gate(), Desk()
+    gate, sidecar = Gate(), FakeSidecar()
     gate.access.take(TOKEN, settings, lambda: [SHARED])
-    app = make_app(
-        lambda **_: "", lambda: cluster(member("n1"), member("n2")), lambda: True, desk, gate.access
-    )
+    app = sidecar.app(gate.access)
     server = TestServer(app, scheme="http" if tls is None else "https")
     await server.start_server(ssl=tls)
     try:
         connector = TCPConnector(ssl=client) if client is not None else TCPConnector()
         async with ClientSession(connector=connector) as session:
-            yield Served(gate, desk, server, session)
+            yield Served(gate, sidecar, server, session)
     finally:
         await server.close()
 
@@ -397,9 +393,9 @@ async def test_a_password_allows_reading_and_a_token_allows_changes() -> None:
             path = "/api/v1/overrides/n2"
             status, _, headers = await served.ask(path, basic(), "PUT", json=body)
             assert (status, headers["WWW-Authenticate"]) == (401, "Bearer")  # no browser asks for a password
-            assert served.desk.overrides() == ()
+            assert served.sidecar.overrides.active() == ()
             assert (await served.ask(path, "Bearer a-token", "PUT", json=body))[0] == 200
-        assert [each.peer for each in served.desk.overrides()] == ["n2"]
+        assert [each.peer for each in served.sidecar.overrides.active()] == ["n2"]
 
 
 async def test_the_unix_socket_needs_no_credentials(tmp_path: Path) -> None:
@@ -424,7 +420,7 @@ async def test_the_unix_socket_needs_no_credentials(tmp_path: Path) -> None:
 async def test_a_request_with_a_proof_gets_a_response_with_a_proof(named: bool) -> None:
     async with serving(None) as served:
         if not named:
-            served.desk.told = None
+            served.sidecar.report = None
         question = OutgoingRequest([SHARED])
         status, body, headers = await served.ask("/api/v1/report", question.authorization)
         assert status == (200 if named else 503)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import re
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import Any
@@ -15,18 +15,16 @@ from aiohttp import ClientSession
 from aiohttp.test_utils import TestServer
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Report, Role
+from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.facts import MemberEvidence
-from raft_exporter.cluster.override import FORCED, MAX_SECONDS, Override
+from raft_exporter.cluster.override import FORCED, MAX_SECONDS
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.config import Config
 from raft_exporter.config.schema import PrometheusConfig, TelemetryConfig
-from raft_exporter.health.restart import RestartAdvice
-from raft_exporter.runtime.errors import ConfigError, RaftExporterError, StartError
+from raft_exporter.runtime.errors import ConfigError, StartError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.report import decode, encode
-from raft_exporter.storage.events import Entry, EntryKind, EventLog, evidence_ages
-from raft_exporter.storage.override_register import Overrides
+from raft_exporter.storage.events import Entry, EntryKind, evidence_ages
 from raft_exporter.views import cluster_view
 from raft_exporter.views.api_responses import (
     ActiveOverride,
@@ -39,85 +37,18 @@ from raft_exporter.views.api_responses import (
     OverrideSet,
 )
 from raft_exporter.views.cluster_view import ClusterView
-from raft_exporter.views.discovery import TargetGroup
 from raft_exporter.web import api
 from raft_exporter.web.access import Access, token_from
-from raft_exporter.web.api import Api
-from raft_exporter.web.app import make_app
-from tests.web.fake_sidecar import cluster, member
+from tests.web.fake_sidecar import FakeSidecar, cluster, member
 
 WALL = 1_700_000_000.0
-
-
-class Desk:
-    """A fake sidecar in memory."""
-
-    def __init__(self) -> None:
-        self.told: Report | None = Report("n1", ())
-        self.journal = EventLog(5000)
-        self.held = Overrides()
-        self.seen = cluster(*map(member, ("n1", "n2", "a/b", "50% ü")))
-        self.stored = True
-        self.fault: RaftExporterError | None = None
-        self.reloads = 0
-        self.needs_restart: Sequence[str] = ()
-
-    def report(self) -> bytes | None:
-        return None if self.told is None else encode(self.told)
-
-    def events(self, after: int, limit: int, peer: str | None) -> Sequence[Entry]:
-        return self.journal.after(after, limit, peer)
-
-    def evidence(self) -> bytes:
-        return b"evidence"
-
-    def overrides(self) -> Sequence[Override]:
-        return tuple(self.held.active(WALL).values())
-
-    def checkup(self) -> Checkup:
-        return Checkup((Check("store", None, "nothing outlives a restart", "--store PATH"),))
-
-    def configuration(self) -> Config:
-        return Config(telemetry=TelemetryConfig(prometheus=PrometheusConfig(url="http://a/metrics?key=x")))
-
-    def test_alert(self, *, active: bool) -> None:
-        self.testing = active
-
-    def restart_advice(self, peer: str) -> RestartAdvice:
-        return RestartAdvice(id=peer, name=peer, safe=True, reasons=(), leader=False, away_seconds=60.0)
-
-    def targets(self) -> Sequence[TargetGroup] | None:
-        return None
-
-    async def set_override(
-        self, peer: str, state: str, seconds: float, author: str, reason: str, *, until_online: bool
-    ) -> tuple[Override, bool]:
-        override = Override(WALL, "n1", state, WALL + seconds, author, reason, peer)
-        self.held.merge([override])
-        return override, self.stored
-
-    async def reload(self) -> Sequence[str]:
-        self.reloads += 1
-        if self.fault is not None:
-            raise self.fault
-        return self.needs_restart
-
-    async def clear_override(self, peer: str, author: str, reason: str) -> bool | None:
-        if peer not in self.held.active(WALL):
-            return None
-        self.held.merge([Override(WALL + 1, "n1", "", WALL, author, reason, peer)])
-        return self.stored
-
-
-def no_view() -> ClusterView:
-    raise NotImplementedError
 
 
 class ApiClient:
     """A client of the API."""
 
-    def __init__(self, desk: Desk, session: ClientSession, url: str) -> None:
-        self.desk = desk
+    def __init__(self, sidecar: FakeSidecar, session: ClientSession, url: str) -> None:
+        self.sidecar = sidecar
         self._session = session
         self._url = url
 
@@ -138,18 +69,16 @@ class ApiClient:
 async def serving(
     authorization: str | None = "Bearer hush", token: str | None = "hush"
 ) -> AsyncIterator[ApiClient]:
-    desk = Desk()
+    sidecar = FakeSidecar(wall=lambda: WALL)
+    sidecar.config = Config(
+        telemetry=TelemetryConfig(prometheus=PrometheusConfig(url="http://a/metrics?key=x"))
+    )
     access = Access(lambda _: None)
     access.take(Secret(token) if token is not None else None, None)
     headers = {} if authorization is None else {"Authorization": authorization}
-    app = make_app(lambda **_: "", lambda: desk.seen, lambda: True, desk, access)
+    app = sidecar.app(access)
     async with TestServer(app) as server, ClientSession(headers=headers) as session:
-        yield ApiClient(desk, session, str(server.make_url("")))
-
-
-@pytest.fixture(autouse=True)
-def fixed_wall(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Api.__init__, "__defaults__", (lambda: WALL,))
+        yield ApiClient(sidecar, session, str(server.make_url("")))
 
 
 # reload
@@ -160,15 +89,15 @@ RESTART = "ok, restart needed for: web.listen, store.path\n"
 async def test_a_reload_returns_the_error_or_the_keys_that_need_a_restart() -> None:
     async with serving() as client:
         for keys, text in ((), "ok\n"), (("web.listen", "store.path"), RESTART):
-            client.desk.needs_restart = keys
+            client.sidecar.reload.return_value = keys
             async with client._session.post(f"{client._url}/-/reload") as response:
                 assert (response.status, await response.text()) == (200, text)
-        client.desk.fault = ConfigError(["c.yml: a: expected b, got c", "c.yml: d: no"])
+        client.sidecar.reload.side_effect = ConfigError(["c.yml: a: expected b, got c", "c.yml: d: no"])
         assert await client.ask("POST", "/-/reload") == (
             422,
             {"error": "c.yml: a: expected b, got c; c.yml: d: no"},
         )
-        assert client.desk.reloads == 3
+        assert client.sidecar.reload.call_count == 3
 
 
 # reports and events
@@ -178,8 +107,8 @@ async def test_the_report_is_served_unchanged() -> None:
     async with serving() as client:
         async with client._session.get(f"{client._url}/api/v1/report") as response:
             assert response.headers["Cache-Control"] == "no-store"
-            assert decode(await response.read(), WALL).report == client.desk.told
-        client.desk.told = None
+            assert decode(await response.read(), WALL).report == client.sidecar.report
+        client.sidecar.report = None
         assert await client.ask("GET", "/api/v1/report") == (
             503,
             {"error": "the id of the node is not known yet"},
@@ -196,8 +125,8 @@ async def test_diagnostics_are_served_unchanged() -> None:
 async def test_events_have_a_text_and_the_latest_number() -> None:
     async with serving() as client:
         assert await client.ask("GET", "/api/v1/events") == (200, {"entries": [], "latest": 0})
-        client.desk.journal.add(Entry(0, WALL, EntryKind.STARTED))
-        client.desk.journal.add(
+        client.sidecar.event_log.add(Entry(0, WALL, EntryKind.STARTED))
+        client.sidecar.event_log.add(
             Entry(
                 0,
                 WALL,
@@ -256,7 +185,7 @@ def test_the_evidence_of_a_transition_is_served() -> None:
 async def test_events_can_be_filtered(query: str, ids: list[int]) -> None:
     async with serving() as client:
         for number in range(1, 201):
-            client.desk.journal.add(Entry(0, WALL, EntryKind.JOINED, "n2" if number % 2 else "n1"))
+            client.sidecar.event_log.add(Entry(0, WALL, EntryKind.JOINED, "n2" if number % 2 else "n1"))
         status, answer = await client.ask("GET", f"/api/v1/events?{query}")
     assert status == 200
     assert [entry["id"] for entry in answer["entries"]] == ids
@@ -310,7 +239,7 @@ async def test_an_override_lasts_an_hour_by_default() -> None:
 
 async def test_an_override_that_is_not_stored_is_active_and_reported() -> None:
     async with serving() as client:
-        client.desk.stored = False
+        client.sidecar.stored = False
         status, answer = await client.set()
         assert (status, answer["stored"]) == (200, False)
         assert await client.clear() == (200, {"peer": "n2", "stored": False})
@@ -357,7 +286,7 @@ async def test_an_invalid_override_is_an_error_with_the_expected_value(
         status, answer = await client.set(**fields)
         assert status == 400
         assert answer["error"].startswith(error)
-        assert not client.desk.overrides()
+        assert not client.sidecar.overrides.active()
 
 
 @pytest.mark.parametrize("body", [b"", b"[]", b"{", b"\xff", b"[" * 50_000])
@@ -395,19 +324,19 @@ async def test_a_body_that_is_too_large_too_slow_or_of_another_type_is_rejected(
 
 async def test_an_unknown_member_is_an_error() -> None:
     async with serving() as client:
-        client.desk.seen = cluster(member("n1"), member("n2"))
+        client.sidecar.view = cluster(member("n1"), member("n2"))
         error = "expected a member of the cluster (n1 at 10.0.0.1:7000, n2 at 10.0.0.1:7000), got 'n9'"
         assert await client.set("n9") == (404, {"error": error})
         assert await client.clear("n9") == (404, {"error": error})
         assert await client.ask("GET", "/api/v1/safe-to-restart/n9") == (404, {"error": error})
-        client.desk.seen = replace(client.desk.seen, members=())
+        client.sidecar.view = replace(client.sidecar.view, members=())
         assert "(none is known)" in (await client.set())[1]["error"]
 
 
 async def test_a_name_that_fits_several_members_is_an_error_with_the_candidates() -> None:
     several = tuple(member(f"n{number}") for number in range(1, 13))
     async with serving() as client:
-        client.desk.seen = cluster(*several[:2])
+        client.sidecar.view = cluster(*several[:2])
         error = "'10.0.0.1' fits several members: n1 at 10.0.0.1:7000, n2 at 10.0.0.1:7000"
         for answer in (
             await client.set("10.0.0.1"),
@@ -416,15 +345,15 @@ async def test_a_name_that_fits_several_members_is_an_error_with_the_candidates(
             await client.ask("GET", "/api/v1/events?peer=10.0.0.1"),
         ):
             assert answer == (400, {"error": error})
-        client.desk.seen = cluster(*several)
+        client.sidecar.view = cluster(*several)
         assert (await client.set("10.0.0.1"))[1]["error"].endswith("n10 at 10.0.0.1:7000, ...")
 
 
 async def test_a_member_can_be_named_by_its_host() -> None:
     other = replace(member("1a-2b"), address="vault-1.vault-internal:8201")
     async with serving() as client:
-        client.desk.seen = cluster(member("n1"), other)
-        client.desk.journal.add(Entry(0, WALL, EntryKind.JOINED, "1a-2b"))
+        client.sidecar.view = cluster(member("n1"), other)
+        client.sidecar.event_log.add(Entry(0, WALL, EntryKind.JOINED, "1a-2b"))
         assert (await client.ask("GET", "/api/v1/safe-to-restart/vault-1"))[1]["id"] == "1a-2b"
         assert (await client.set("vault-1"))[1]["override"]["peer"] == "1a-2b"
         assert (await client.clear("VAULT-1"))[1]["peer"] == "1a-2b"
@@ -436,7 +365,7 @@ async def test_without_a_name_the_restart_of_the_own_node_is_checked() -> None:
     async with serving() as client:
         status, advice = await client.ask("GET", "/api/v1/safe-to-restart/")
         assert (status, advice["id"]) == (200, "n1")
-        client.desk.seen = replace(client.desk.seen, members=())
+        client.sidecar.view = replace(client.sidecar.view, members=())
         assert await client.ask("GET", "/api/v1/safe-to-restart/") == (
             404,
             {"error": "expected a member of the cluster beside this sidecar, found none."},
@@ -452,7 +381,7 @@ async def test_clearing_needs_a_valid_author_and_reason(query: str, error: str) 
         await client.set()
         status, answer = await client.clear(query=query)
         assert (status, answer["error"].startswith(error)) == (400, True)
-        assert client.desk.overrides()
+        assert client.sidecar.overrides.active()
 
 
 @pytest.mark.parametrize(("method", "allowed"), [("POST", "DELETE,PUT"), ("GET", "DELETE,PUT")])
@@ -481,7 +410,7 @@ async def test_changes_without_the_token_are_rejected(authorization: str | None)
             assert (status, answer) == (401, {"error": "expected the bearer token of this sidecar"})
         async with client._session.put(f"{client._url}/api/v1/overrides/n2") as response:
             assert response.headers["WWW-Authenticate"] == "Bearer"
-        assert (client.desk.overrides(), client.desk.reloads) == ((), 0)
+        assert (client.sidecar.overrides.active(), client.sidecar.reload.call_count) == ((), 0)
         assert (await client.ask("GET", "/api/v1/overrides"))[0] == 200
 
 
@@ -503,7 +432,7 @@ async def test_without_a_configured_token_changes_over_tcp_are_rejected(authoriz
         ):
             assert status == 403
             assert answer["error"].startswith("changes over TCP need a token: set web.token_file")
-        assert (client.desk.overrides(), client.desk.reloads) == ((), 0)
+        assert (client.sidecar.overrides.active(), client.sidecar.reload.call_count) == ((), 0)
 
 
 def test_the_token_of_the_environment_overrides_the_file(tmp_path: Path) -> None:
@@ -539,7 +468,7 @@ def words(text: str) -> set[str]:
 
 
 def test_every_path_is_documented_and_every_documented_path_is_served() -> None:
-    app = make_app(lambda **_: "", no_view, lambda: True, Desk(), Access(lambda _: None))
+    app = FakeSidecar().app(Access(lambda _: None))
     served = {
         (route.method, route.resource.canonical)
         for route in app.router.routes()

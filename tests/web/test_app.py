@@ -24,9 +24,8 @@ from raft_exporter.views.cluster_view import ClusterView, cluster_view
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.web import page
 from raft_exporter.web.access import Access
-from raft_exporter.web.app import make_app
 from raft_exporter.web.page import POLICY
-from tests.web.test_api import Desk
+from tests.web.fake_sidecar import FakeSidecar
 
 STATIC = {path.name for path in (Path(page.__file__).parent / "static").iterdir()} - {
     "index.html",
@@ -35,7 +34,7 @@ STATIC = {path.name for path in (Path(page.__file__).parent / "static").iterdir(
 KINDS = {".js": "text/javascript", ".css": "text/css", ".svg": "image/svg+xml"}
 
 
-class FakeSidecar:
+class Application:
     """An application with a cluster state."""
 
     def __init__(self) -> None:
@@ -51,7 +50,9 @@ class FakeSidecar:
             store_errors=lambda: 0,
         )
         access = Access(lambda _: None)
-        self.app = make_app(exposition.text, self.view, lambda: self.ready, Desk(), access)
+        self.app = FakeSidecar().app(
+            access, metrics=exposition.text, view=self.view, ready=lambda: self.ready
+        )
 
     def view(self) -> ClusterView:
         if self.broken:
@@ -60,13 +61,13 @@ class FakeSidecar:
 
 
 @asynccontextmanager
-async def served(sidecar: FakeSidecar) -> AsyncIterator[tuple[ClientSession, str]]:
+async def served(sidecar: Application) -> AsyncIterator[tuple[ClientSession, str]]:
     async with TestServer(sidecar.app) as server, ClientSession() as session:
         yield session, str(server.make_url(""))
 
 
 async def test_healthy_and_ready_mean_different_things() -> None:
-    sidecar = FakeSidecar()
+    sidecar = Application()
     sidecar.ready = False
     async with served(sidecar) as (session, url):
         assert (await session.get(f"{url}/-/healthy")).status == 200
@@ -77,7 +78,7 @@ async def test_healthy_and_ready_mean_different_things() -> None:
 
 
 async def test_metrics_as_plain_text_and_as_openmetrics() -> None:
-    async with served(FakeSidecar()) as (session, url):
+    async with served(Application()) as (session, url):
         plain = await session.get(f"{url}/metrics", headers={"Accept": "text/plain"})
         assert plain.content_type == "text/plain"
         assert "# TYPE raft_up gauge" in await plain.text()
@@ -91,7 +92,7 @@ async def test_metrics_as_plain_text_and_as_openmetrics() -> None:
 
 
 async def test_metrics_are_compressed_on_request() -> None:
-    async with served(FakeSidecar()) as (session, url):
+    async with served(Application()) as (session, url):
         response = await session.get(
             f"{url}/metrics", headers={"Accept-Encoding": "gzip"}, auto_decompress=False
         )
@@ -102,7 +103,7 @@ async def test_metrics_are_compressed_on_request() -> None:
 
 
 async def test_the_state_of_the_cluster_is_served_as_json() -> None:
-    sidecar = FakeSidecar()
+    sidecar = Application()
     sidecar.state.take(NodeIdentity("n1", "a:1"), 0.0)
     sidecar.state.take(Configuration((Server("n1", "a:1"), Server("n2", "b:1")), 5), 0.0)
     async with served(sidecar) as (session, url):
@@ -116,7 +117,7 @@ async def test_the_state_of_the_cluster_is_served_as_json() -> None:
 
 
 async def test_all_files_of_the_page_are_served_with_a_strict_content_security_policy() -> None:
-    async with served(FakeSidecar()) as (session, url):
+    async with served(Application()) as (session, url):
         index = await session.get(f"{url}/")
         text = await index.text()
         parts = re.findall(r'(?:href|src)="(page/[^"]+)"', text)
@@ -136,7 +137,7 @@ async def test_all_files_of_the_page_are_served_with_a_strict_content_security_p
 
 @pytest.mark.parametrize("path", ["/page/", "/page/../page.py", "/page/%2e%2e/page.py", "/page/index.html"])
 async def test_other_files_are_not_served(path: str) -> None:
-    async with served(FakeSidecar()) as (session, url):
+    async with served(Application()) as (session, url):
         assert (await session.get(URL(url + path, encoded=True))).status == 404
 
 
@@ -145,7 +146,7 @@ async def test_other_files_are_not_served(path: str) -> None:
     [("GET", "/nothing", 404), ("POST", "/metrics", 405), ("DELETE", "/api/v1/cluster", 405)],
 )
 async def test_errors_are_json_with_a_reason(method: str, path: str, status: int) -> None:
-    async with served(FakeSidecar()) as (session, url):
+    async with served(Application()) as (session, url):
         response = await session.request(method, url + path)
         body = await response.json()
     assert response.status == status
@@ -154,7 +155,7 @@ async def test_errors_are_json_with_a_reason(method: str, path: str, status: int
 
 
 async def test_an_internal_error_is_a_response_and_a_log_line(caplog: pytest.LogCaptureFixture) -> None:
-    sidecar = FakeSidecar()
+    sidecar = Application()
     sidecar.broken = True
     async with served(sidecar) as (session, url):
         response = await session.get(f"{url}/api/v1/cluster")
@@ -164,7 +165,7 @@ async def test_an_internal_error_is_a_response_and_a_log_line(caplog: pytest.Log
 
 
 async def test_redirects_pass_through() -> None:
-    sidecar = FakeSidecar()
+    sidecar = Application()
 
     async def moved(_: web.Request) -> web.Response:
         raise web.HTTPFound("/")

@@ -30,9 +30,8 @@ from raft_exporter.runtime.secret import Secret
 from raft_exporter.sidecar import Sidecar
 from raft_exporter.views.api_responses import Checkup
 from raft_exporter.web.access import Access
-from raft_exporter.web.app import make_app
 from reference.openapi import document, text
-from tests.web.test_api import Desk, no_view
+from tests.web.fake_sidecar import FakeSidecar
 
 MEMBERS: Final = ("n1", "n2", "a/b")
 TOKEN: Final = "hush"
@@ -154,7 +153,7 @@ def test_the_package_contains_the_generated_document() -> None:
 
 
 def test_the_document_and_the_router_name_the_same_routes_and_methods() -> None:
-    app = make_app(lambda **_: "", no_view, lambda: True, Desk(), Access(lambda _: None))
+    app = FakeSidecar().app(Access(lambda _: None))
     served = {
         (route.method.lower(), route.resource.canonical)
         for route in app.router.routes()

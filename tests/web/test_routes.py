@@ -20,7 +20,6 @@ from raft_exporter.config.web_file import WebSettings
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.proof import OutgoingRequest
 from raft_exporter.web.access import Access
-from raft_exporter.web.app import make_app
 from tests.web.fake_sidecar import FakeSidecar, cluster, member
 
 METHODS: Final = ("GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "OPTIONS", "TRACE")
@@ -126,7 +125,8 @@ class Sidecar:
         secret = gate.secret
         access.take(gate.token, gate.settings, None if secret is None else lambda: [secret])
         sidecar = FakeSidecar(cluster(member("n1")))
-        self.app = make_app(lambda **_: "", lambda: sidecar.view, lambda: True, sidecar, access)
+        sidecar.report = None
+        self.app = sidecar.app(access)
 
     def routes(self) -> dict[tuple[str, str], Route]:
         found: dict[tuple[str, str], Route] = {}
