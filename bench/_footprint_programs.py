@@ -141,10 +141,12 @@ def current_source(home: Path) -> Path:
 
 
 def baseline_source(commit: str, home: Path) -> Path:
-    """Extract the package of a commit, and compile it. Return the directory that contains it."""
+    """Extract package, benchmarks and rules of a commit, and compile them. Return their directory."""
     source = home / "baseline"
     if not source.exists():
-        archive = _output(["git", "archive", "--format=tar", commit, "raft_exporter"], _ROOT)
+        archive = _output(
+            ["git", "archive", "--format=tar", commit, "raft_exporter", "bench", "rules"], _ROOT
+        )
         with tarfile.open(fileobj=io.BytesIO(archive)) as files:
             files.extractall(source, filter="data")
         compileall.compile_dir(source, quiet=1)

@@ -10,6 +10,7 @@ from __future__ import annotations
 import asyncio
 import json
 import shutil
+import subprocess
 import sys
 import tempfile
 import time
@@ -26,6 +27,7 @@ from bench._fleet_cluster import NODES, read_by
 from bench._fleet_dashboard import queries
 from bench._fleet_prometheus import Evaluations, Prometheus, intervals, paced
 from bench._fleet_server import Fleet, configuration
+from bench._footprint_programs import baseline_source
 from bench._run import run
 from bench._summary import finish, table
 from raft_exporter.demo.cluster import Process, free_ports
@@ -200,6 +202,26 @@ def lay_out(costs: Sequence[Cost]) -> str:
     )
 
 
+def compared(costs: Sequence[Cost], commit: str) -> str:
+    """Run this benchmark of another commit, and return a table with both results."""
+    command = [sys.executable, "-m", "bench.fleet", *(f"--sizes={cost.clusters}" for cost in costs)]
+    with tempfile.TemporaryDirectory(prefix="raft-fleet-") as home:
+        output = subprocess.check_output(command, cwd=baseline_source(commit, Path(home)), text=True)
+    other = json.loads(output.splitlines()[-1])["sizes"]
+    rows = []
+    for cost in costs:
+        for name, field in (("series", "exported"), ("evaluation, s per second", "load")):
+            ours, theirs = getattr(cost, field), other[str(cost.clusters)][field]
+            rows.append(
+                [
+                    name,
+                    f"{cost.clusters:,}",
+                    *(f"{round(each, 3):,}" for each in (theirs, ours, ours / theirs)),
+                ]
+            )
+    return table(["figure", "clusters", commit, "this version", "ratio"], rows)
+
+
 def _times(
     title: str, names: Iterable[str], seconds: Sequence[Mapping[str, float]], costs: Sequence[Cost]
 ) -> str:
@@ -218,13 +240,16 @@ def _times(
     type=click.IntRange(min=1),
     help="Number of clusters. Repeatable.",
 )
-def main(sizes: tuple[int, ...]) -> None:
+@click.option("--against", metavar="COMMIT", help="Also measure the rules and metrics of this commit.")
+def main(sizes: tuple[int, ...], against: str | None) -> None:
     """Run the benchmark and print the results."""
     try:
         costs = []
         for size in sorted(set(sizes)):
             costs.append(run(measure(size)))
             print(f"{size} clusters: {costs[-1].load:.3f} s of evaluation per second", file=sys.stderr)
+        if against:
+            print(compared(costs, against), end="\n\n")
     except TimeoutError as error:
         raise click.ClickException("Prometheus did not answer within 30 s") from error
     except (DemoError, aiohttp.ClientError) as error:
