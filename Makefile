@@ -12,7 +12,7 @@ ARGS ?=
 
 .PHONY: help
 help: ## Show this list
-	@awk -F ':.*## ' '/^[a-z]+:.*## / {printf "  make %-10s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-10s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: setup
 setup: ## Make .venv and install what is missing (the other targets do this first)
@@ -44,7 +44,7 @@ chaos: setup build/raftnode ## Run random faults on a real cluster and check all
 		$(if $(ROUND),--round $(ROUND))
 
 .PHONY: lint
-lint: setup ## Check style, types and the usual holes; Python, Go and Dockerfiles
+lint: setup ## Run all linters
 	$(VENV)/bin/ruff check
 	$(VENV)/bin/ruff format --check
 	$(VENV)/bin/mypy
@@ -65,7 +65,7 @@ bench: setup build/raftnode ## Run every benchmark: a table and a JSON line each
 	@for file in bench/[!_]*.py; do module=bench.$$(basename "$$file" .py); echo "== $$module"; $(PYTHON_BIN) -m "$$module" $(ARGS); done
 
 .PHONY: fmt
-fmt: setup ## Format the code, and mend what the linter can mend
+fmt: setup ## Format the code and fix lint errors
 	$(VENV)/bin/ruff check --fix-only
 	$(VENV)/bin/ruff format
 	cd observer && "$$(go env GOROOT)/bin/gofmt" -w . ../bench/go
@@ -77,7 +77,7 @@ COMPILE = $(VENV)/bin/uv pip compile --quiet --generate-hashes --universal --pyt
 	--no-annotate --no-strip-extras --no-emit-index-url --no-emit-find-links --custom-compile-command "make lock" $(ARGS)
 
 .PHONY: lock
-lock: setup ## Write the three lock files anew; ARGS=--upgrade takes the newest versions
+lock: setup ## Update the lock files; ARGS=--upgrade takes the newest versions
 	$(PYTHON_BIN) -c 'import tomllib; print(*tomllib.load(open("pyproject.toml", "rb"))["build-system"]["requires"], "editables", sep="\n")' \
 		| $(COMPILE) pyproject.toml - --group dev --output-file requirements-dev.lock
 	$(COMPILE) pyproject.toml --constraint requirements-dev.lock --output-file requirements.lock
@@ -97,7 +97,7 @@ archive: ## Make a download that needs no Python (micromamba; two minutes)
 docs: setup ## Generate the reference pages, the table of rules and the OpenAPI document
 	mkdir -p build
 	$(PYTHON_BIN) -m reference.metrics > build/metrics.md
-	$(PYTHON_BIN) -m reference.configuration docs/every-key.yml > build/configuration.md
+	$(PYTHON_BIN) -m reference.configuration > build/configuration.md
 	$(PYTHON_BIN) -m reference.commands > build/cli.md
 	$(PYTHON_BIN) -m reference.openapi > build/openapi.json
 	mv build/metrics.md build/configuration.md build/cli.md docs/

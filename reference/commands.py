@@ -15,20 +15,16 @@ from raft_exporter.cli.sidecar_options import OPTIONS, PASSWORD, USER
 from raft_exporter.runtime.unix_socket import LOCAL_URL, SOCKET
 
 _INTRODUCTION: Final = f"""\
-# Command-line interface
+# Commands
 
 `make docs` generates this page from the commands in `raft_exporter/cli/`.
 
 `run` starts the sidecar. The other commands query a running sidecar, or do not need one.
 
-Each option can also be set by an environment variable, `RAFT_EXPORTER_<COMMAND>_<OPTION>`. Spaces separate
-multiple values.
+The tables name the environment variable of each option. Spaces separate multiple values.
 
-| exit code | meaning |
-|---|---|
-| 0 | success |
-| 1 | failure |
-| 2 | wrong usage or invalid configuration |
+The exit code is 0 for success, 1 for a failure, and 2 for wrong usage or an invalid configuration.
+[`health`](#health) has exit codes of its own.
 
 ## Connect to a sidecar
 
@@ -66,13 +62,14 @@ def _section(context: click.Context) -> str:
     text = f"## `{name}`\n\n{inspect.cleandoc(command.help or '')}\n"
     if isinstance(command, click.Group):
         return text
-    text += f"\nUsage: `{' '.join([context.command_path, *command.collect_usage_pieces(context)])}`\n"
-    if command.epilog:
-        text += f"\n```sh\n{command.epilog.removeprefix('Example: ')}\n```\n"
-    options = _options(command)
+    options, connects = _options(command), ""
     if {option.name for option in options} >= set(OPTIONS):
-        text += "\nAlso has the options to [connect to a sidecar](#connect-to-a-sidecar).\n"
+        connects = " ([connects to a sidecar](#connect-to-a-sidecar))"
         options = [option for option in options if option.name not in OPTIONS]
+    usage = " ".join([context.command_path, *command.collect_usage_pieces(context)])
+    text += f"\n- Usage: `{usage}`{connects}\n"
+    if command.epilog:
+        text += f"- Example: `{command.epilog.removeprefix('Example: ')}`\n"
     if options:
         text += "\n| option | description | environment variable |\n|---|---|---|\n"
         text += "".join(f"| {' | '.join(_cells(option, context))} |\n" for option in options)

@@ -6,7 +6,6 @@ import re
 import sys
 import typing
 from collections.abc import Iterator, Mapping
-from pathlib import Path
 from typing import Any, Final, Literal
 
 import msgspec
@@ -65,7 +64,7 @@ raft-exporter.yml: ok
 $ raft-exporter run --config raft-exporter.yml
 ```
 
-- All keys are optional.
+- All keys are optional. [every-key.yml](every-key.yml) has an example of each.
 - Unknown keys, invalid values and contradicting thresholds are errors. The sidecar prints one line per error
   and exits with code 2.
 - The file is YAML without anchors, aliases and tags. Put IPv6 addresses in quotes: `"[::1]:7000"`.
@@ -77,21 +76,14 @@ $ raft-exporter run --config raft-exporter.yml
   node. If the node does not report it, it is {_heartbeat_timeouts()}.
 - Secrets are in separate files. Keys that end in `_file` name them. The environment variable
   `RAFT_EXPORTER_TOKEN` overrides `web.token_file`.
-- A reload (SIGHUP or `POST /-/reload`) applies changes of `policy`, `cluster`, `node.heartbeat_timeout`,
-  `peers`, `reports`, `log`, `web.config_file` and `web.token_file`. Other changes need a restart. If the new
-  file is invalid, the sidecar keeps the old configuration. See [installation.md](installation.md#reload).
-- A damaged file does not end protection: a reload fails if the new file is empty, or if it lacks
-  `web.config_file`, `web.token_file`, `reports.token_file`, all `peers`, or the TLS settings of `reports`. To
-  remove them, restart the sidecar.
+- A [reload](installation.md#reload) applies some keys without a restart.
 
 """
 
 
-def markdown(example: str) -> str:
-    """Return the page; ``example`` is a configuration file with every key."""
-    parts = [_INTRODUCTION, *(_section(name, cls) for name, cls in sections())]
-    parts.append(f"## A file with every key\n\n```yaml\n{example}```\n")
-    return "".join(parts)
+def markdown() -> str:
+    """Return the page."""
+    return "".join([_INTRODUCTION, *(_section(name, cls) for name, cls in sections())]).rstrip() + "\n"
 
 
 def sections() -> Iterator[tuple[str, type[Struct]]]:
@@ -215,4 +207,4 @@ def _default(field: msgspec.structs.FieldInfo) -> str:
 
 
 if __name__ == "__main__":
-    sys.stdout.write(markdown(Path(sys.argv[1]).read_text(encoding="utf-8")))
+    sys.stdout.write(markdown())

@@ -134,7 +134,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.name }} is unreachable from another node, but not from all."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Run raft-exporter status to find the broken connection. Then check the network and the firewalls."
+          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Find the broken connection with raft-exporter status --details. Then check network and firewalls."
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftpartialpartition
 
       - alert: RaftFollowerLagging

@@ -116,10 +116,7 @@ groups:
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftnoreporters
 
       - alert: RaftStaleLeader
-        expr: >
-          cluster_peer:raft_leader_term:max
-          < on (cluster) group_left ()
-          max by (cluster) (cluster_peer:raft_leader_term:max)
+        expr: cluster_peer:raft_leader_term:max < on (cluster) group_left () max by (cluster) (cluster_peer:raft_leader_term:max)
         for: 30s
         keep_firing_for: 1m
         labels: {severity: warning}
@@ -129,8 +126,7 @@ groups:
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftstaleleader
 
       - alert: RaftExporterDown
-        expr: >
-          instance:raft_sidecar:last == 0 unless on (cluster, peer) instance_peer:raft_override_expiry:last
+        expr: instance:raft_sidecar:last == 0 unless on (cluster, peer) instance_peer:raft_override_expiry:last
         for: 1m
         keep_firing_for: 1m
         labels: {severity: warning}

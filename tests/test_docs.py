@@ -112,7 +112,9 @@ def test_every_metric_exists(page: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    "page", [page for page in PAGES if page.name != "api.md"], ids=lambda path: path.name
+    "page",
+    [page for page in PAGES if page.name not in {"api.md", "protocols.md"}],
+    ids=lambda path: path.name,
 )
 def test_every_configuration_key_exists(page: Path) -> None:
     keys = {
@@ -142,7 +144,7 @@ def test_every_example_configuration_is_valid() -> None:
 
 JOBS = [
     pytest.param(text, id=f"{page}-{number}")
-    for page in ("installation.md", "tls.md", "fleet.md")
+    for page in ("installation.md", "security.md", "fleet.md")
     for number, text in enumerate(blocks((ROOT / "docs" / page).read_text(), "yaml"))
     if "scrape_configs" in text and "consul_sd_configs" not in text  # promtool is built without Consul
 ]
@@ -184,13 +186,13 @@ def test_the_documented_limits_match_the_code() -> None:
 
 
 class Hosts:
-    """The three hosts of docs/tls.md, as loopback addresses with a directory each."""
+    """The three hosts of docs/security.md, as loopback addresses with a directory each."""
 
     def __init__(self, home: Path) -> None:
         self._home = home
         web, raft = free_ports(2)
         self._real = {":19641": f":{web}", ":7000": f":{raft}", "10.0.0.": "127.64.0."}
-        page = (ROOT / "docs" / "tls.md").read_text()
+        page = (ROOT / "docs" / "security.md").read_text()
         self._sh = blocks(page, "sh")
         self._yaml = {text.splitlines()[0]: text for text in blocks(page, "yaml")}
 

@@ -47,8 +47,9 @@ author_option = click.option(
 def override() -> None:
     """Set, clear and list overrides of member states.
 
-    An override replaces the detected state of a member until it expires. All sidecars of the cluster apply
-    it. Changes require access to the sidecar's Unix socket, or RAFT_EXPORTER_TOKEN in the environment.
+    An override replaces the detected state of a member until it expires. With the same web.token_file, all
+    sidecars apply it. Changes require access to the sidecar's Unix socket, or RAFT_EXPORTER_TOKEN in the
+    environment.
     """
 
 

@@ -39,10 +39,8 @@ class Policy(Struct, frozen=True):
     gone_after: Annotated[
         _PositiveTime,
         Meta(
-            description="Time without contact to any sidecar after which a member is offline, if enough "
-            "other sidecars confirm it. Also the time after which a member that only this "
-            "sidecar can't reach is asymmetric. If its host still answers, this takes alone_after. At "
-            "least host_fresh plus T."
+            description="If no sidecar has reached a member for this time, it is offline. If only this "
+            "sidecar can't reach its host, it is asymmetric. At least T more than suspect_after and 2.5 s."
         ),
     ] = 5.5
     alone_after: Annotated[

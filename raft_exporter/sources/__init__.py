@@ -1,1 +1,1 @@
-"""Where evidence comes from: each module turns one outside thing into evidence and judges nothing."""
+"""Each folder converts the data of one source to evidence."""

@@ -63,7 +63,7 @@ def keys() -> set[str]:
 
 
 def test_the_page_is_up_to_date() -> None:
-    assert configuration_reference.markdown(EXAMPLE) == PAGE, "run `make docs`"
+    assert configuration_reference.markdown() == PAGE, "run `make docs`"
 
 
 def test_every_key_is_on_the_page() -> None:

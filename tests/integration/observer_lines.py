@@ -1,4 +1,4 @@
-"""Write lines of the observer stream (docs/development/observer-protocol.md)."""
+"""Write lines of the observer stream (docs/development/protocols.md)."""
 
 from __future__ import annotations
 

@@ -28,8 +28,9 @@ from tests.integration.running_demo import Demo, timeline
 from tests.integration.scrape import PATIENCE, until_healthy
 
 ROOT: Final = Path(__file__).resolve().parents[2]
-PAGES: Final = ("README.md", "docs/overrides.md", "docs/troubleshooting.md", "docs/configuration.md")
-TEXT: Final = "\n".join((ROOT / page).read_text() for page in PAGES)
+PAGES: Final = ("README.md", "docs/troubleshooting.md", "docs/configuration.md")
+OVERRIDES: Final = (ROOT / "docs/operations.md").read_text().split("\n## Overrides")[1].split("\n## ")[0]
+TEXT: Final = "\n".join([OVERRIDES, *((ROOT / page).read_text() for page in PAGES)])
 
 BLOCKS: Final = re.findall(r"^```(\w*)\n(.*?)^```$", TEXT, re.MULTILINE | re.DOTALL)
 CONSOLE: Final = [text for language, text in BLOCKS if language == "console"]
@@ -91,7 +92,7 @@ def test_every_code_block_is_tested() -> None:
     assert sorted(commands([INSTALL, *MAKE, *RUN, *CLIENT_STEPS, *PROBLEMS])) == sorted(commands(STEPS))
     assert len(GO) == 1
     assert len(SCRAPES) == 1
-    assert list(CONFIGS) == ["raft-exporter.yml", "every-key.yml"]
+    assert list(CONFIGS) == ["raft-exporter.yml"]
 
 
 def test_every_metric_exists() -> None:

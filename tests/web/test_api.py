@@ -482,7 +482,8 @@ def test_every_path_is_documented_and_every_documented_path_is_served() -> None:
 
 
 def test_the_documented_report_is_valid_and_complete() -> None:
-    (example,) = re.findall(r"```json\n(\{.*?)```", API, re.DOTALL)
+    page = (Path(__file__).parents[2] / "docs/development/protocols.md").read_text()
+    _, example = re.findall(r"```json\n(\{.*?)```", page, re.DOTALL)
     token = Secret("an-example-is-no-token")
     message = decode(example.encode(), WALL, token)
     assert message.overrides

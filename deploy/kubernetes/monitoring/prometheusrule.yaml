@@ -121,10 +121,7 @@ spec:
             runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftnoreporters
 
         - alert: RaftStaleLeader
-          expr: >
-            cluster_peer:raft_leader_term:max
-            < on (cluster) group_left ()
-            max by (cluster) (cluster_peer:raft_leader_term:max)
+          expr: cluster_peer:raft_leader_term:max < on (cluster) group_left () max by (cluster) (cluster_peer:raft_leader_term:max)
           for: 30s
           keep_firing_for: 1m
           labels: {severity: warning}
@@ -134,8 +131,7 @@ spec:
             runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftstaleleader
 
         - alert: RaftExporterDown
-          expr: >
-            instance:raft_sidecar:last == 0 unless on (cluster, peer) instance_peer:raft_override_expiry:last
+          expr: instance:raft_sidecar:last == 0 unless on (cluster, peer) instance_peer:raft_override_expiry:last
           for: 1m
           keep_firing_for: 1m
           labels: {severity: warning}
@@ -333,7 +329,7 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.name }} is unreachable from another node, but not from all."
-            description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Run raft-exporter status to find the broken connection. Then check the network and the firewalls."
+            description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Find the broken connection with raft-exporter status --details. Then check network and firewalls."
             runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftpartialpartition
 
         - alert: RaftFollowerLagging

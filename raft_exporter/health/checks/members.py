@@ -160,7 +160,7 @@ PEER_UNREACHABLE: Final = Check(
     _W,
     after(5.5),
     "{member} is unreachable from another node, but not from all.",
-    "Run raft-exporter status to find the broken connection. Then check the network and the firewalls.",
+    "Find the broken connection with raft-exporter status --details. Then check network and firewalls.",
     lambda seen: _in_state(seen, {State.ASYMMETRIC}),
     Subject.MEMBER,
     one_sidecar=True,

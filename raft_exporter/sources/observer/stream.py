@@ -1,4 +1,4 @@
-"""Parser for the stream of the Go observer. See docs/development/observer-protocol.md."""
+"""Parser for the stream of the Go observer. See docs/development/protocols.md."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Authentication between sidecars with a shared secret, which is never sent (docs/api.md).
+"""Authentication between sidecars with a secret that is never sent (docs/development/protocols.md).
 
 A request has a random nonce and an HMAC of it. The response has an HMAC of the nonce, the status and the
 body. So a host with the address of a member can neither learn the secret, nor forge or replay a response.

@@ -1,4 +1,4 @@
-"""The report that sidecars send each other, as JSON (docs/api.md).
+"""The report that sidecars send each other, as JSON (docs/development/protocols.md).
 
 A report has only the direct evidence of its sidecar, so that no sidecar repeats the state of another one. It
 has ages instead of timestamps, so that the clocks do not need to agree. Only overrides have timestamps.

@@ -1,4 +1,4 @@
-"""The parser for the stream of the Go observer (docs/development/observer-protocol.md)."""
+"""The parser for the stream of the Go observer (docs/development/protocols.md)."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from raft_exporter.sources.observer import stream
 from raft_exporter.sources.observer.stream import MAX_LINE, Lines
 from raft_exporter.sources.raft_stats import MAX_SERVERS
 
-PROTOCOL = Path(__file__).parents[3] / "docs" / "development" / "observer-protocol.md"
+PROTOCOL = Path(__file__).parents[3] / "docs" / "development" / "protocols.md"
 STATS = {
     "applied_index": "8",
     "commit_index": "9",
@@ -55,7 +55,7 @@ def stats(**changes: str) -> stream.Stats:
 
 
 def test_every_line_of_the_documented_example_is_valid() -> None:
-    (example,) = re.findall(r"```json\n(.*?)```", PROTOCOL.read_text(), re.DOTALL)
+    example, _ = re.findall(r"```json\n(.*?)```", PROTOCOL.read_text(), re.DOTALL)
     kinds = [type(stream.decode(each.encode())) for each in example.splitlines()]
     assert set(kinds) == {
         stream.Hello,

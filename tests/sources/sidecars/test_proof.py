@@ -15,7 +15,7 @@ from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.watched_files import WatchedFiles
 from raft_exporter.sources.sidecars.proof import OutgoingRequest, Secrets, secrets_from, verify_request
 
-API = Path(__file__).parents[3] / "docs" / "api.md"
+PAGE = Path(__file__).parents[3] / "docs" / "development" / "protocols.md"
 OLD, NEW, OTHER = (
     Secret(f"{name} secret of the cluster".replace(" ", "-")) for name in ("old", "new", "other")
 )
@@ -179,7 +179,7 @@ def test_a_request_that_names_the_member_is_accepted() -> None:
 
 
 def test_the_documented_example_is_right() -> None:
-    example = API.read_text().partition("### Authentication of reports")[2].partition("\n### ")[0]
+    example = PAGE.read_text().partition("### Authentication of reports")[2].partition("\n### ")[0]
     secret = re.search(r"secret `([^`]+)`", example)
     authorization = re.search(r"^Authorization: (.+)$", example, re.MULTILINE)
     proof = re.search(r"^Raft-Report-Proof: (.+)$", example, re.MULTILINE)
