@@ -66,11 +66,13 @@ def _operations() -> Built:
     return panels.lines(
         Words(
             "Commits and writes",
-            "Mean time of a commit on the leader, and of a write to the log store of each node.",
+            "Mean time of a commit on the leader, and of a write to the log store of each node, with fsync. "
+            "Telemetry adds the 99th percentile.",
             "no writes, or neither observer nor telemetry is connected",
         ),
         Size(12, 8),
         (reporter(f"({seconds} / {number})"), "{{reporter}} {{operation}}"),
+        (reporter(of("raft_node_operation_p99_seconds")), "{{reporter}} {{operation}} p99"),
         unit="s",
     )
 

@@ -146,7 +146,6 @@ def history() -> tuple[Built, ...]:
 
 def _last_contact() -> Built:
     silence = f"min {_BY_MEMBER} ({of('raft_peer_silence_seconds', where('source', 'any'))})"
-    thresholds = of("raft_exporter_threshold_seconds", 'threshold=~"suspect_after|gone_after"')
     panel = panels.lines(
         Words(
             "Last contact with each member",
@@ -156,7 +155,7 @@ def _last_contact() -> Built:
         ),
         Size(12, 8),
         (member(silence), "{{member}}"),
-        (f"max by (cluster, threshold) ({thresholds})", "threshold {{threshold}}"),
+        (f"max by (cluster, threshold) ({promql.LIMITS})", "threshold for {{threshold}}"),
         unit="s",
         from_zero=False,
     )

@@ -87,12 +87,11 @@ def _roles() -> Built:
 
 
 def _last_contact(title: str, metric: str, description: str) -> Built:
-    thresholds = of("raft_exporter_threshold_seconds", 'threshold=~"suspect_after|gone_after"')
     panel = panels.lines(
         Words(title, description, _NOT_REPORTED),
         Size(12, 8),
         (reporter(of(metric)), _BY_NODE),
-        (f"max by (threshold) ({thresholds})", "threshold {{threshold}}"),
+        (f"max by (threshold) ({promql.LIMITS})", "threshold for {{threshold}}"),
         unit="s",
         from_zero=False,
     )

@@ -175,3 +175,14 @@ LOG_LAG: Final = (
     f"{of('raft_node_role', where('role', 'leader'))} == 1) - {SIDECAR} group_right () "
     f"{of('raft_peer_last_log_index')}, 0))"
 )
+
+
+def _limits() -> str:
+    limits = of("raft_exporter_threshold_seconds", 'threshold=~"suspect_after|gone_after"')
+    for key, state in (("suspect_after", "suspect"), ("gone_after", "offline")):
+        limits = f'label_replace({limits}, "threshold", "{state}", "threshold", "{key}")'
+    return limits
+
+
+LIMITS: Final = _limits()
+"""The times without contact after which a member has the state in the label ``threshold``."""

@@ -294,6 +294,7 @@ class Sidecar:
             kind=lambda: self._node.kind,
             reloads=lambda: self._reloader.reloads,
             health=self.health,
+            p99=self._node.percentiles.p99,
         )
         for reason in (*HTTP_REASONS, FULL):
             self.state.inputs.rejected[_HTTP, reason] = 0

@@ -75,6 +75,7 @@ class NodeSources:
             lambda: not self._up(OBSERVER) and not self._up(API),
             state.inputs,
         )
+        self.percentiles = self._telemetry.percentiles
         self._statsd: StatsdSource | None = None
         self._flushing: asyncio.Task[None] | None = None
 

@@ -51,7 +51,9 @@ class Exposition:
         kind: Callable[[], str | None] = lambda: None,
         reloads: Callable[[], Reloads] | None = None,
         health: HealthChecks | None = None,
+        p99: Callable[[Timer, float], float | None] = lambda *_: None,
     ) -> None:
+        self._p99 = p99
         self._state = state
         self._now = now
         self._perf = perf
@@ -111,6 +113,7 @@ class Exposition:
         operations = {each: node.timers.get(each, (0, 0.0)) for each in (Timer.COMMIT, Timer.STORE_LOGS)}
         yield metrics.NODE_OPERATIONS, [((each,), count) for each, (count, _) in operations.items()]
         yield metrics.NODE_OPERATION_SECONDS, [((each,), total) for each, (_, total) in operations.items()]
+        yield metrics.NODE_OPERATION_P99, [((each,), self._p99(each, now)) for each in operations]
         threads = (Timer.MAIN_THREAD, Timer.FSM_THREAD)
         yield metrics.NODE_THREAD_SATURATION, [((each,), node.latest.get(each)) for each in threads]
 

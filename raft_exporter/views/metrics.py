@@ -121,6 +121,12 @@ NODE_OPERATIONS: Final = Metric(
 NODE_OPERATION_SECONDS: Final = Metric(
     "raft_node_operation_seconds_total", _C, "Time that these operations took.", ("operation",)
 )
+NODE_OPERATION_P99: Final = Metric(
+    "raft_node_operation_p99_seconds",
+    _G,
+    f"99th percentile of the time of the latest operations. It needs telemetry. {_UNKNOWN}",
+    ("operation",),
+)
 NODE_THREAD_SATURATION: Final = Metric(
     "raft_node_thread_saturation",
     _G,

@@ -365,6 +365,8 @@ def test_slow_commits_are_a_problem_until_they_end(story: Watched) -> None:
         raised += story.run(story.now + 10, IDLE, probe("n1"), probe("n2"), probe("n3"), every=1.0)
     assert [name for _, name in raised] == ["commit_slow"]
     assert story.health.active[0].summary == "A commit takes 500 ms, usually 10 ms."
+    story.run(story.now + 2, status(Role.CANDIDATE, leader=""), probe("n1"), probe("n2"), probe("n3"))
+    assert story.names() == set(), "expected that only a leader has slow commits"
     story.run(story.now + 130, IDLE, probe("n1"), probe("n2"), probe("n3"))
     assert story.names() == set(), "expected that a node without commits is not slow"
 

@@ -103,6 +103,14 @@ COMMIT_STALLED: Final = Check(
     one_sidecar=True,
     needs=(COMMITS,),
 )
+
+
+def _commit_slow(seen: Seen) -> Iterator[Found]:
+    # The times are those of the last whole minute. The node may have lost the leadership since then.
+    if seen.trends.slow_commits and seen.state.role(seen.now) is Role.LEADER:
+        yield Found(seen.trends.slow_commits)
+
+
 COMMIT_SLOW: Final = Check(
     "commit_slow",
     "RaftCommitSlow",
@@ -110,7 +118,7 @@ COMMIT_SLOW: Final = Check(
     seconds(60),
     "Commits take much longer than usual.",
     "Check the disks and the network of the leader and its followers.",
-    lambda seen: [Found(seen.trends.slow_commits)] if seen.trends.slow_commits else [],
+    _commit_slow,
     one_sidecar=True,
     needs=(COMMIT_TIMES,),
 )

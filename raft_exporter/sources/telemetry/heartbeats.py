@@ -23,6 +23,7 @@ from raft_exporter.cluster.histogram import Histogram
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.sources.telemetry.main_loop import MainLoop, Signs
+from raft_exporter.sources.telemetry.timers import Percentiles
 
 SOURCE: Final = "telemetry"
 PEER_REASONS: Final = ("unknown_peer", "ambiguous_peer")
@@ -81,6 +82,7 @@ class Telemetry:
         self._ids: dict[Form, dict[str, str | None]] = {form: {} for form in Form}
         """For each form, the id of a member by its name in telemetry. None if two members share a name."""
         self._answers: dict[str, _Answers] = {}
+        self.percentiles = Percentiles()
         self._timers: dict[Timer, tuple[int, float]] = {}
         self._role = Role.UNKNOWN
         self._role_at = NEVER

@@ -91,6 +91,7 @@ class PrometheusTelemetry(Poller):
             hint = "the node must be a server, without a filter on its telemetry"
             raise self._error("no_raft", "expected Raft metrics, found none", hint)
         self._counters.take(scrape, at)
+        self._telemetry.percentiles.add_response(answer.body, at)
         before, self._timers = self._timers, timers.in_response(answer.body)
         signs_before, self._signs = self._signs, main_loop.in_response(answer.body)
         if before is not None:

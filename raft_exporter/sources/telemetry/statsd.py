@@ -93,6 +93,7 @@ class StatsdSource:
         self._heard_at = at
         self._telemetry.heard(at)
         self._telemetry.timed(timers.in_packet(data))
+        self._telemetry.percentiles.add_packet(data, at)
         self._telemetry.main_loop(main_loop.in_packet(data), at)
         if not packet.lines:
             return

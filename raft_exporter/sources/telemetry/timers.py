@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import math
 import re
+from collections import deque
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from typing import Final, TypeAlias
 
 from raft_exporter.cluster.evidence import Timer
@@ -27,7 +30,41 @@ _PROMETHEUS: Final = re.compile(
     + _NAMES.replace(rb"\.", b"_")
     + rb")_(sum|count)(?:\{[^}\n]{0,512}\})?[ \t]([0-9.eE+]{1,32})(?=[ \t\r\n])"
 )
+_P99: Final = re.compile(
+    rb"(?<![^_:\n])(timer_)?raft_("
+    + _NAMES.replace(rb"\.", b"_")
+    + rb')\{[^}\n]{0,512}quantile="0\.99"[^}\n]{0,512}\}[ \t]([0-9.eE+-]{1,32})(?=[ \t\r\n])'
+)
+_WINDOW: Final = 15.0
+"""Seconds for which a sample counts for the percentile: until the next scrape."""
 _BY_PROMETHEUS_NAME: Final = {name.replace(b".", b"_"): timer for name, timer in _TIMERS.items()}
+
+
+class Percentiles:
+    """The 99th percentile of each timer: of the latest statsd samples, or as the node has calculated it."""
+
+    def __init__(self) -> None:
+        self._samples = {timer: deque[tuple[float, float]](maxlen=1000) for timer in Timer}
+
+    def add_packet(self, packet: bytes, at: float) -> None:
+        """Add the samples in a statsd packet."""
+        for name, value in _STATSD.findall(packet):
+            self._samples[_TIMERS[name]].append((at, float(value)))
+
+    def add_response(self, body: bytes, at: float) -> None:
+        """Replace the samples by the percentiles in a Prometheus response."""
+        for samples in self._samples.values():
+            samples.clear()
+        for in_seconds, name, value in _P99.findall(body):
+            with suppress(ValueError):
+                self._samples[_BY_PROMETHEUS_NAME[name]].append(
+                    (at, float(value) * (1000 if in_seconds else 1))
+                )
+
+    def p99(self, timer: Timer, now: float) -> float | None:
+        """Return the percentile in seconds, or None without recent samples."""
+        values = sorted(value for at, value in self._samples[timer] if now - at < _WINDOW)
+        return values[math.ceil(0.99 * len(values)) - 1] / timer.unit if values else None
 
 
 def in_packet(packet: bytes) -> Totals:

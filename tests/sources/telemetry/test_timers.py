@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from raft_exporter.cluster.evidence import Timer
-from raft_exporter.sources.telemetry.timers import Totals, in_packet, in_response, increase
+from raft_exporter.sources.telemetry.timers import Percentiles, Totals, in_packet, in_response, increase
 
 CAPTURES = Path(__file__).parents[2] / "captures"
 
@@ -63,3 +63,28 @@ def test_only_new_samples_of_a_response_count() -> None:
     before = {Timer.COMMIT: (20, 0.5), Timer.MAIN_THREAD: (9, 1.0), Timer.FSM_THREAD: (3, 1.0)}
     after = {Timer.COMMIT: (22, 0.75), Timer.MAIN_THREAD: (2, 0.25), Timer.FSM_THREAD: (3, 1.0)}
     assert increase(before, after) == {Timer.COMMIT: (2, 0.25), Timer.MAIN_THREAD: (2, 0.25)}
+
+
+def test_the_percentile_is_that_of_the_recent_samples():
+    percentiles = Percentiles()
+    percentiles.add_packet(b"".join(b"vault.raft.leader.dispatchLog:%d|ms\n" % ms for ms in range(1, 201)), 0)
+    assert percentiles.p99(Timer.STORE_LOGS, 1) == 0.198
+    assert percentiles.p99(Timer.COMMIT, 1) is None
+    assert percentiles.p99(Timer.STORE_LOGS, 15) is None
+
+
+@pytest.mark.parametrize(
+    ("line", "seconds"),
+    [
+        (b'consul_raft_commitTime{quantile="0.99"} 12.5', 0.0125),
+        (b'weaviate_internal_timer_raft_commitTime{host="a",quantile="0.99"} 5e-01', 0.5),
+        (b'consul_raft_commitTime{quantile="0.99"} NaN', None),
+        (b'consul_raft_commitTime{quantile="0.99"} 1.2.3', None),
+        (b'consul_raft_commitTime{quantile="0.9"} 12.5', None),
+    ],
+)
+def test_the_percentile_is_that_of_the_latest_response(line, seconds):
+    percentiles = Percentiles()
+    percentiles.add_response(b'consul_raft_commitTime{quantile="0.99"} 900\n', 0)
+    percentiles.add_response(line + b"\n", 1)
+    assert percentiles.p99(Timer.COMMIT, 1) == seconds
