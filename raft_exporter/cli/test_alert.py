@@ -62,9 +62,10 @@ class _Prometheus(_Server):
     def finds(self, query: str) -> bool:
         return bool(self.json("/api/v1/query", query=query)["data"]["result"])
 
-    def has_rule(self) -> bool:
+    def has_rules(self) -> bool:
         groups = self.json("/api/v1/rules")["data"]["groups"]
-        return any(rule["name"] == TEST_ALERT.alert for group in groups for rule in group["rules"])
+        loaded = {rule["name"] for group in groups for rule in group["rules"]}
+        return {TEST_ALERT.alert, "cluster:raft_problem:active"} <= loaded
 
     def alertmanagers(self) -> list[str]:
         active = self.json("/api/v1/alertmanagers")["data"]["activeAlertmanagers"]
@@ -140,8 +141,8 @@ def _follow(
         return any(each.check == TEST_ALERT.name for each in client.health().checks)
 
     def why_no_rule() -> str:
-        if not monitoring.has_rule():
-            return f"Prometheus has not loaded the alert rules. See {_RULES}"
+        if not monitoring.has_rules():
+            return f"Prometheus has not loaded both rule files. See {_RULES}"
         return f"the rule does not fire. See {monitoring.url}/rules"
 
     journey.arrives("the sidecar raised it", is_raised, lambda: "the sidecar does not raise it")

@@ -23,7 +23,7 @@ class Way:
         self.active = False
         self.status = "active"
         self.failed = False
-        self.rules = [{"name": "RaftTestAlert"}]
+        self.rules = [{"name": "RaftTestAlert"}, {"name": "cluster:raft_problem:active"}]
         self.managers = [{"url": f"{MANAGER}/api/v2/alerts"}]
         mocker.post(f"{SIDECAR}/api/v1/test-alert", text=lambda *_: self.switch(active=True))
         mocker.delete(f"{SIDECAR}/api/v1/test-alert", text=lambda *_: self.switch(active=False))
@@ -95,7 +95,8 @@ def test_each_stage_is_shown_when_it_has_the_alert(requests_mock: Mocker) -> Non
     [
         ("nothing", {}, "the sidecar does not raise it"),
         ("health", {}, f"Prometheus does not scrape this sidecar. See {PROMETHEUS}/targets"),
-        ("scrape", {"rules": []}, "Prometheus has not loaded the alert rules"),
+        ("scrape", {"rules": []}, "Prometheus has not loaded both rule files"),
+        ("scrape", {"rules": [{"name": "RaftTestAlert"}]}, "Prometheus has not loaded both rule files"),
         ("scrape", {}, "the rule does not fire"),
         ("rule", {}, "Alertmanager does not receive it"),
         ("rule", {"managers": []}, "Prometheus has no Alertmanager"),
