@@ -190,7 +190,9 @@ class HealthChecks:
             self._true[key] = problem._replace(since=since, progress=progress), now
         for key, (problem, at) in list(self._true.items()):
             gone = problem.peer not in {"", state.node.id, *state.members}
-            if gone or now - at >= state.thresholds.heartbeat_timeout:
+            # Otherwise, the short failures of a rolling restart would add up to a long one.
+            over = problem.check.evident and at < now and not seen.failing and key[:2] not in self._active
+            if gone or over or now - at >= state.thresholds.heartbeat_timeout:
                 del self._true[key]
 
 

@@ -13,6 +13,7 @@ from raft_exporter.cluster.evidence import (
     LeaderChanged,
     LeaderHeard,
     MainLoopWorked,
+    NodeIdentity,
     Outcome,
     ProbeKind,
     ProbeResult,
@@ -870,3 +871,13 @@ def test_a_busy_state_machine_is_no_problem(story: Watched) -> None:
             commit_index=10 + second, last_log_index=10 + second, applied_index=second, fsm_pending=128
         )
         assert "apply_stalled n1" not in [name for _, name in story.run(float(second), busy, probe("n2"))]
+
+
+@pytest.mark.parametrize("heartbeat_timeout", [1.0, 5.0])
+def test_the_restarts_of_a_rolling_restart_do_not_add_up(story: Watched, heartbeat_timeout: float) -> None:
+    """Each member is down for 12 s. The next one stops as soon as the previous one is online."""
+    story.take(NodeIdentity("n1", N1.address, heartbeat_timeout))
+    for down, up in (("n2", "n3"), ("n3", "n2")):
+        assert story.run(story.now + 9, IDLE, probe("n1"), probe(up), refused(down)) == []
+        assert story.run(story.now + 3.25, IDLE, probe("n1"), probe(up), probe(down)) == []
+    assert story.health.confirming == ()
