@@ -10,22 +10,22 @@ from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Check
 from raft_exporter.sources.node_api.adapter import Adapter, Condition
 from raft_exporter.sources.node_api.registry import SYSTEMS
+from tests.systems.check_faults import CHECK_FAULTS
 
 PAGE: Final = Path(__file__).resolve().parents[2] / "docs" / "systems.md"
 TABLE: Final = re.compile(r"^\| check \|.*\n(?:\|.*\n)+", re.MULTILINE)
 
-PROVED: Final = {
-    "leader_stalled": {"consul", "nomad", "vault", "rqlite"},
-    "leader_unresponsive": {"vault"},
-    "replication_stalled": {"vault"},
-    "disk_full": {"consul", "nomad", "vault", "rqlite"},
+PROVED: Final = {check.name for check, _ in CHECK_FAULTS.values()} | {
+    "leader_stalled",
+    "peer_stalled",
+    "disk_full",
 }
-"""The systems on which a real fault has raised the check (disk_faults.py)."""
+"""The checks that a fault raises on real servers (check_faults.py, disk_faults.py)."""
 
 _ORDER: Final = tuple(Condition)
 
 
-def _condition(check: Check, adapter: type[Adapter]) -> Condition:
+def condition_of(check: Check, adapter: type[Adapter]) -> Condition:
     """Return when the check works: the condition that is the hardest to meet."""
     found = [adapter.delivers[need] for need in check.needs]
     return adapter.exceptions.get(check.name) or max(found, key=_ORDER.index, default=Condition.ALWAYS)
@@ -36,10 +36,10 @@ def table() -> str:
     names = (" and ".join(adapter.names) for adapter in SYSTEMS.values())
     lines = [f"| check | {' | '.join(names)} |", "|---" * (1 + len(SYSTEMS)) + "|"]
     for check in CHECKS:
-        conditions = {system: _condition(check, adapter) for system, adapter in SYSTEMS.items()}
+        conditions = {system: condition_of(check, adapter) for system, adapter in SYSTEMS.items()}
         if set(conditions.values()) != {Condition.ALWAYS}:
-            proved = PROVED.get(check.name, set())
-            cells = (f"{each} ✓" if system in proved else str(each) for system, each in conditions.items())
+            mark = " ✓" if check.name in PROVED else ""
+            cells = (each if each is Condition.NEVER else f"{each}{mark}" for each in conditions.values())
             lines.append(f"| [{check.name}](alerts.md#{check.alert.lower()}) | {' | '.join(cells)} |")
     return "\n".join(lines) + "\n"
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from tests.systems.agent import MANAGEMENT_TOKEN, AgentServer
-from tests.systems.server import VALUE, Server
+from tests.systems.server import Server
 
 
 class ConsulServer(AgentServer):
@@ -35,8 +35,8 @@ class ConsulServer(AgentServer):
             "acl": {"enabled": True, "default_policy": "deny", "tokens": tokens} if self.variant.acl else {},
         }
 
-    def write(self) -> None:
-        self.try_to_send("PUT", "/v1/kv/value", VALUE)
+    def write_request(self, value: str) -> tuple[str, str, object]:
+        return "PUT", "/v1/kv/value", value
 
     def leave(self, leader: Server) -> None:
         self.send("PUT", "/v1/agent/leave")

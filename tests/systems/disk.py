@@ -75,12 +75,13 @@ class Disk:
             _run("fsfreeze", "--unfreeze", str(self.path))
 
     @contextmanager
-    def full(self) -> Iterator[None]:
-        """Use all free space."""
+    def full(self, but: int = 0) -> Iterator[None]:
+        """Use all free space, ``but`` so many bytes."""
         filling = self.path / "filling"
         try:
             with filling.open("ab") as file:
                 _fill(file.fileno(), self._size)
+                file.truncate(os.fstat(file.fileno()).st_size - but)
             yield
         finally:
             filling.unlink()

@@ -28,14 +28,14 @@ def leader_disk_hangs(watch: Watch) -> None:
     server = watch.cluster.leader()
     by_token = server.raft_port_is_closed and not server.variant.example
     within = LEADER_HANGS_WITHIN_BY_TOKEN if by_token else LEADER_HANGS_WITHIN
-    _cause(watch, server, server.disk.hanging(), [LEADER_STALLED], within)
-    _expect_recovery(watch, server)
+    cause(watch, server, server.disk.hanging(), [LEADER_STALLED], within)
+    expect_recovery(watch, server)
 
 
 def follower_disk_hangs(watch: Watch) -> None:
     server, _ = watch.cluster.followers()
-    _cause(watch, server, server.disk.hanging(), [PEER_STALLED, REPLICATION_STALLED], FOLLOWER_HANGS_WITHIN)
-    _expect_recovery(watch, server)
+    cause(watch, server, server.disk.hanging(), [PEER_STALLED, REPLICATION_STALLED], FOLLOWER_HANGS_WITHIN)
+    expect_recovery(watch, server)
 
 
 def leader_disk_full(watch: Watch) -> None:
@@ -49,14 +49,14 @@ def follower_disk_full(watch: Watch) -> None:
 
 def audit_log_hangs(watch: Watch) -> None:
     server = watch.cluster.leader()
-    _cause(watch, server, server.audit_disk.hanging(), [LEADER_UNRESPONSIVE], AUDIT_BLOCKED_WITHIN)
-    _expect_recovery(watch, server)
+    cause(watch, server, server.audit_disk.hanging(), [LEADER_UNRESPONSIVE], AUDIT_BLOCKED_WITHIN)
+    expect_recovery(watch, server)
 
 
 def audit_log_full(watch: Watch) -> None:
     server = watch.cluster.leader()
-    _cause(watch, server, server.audit_disk.full(), [LEADER_UNRESPONSIVE], AUDIT_BLOCKED_WITHIN)
-    _expect_recovery(watch, server)
+    cause(watch, server, server.audit_disk.full(), [LEADER_UNRESPONSIVE], AUDIT_BLOCKED_WITHIN)
+    expect_recovery(watch, server)
 
 
 AUDIT_FAULTS: Final[dict[str, Callable[[Watch], None]]] = {
@@ -76,7 +76,7 @@ DISK_FAULTS: Final[dict[str, Callable[[Watch], None]]] = {
 """The events in their order. After each event, the cluster is healthy again."""
 
 
-def _cause(
+def cause(
     watch: Watch, server: Server, fault: AbstractContextManager[None], checks: Sequence[Check], within: float
 ) -> None:
     """Cause a fault of the server while clients write, until the sidecars have reported it."""
@@ -86,11 +86,11 @@ def _cause(
 
 
 def _fill_disk(watch: Watch, server: Server) -> None:
-    _cause(watch, server, server.disk.full(), [DISK_FULL], DISK_FULL_WITHIN)
-    _expect_recovery(watch, server)
+    cause(watch, server, server.disk.full(), [DISK_FULL], DISK_FULL_WITHIN)
+    expect_recovery(watch, server)
 
 
-def _expect_recovery(watch: Watch, server: Server) -> None:
+def expect_recovery(watch: Watch, server: Server) -> None:
     watch.expect_solved(server, time.monotonic(), SOLVED_WITHIN)
     watch.expect_online(server)
     watch.expect_healthy()

@@ -9,18 +9,24 @@ from typing import Final
 
 from raft_exporter.cli.safe_to_restart import next_advice, wait_until_safe
 from raft_exporter.demo.cluster import until
+from raft_exporter.health.checks.check import Check
 from raft_exporter.health.checks.node import TOKEN_REFUSED
+from raft_exporter.sources.node_api.adapter import Condition
+from raft_exporter.sources.node_api.registry import class_of
 from tests.harness.faults import Kind
 from tests.systems.bounds import (
     AGREED_WITHIN,
     MEMBERS_WITHIN,
     REFUSED_WITHIN,
 )
+from tests.systems.check_faults import CHECK_FAULTS, endless_statement
+from tests.systems.checks_table import condition_of
 from tests.systems.cluster import PATIENCE
 from tests.systems.disk import why_no_disks
 from tests.systems.disk_faults import AUDIT_FAULTS, DISK_FAULTS
+from tests.systems.firewall import why_no_firewall
 from tests.systems.server import Server
-from tests.systems.variants import Variant
+from tests.systems.variants import EXAMPLE, Variant
 from tests.systems.watch import Watch
 
 _SHORT_LIFETIME: Final = 60
@@ -122,6 +128,7 @@ FAULTS: Final[dict[str, Callable[[Watch], None]]] = {
     "dead server removed by the cluster": dead_server_removed,
     "the tokens expire": tokens_expire,
     **DISK_FAULTS,
+    **{event: fault for event, (_, fault) in CHECK_FAULTS.items()},
 }
 """The events in their order. After each event, the cluster is healthy again."""
 
@@ -142,7 +149,21 @@ def why_impossible(event: str, server: type[Server], variant: Variant) -> str:
             if variant is first or variant.example
             else f"runs with the sidecars of: {first.name}"
         )
+    elif FAULTS[event] is endless_statement and server.system != "rqlite":
+        reason = f"no request can block the state machine of {server.system}"
+    elif event in CHECK_FAULTS:
+        reason = (
+            _why_not_raised(CHECK_FAULTS[event][0], server, variant) or why_no_disks() or why_no_firewall()
+        )
     return reason
+
+
+def _why_not_raised(check: Check, server: type[Server], variant: Variant) -> str:
+    condition = condition_of(check, class_of(server.system.replace("openbao", "vault")))
+    if condition is Condition.NEVER:
+        return f"{server.system} does not report what {check.name} needs"
+    needed = EXAMPLE if condition is Condition.TELEMETRY else server.variants[0]
+    return "" if variant is needed else f"runs with the sidecars of: {needed.name}"
 
 
 def _nothing() -> None:

@@ -7,7 +7,7 @@ import signal
 from typing import Any
 
 from tests.systems.agent import MANAGEMENT_TOKEN, AgentServer
-from tests.systems.server import VALUE, Server
+from tests.systems.server import Server
 
 
 class NomadServer(AgentServer):
@@ -40,8 +40,8 @@ class NomadServer(AgentServer):
         if self.variant.acl:
             self.send("POST", "/v1/acl/bootstrap", {"BootstrapSecret": MANAGEMENT_TOKEN})
 
-    def write(self) -> None:
-        self.try_to_send("PUT", "/v1/var/value", {"Path": "value", "Items": {"value": VALUE}})
+    def write_request(self, value: str) -> tuple[str, str, object]:
+        return "PUT", "/v1/var/value", {"Path": "value", "Items": {"value": value}}
 
     def leave(self, leader: Server) -> None:
         os.kill(self.pid, signal.SIGINT)

@@ -11,7 +11,7 @@ import requests
 
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.openbao import bao
-from tests.systems.server import VALUE, Server, host_of
+from tests.systems.server import Server, host_of
 from tests.systems.variants import ACL_WITH_TOKEN, EXAMPLE, Variant
 
 AUDIT_LOG: Final = "audit.log"
@@ -81,8 +81,8 @@ class OpenBaoServer(Server):
     def members(self) -> dict[str, bool]:
         return {host_of(each["address"]): each["voter"] for each in self._servers()}
 
-    def write(self) -> None:
-        self.try_to_send("PUT", "/v1/cubbyhole/value", {"value": VALUE})
+    def write_request(self, value: str) -> tuple[str, str, object]:
+        return "PUT", "/v1/cubbyhole/value", {"value": value}
 
     def leave(self, leader: Server) -> None:
         leader.send("POST", "/v1/sys/storage/raft/remove-peer", {"server_id": self.name})
@@ -91,7 +91,7 @@ class OpenBaoServer(Server):
 
     def make_token(self, lifetime: int = 86_400) -> str:
         self.send("PUT", "/v1/sys/policies/acl/raft-exporter", {"policy": self.example("policy.hcl")})
-        body = {"policies": ["raft-exporter"], "no_default_policy": True, "ttl": f"{lifetime}s"}
+        body = {"policies": ["raft-exporter"], "no_default_policy": True, "explicit_max_ttl": f"{lifetime}s"}
         return str(self.send("POST", "/v1/auth/token/create-orphan", body)["auth"]["client_token"])
 
     @property

@@ -7,7 +7,7 @@ import shutil
 from base64 import b64encode
 from typing import Any, Final
 
-from tests.systems.server import VALUE, Server, host_of
+from tests.systems.server import Server, host_of
 from tests.systems.variants import EXAMPLE, ONE_LINE
 
 _OPERATOR: Final = ("operator", "secret")
@@ -42,10 +42,10 @@ class RqliteServer(Server):
         nodes = self._store().get("nodes") or ()
         return {host_of(node["addr"]): node["suffrage"] == "voter" for node in nodes}
 
-    def write(self) -> None:
+    def write_request(self, value: str) -> tuple[str, str, object]:
         create = "CREATE TABLE IF NOT EXISTS written (id INTEGER PRIMARY KEY, value TEXT)"
-        statements = [create, ["REPLACE INTO written VALUES (1, ?)", VALUE]]
-        self.try_to_send("POST", "/db/execute", statements)
+        statements = [create, ["REPLACE INTO written valueS (1, ?)", value]]
+        return "POST", "/db/execute", statements
 
     def leave(self, leader: Server) -> None:
         leader.send("DELETE", "/remove", {"id": f"{self.host}:{self.raft_port}"})

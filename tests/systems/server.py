@@ -12,13 +12,11 @@ import requests
 from raft_exporter.demo.cluster import Process, SidecarProcess, until
 from tests.harness.hosts import SIDECAR_PORT
 from tests.systems.disk import Disk, why_no_disks
+from tests.systems.firewall import SERVERS_GROUP
 from tests.systems.variants import EXAMPLES, VARIANTS, Variant
 
 _TIMEOUT: Final = 1.0
 """The request timeout in seconds."""
-
-VALUE: Final = "x" * 50_000
-"""The value of a write. On a full disk, a log store first uses the free space in its file, up to 16 MB."""
 
 
 class Server(Process, ABC):
@@ -59,8 +57,9 @@ class Server(Process, ABC):
         self.store = home / f"store-{host}"
         self.headers: dict[str, str] = {}
         self.name = name_of(host)
+        group = ("--regid", SERVERS_GROUP, "--keep-groups")
         # If the tests are killed, the server ends too, and releases its disks.
-        ends_with_the_tests = () if why_no_disks() else ("setpriv", "--pdeathsig", "KILL")
+        ends_with_the_tests = () if why_no_disks() else ("setpriv", "--pdeathsig", "KILL", *group)
         command = [*ends_with_the_tests, *self.command()]
         super().__init__(self.name, command, home / f"{self.program}-{host}.log")
 
@@ -85,8 +84,8 @@ class Server(Process, ABC):
         """Return a new token with the permissions of the system's example. It expires after some seconds."""
 
     @abstractmethod
-    def write(self) -> None:
-        """Write a value to the cluster. RequestException if no response arrives in time."""
+    def write_request(self, value: str) -> tuple[str, str, object]:
+        """Return the method, path and body of a request that writes a value to the cluster."""
 
     @property
     def disks(self) -> Sequence[Disk]:
@@ -122,13 +121,13 @@ class Server(Process, ABC):
 
     def sidecar(self, token_file: Path | None) -> SidecarProcess:
         """Return its sidecar, as the documentation starts it."""
-        if self.variant.example:
-            config = self.home / f"raft-exporter-{self.host}.yml"
-            config.write_text(self.example("raft-exporter.yml"))
-            self.store.mkdir(exist_ok=True)
-            flags = ["--config", str(config)]
-        else:
-            flags = ["--node", self.url]
+        config = self.home / f"raft-exporter-{self.host}.yml"
+        example = self.example("raft-exporter.yml") if self.variant.example else ""
+        config.write_text(f"{example}cluster: {{expected_voters: {len(self.hosts)}}}\n")
+        self.store.mkdir(exist_ok=True)
+        flags = ["--config", str(config)]
+        if not example:
+            flags += ["--node", self.url]
             if token_file is not None:
                 flags += ["--node-token-file", str(token_file)]
             if not self.reports_data_dir:

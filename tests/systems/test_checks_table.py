@@ -17,4 +17,4 @@ def test_the_page_has_the_table() -> None:
 def test_each_adapter_declares_everything_that_a_health_check_needs(system: str) -> None:
     adapter, names = SYSTEMS[system], {check.name for check in CHECKS}  # type: ignore[index]
     assert adapter.delivers.keys() == {need for check in CHECKS for need in check.needs}
-    assert adapter.exceptions.keys() | PROVED.keys() <= names
+    assert adapter.exceptions.keys() | PROVED <= names

@@ -123,7 +123,9 @@ class Watch:
             condition=lambda reported: reported.states.get(server.host) in states,
         )
 
-    def expect_check(self, check: Check, since: float, within: float) -> None:
+    def expect_check(
+        self, check: Check, since: float, within: float, beside: Collection[Server] | None = None
+    ) -> None:
         """Expect all sidecars to report this health check."""
         self.expect(
             check.name,
@@ -131,6 +133,8 @@ class Watch:
             within,
             show=lambda reported: ", ".join(sorted(reported.checks)) or "no health check",
             condition=lambda reported: check.name in reported.checks,
+            beside=beside,
+            patience=BUSY * within,
         )
 
     def expect_named(self, server: Server, checks: Sequence[Check], since: float, within: float) -> None:

@@ -12,6 +12,7 @@ from msgspec.json import Decoder
 from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Server
 from raft_exporter.health.checks import needs
 from raft_exporter.health.checks.members import FOLLOWER_LAGGING
+from raft_exporter.health.checks.quorum import APPLY_STALLED
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.node_api.adapter import (
@@ -73,7 +74,11 @@ class RqliteAdapter(Adapter):
         needs.COMMIT_TIMES: Condition.NEVER,
         needs.REQUESTS: Condition.TOKEN,
     }
-    exceptions = Adapter.exceptions | {FOLLOWER_LAGGING.name: Condition.TOKEN}
+    # Its API hangs together with its state machine.
+    exceptions = Adapter.exceptions | {
+        FOLLOWER_LAGGING.name: Condition.TOKEN,
+        APPLY_STALLED.name: Condition.NEVER,
+    }
     peers_file = "raft/peers.json in its data directory"
 
     @staticmethod
