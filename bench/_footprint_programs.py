@@ -18,7 +18,7 @@ from typing import Final
 
 import aiohttp
 
-from bench._sizing_cluster import Members
+from bench._footprint_members import Members
 from raft_exporter.demo.cluster import Process, find_go, free_ports
 from raft_exporter.runtime.errors import DemoError
 

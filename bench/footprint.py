@@ -22,7 +22,7 @@ import aiohttp
 import click
 from msgspec import Struct
 
-from bench import sizing
+from bench._footprint_members import Members
 from bench._footprint_programs import (
     BLACKBOX,
     BUILD,
@@ -35,7 +35,6 @@ from bench._footprint_programs import (
     sidecar,
 )
 from bench._run import run
-from bench._sizing_cluster import Members
 from bench._summary import finish, median_ratio, rounded, table
 from bench._usage import usage
 from raft_exporter.runtime.errors import DemoError, RaftExporterError
@@ -211,12 +210,23 @@ async def measure_start(setup: Setup) -> list[Figure]:
 
 
 async def measure_members(setup: Setup) -> list[Figure]:
-    """Measure the CPU time of a sidecar in a large cluster, relative to a small one."""
-    home = setup.home / "members"
-    home.mkdir()
-    small, large = await sizing.measure((3, 50), max(setup.n // 2, 1), setup.seconds, home)
-    name = f"CPU with {large.members} members, ms per second"
-    return [Figure(name, large.cpu, small.cpu, large.cpu_ratio, f"{small.members} members")]
+    """Measure CPU time and memory of a sidecar in a large cluster, relative to a small one."""
+    session, programs = setup.session, []
+    async with contextlib.AsyncExitStack() as stack:
+        for members in (Members(50), Members(3)):
+            await stack.enter_async_context(members.serving())
+            program = sidecar(f"members-{len(members.ids)}", current_source(setup.home), members, setup.home)
+            await stack.enter_async_context(program.serving(session))
+            await stack.enter_async_context(_meanwhile(members.ask_for_reports(program.url, session)))
+            await stack.enter_async_context(_meanwhile(_repeat(program, session, _SCRAPE_SECONDS)))
+            programs.append(program)
+        await asyncio.sleep(_WARM_UP)
+        cpu = [await _cpu_rates(programs, setup.seconds) for _ in range(setup.n)]
+        large, small = (usage(each.pid).resident for each in programs)
+    return [
+        compare("CPU with 50 members, ms per second", [(one, other) for one, other in cpu], "3 members"),
+        compare("memory with 50 members, MB", [(large, small)], "3 members"),
+    ]
 
 
 MEASUREMENTS: Final[dict[str, Callable[[Setup], Awaitable[list[Figure]]]]] = {
