@@ -2,18 +2,21 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
+from functools import cache
 from collections.abc import Iterator
 from itertools import pairwise
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from aiohttp import web
-from markdown_it import MarkdownIt
-from markdown_it.token import Token
 
 from raft_exporter.health.checks.check import RUNBOOK
 from raft_exporter.runtime.packaged_files import runbook_text
 from raft_exporter.web.page import POLICY
+
+if TYPE_CHECKING:
+    from markdown_it.token import Token
 
 _PAGE: Final = """\
 <!doctype html>
@@ -36,10 +39,11 @@ _FOLDER: Final = RUNBOOK.rpartition("/")[0]
 
 
 def runbook_route() -> web.RouteDef:
-    """Return the route of the page."""
-    page = runbook_page(runbook_text())
+    """Return the route of the page. The first request renders it, so that the start does not wait."""
+    render = cache(lambda: runbook_page(runbook_text()))
 
     async def runbook(_: web.Request) -> web.Response:
+        page = await asyncio.to_thread(render)
         return web.Response(text=page, content_type="text/html", headers={"Content-Security-Policy": POLICY})
 
     return web.get("/page/runbook.html", runbook)
@@ -47,6 +51,8 @@ def runbook_route() -> web.RouteDef:
 
 def runbook_page(markdown: str) -> str:
     """Return the page: headings have the same anchors as on GitHub, and other pages are linked there."""
+    from markdown_it import MarkdownIt  # noqa: PLC0415 - slow to import, and rarely needed
+
     parser = MarkdownIt("commonmark", {"html": False}).enable("table")
     tokens = parser.parse(markdown)
     for heading, title in pairwise(tokens):
