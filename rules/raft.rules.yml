@@ -145,7 +145,7 @@ groups:
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftreportersdisagree
 
       - alert: RaftOverrideActive
-        expr: max by (cluster, peer, state) (raft_peer_override_active)
+        expr: max by (cluster, peer, state) (raft_peer_override_active) == 1
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.peer }} has an override."

@@ -30,6 +30,15 @@ CONTENT_KIND: Final = "raft"
 REMOVED: Final = "removed"
 """The ``suffrage`` of a member that the cluster removed while it was offline."""
 
+_WHILE_ACTIVE: Final = {
+    metrics.HEALTH_CHECK.name,
+    metrics.PEER_OVERRIDE.name,
+    metrics.PEER_OVERRIDE_ACTIVE.name,
+    metrics.PEER_OVERRIDE_EXPIRY.name,
+}
+_LOOKBACK: Final = 300.0
+"""Seconds for which Prometheus uses the last value of a series that ended while it restarted."""
+
 
 class Exposition:
     """All metrics of a sidecar.
@@ -54,6 +63,7 @@ class Exposition:
         p99: Callable[[Timer, float], float | None] = lambda *_: None,
     ) -> None:
         self._p99 = p99
+        self._active_at: dict[str, dict[tuple[str, ...], float]] = {name: {} for name in _WHILE_ACTIVE}
         self._state = state
         self._now = now
         self._perf = perf
@@ -74,10 +84,19 @@ class Exposition:
         started = self._perf()
         now = self._now()
         yield from self._node(now)
-        yield from self._cluster(now)
-        yield from self._peers(now)
+        for metric, samples in chain(self._cluster(now), self._peers(now)):
+            yield metric, self._with_ended(metric, samples, now) if metric.name in _WHILE_ACTIVE else samples
         yield from self._exporter()
         yield metrics.SCRAPE_DURATION, _one(self._perf() - started)
+
+    def _with_ended(self, metric: Metric, samples: Iterable[Sample], now: float) -> list[Sample]:
+        """Add a 0 for each series that ended lately, so that its alert ends also if Prometheus restarts."""
+        values, peer = dict(samples), metric.labels.index("peer")
+        known = {"", self._state.node.id, *self._state.members}
+        seen = self._active_at[metric.name] | {labels: now for labels, value in values.items() if value}
+        recent = {labels: at for labels, at in seen.items() if now - at < _LOOKBACK and labels[peer] in known}
+        self._active_at[metric.name] = recent
+        return [(labels, values.get(labels, 0)) for labels in dict.fromkeys([*values, *recent])]
 
     def _node(self, now: float) -> Iterator[Family]:
         state, node, status = self._state, self._state.node, self._state.node.status

@@ -13,7 +13,7 @@ from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
-from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.views.cluster_view import CheckView, HealthView
 from raft_exporter.views.problems import problem_texts
 from raft_exporter.views.solved import past_summary
 from raft_exporter.views.wording import duration, local_time
@@ -184,7 +184,10 @@ def _lasted(start: float, end: float, until: float) -> str:
 
 def _still_active(health: Iterable[HealthView]) -> Iterator[str]:
     """Yield each problem at the end once, with the first step."""
-    checks = {(each.check, each.peer): each for view in health for each in view.checks}
+    checks: dict[tuple[str, str | None], CheckView] = {}
+    for view in health:  # the first sidecar is the one that the other commands ask
+        for check in view.checks:
+            checks.setdefault((check.check, check.peer), check)
     if checks:
         yield "## What to do"
         yield ""

@@ -160,8 +160,8 @@ CONFIGURATION_INDEX: Final = Metric(
 HEALTH_CHECK: Final = Metric(
     "raft_health_check",
     _G,
-    "1 for each active health check. peer is the member that it is about, or empty. There is no series "
-    "for other checks, or while an override mutes them. Only node_isolated is 0 then.",
+    "1 for each active health check. peer is the member that it is about, or empty. A check that ends or "
+    "is muted is 0 for five minutes, and then has no series. Only node_isolated always has one.",
     ("check", "peer"),
 )
 
@@ -284,13 +284,13 @@ PEER_OVERRIDE: Final = Metric(
 PEER_OVERRIDE_ACTIVE: Final = Metric(
     "raft_peer_override_active",
     _G,
-    "The series of raft_peer_override that are 1. The alert rules read only these.",
+    "Like raft_peer_override, but without series for members that had no override for five minutes.",
     ("peer", "state"),
 )
 PEER_OVERRIDE_EXPIRY: Final = Metric(
     "raft_peer_override_expiry_timestamp_seconds",
     _G,
-    "Unix time at which the member's override expires. Without an override, there is no series.",
+    "Unix time at which the member's override expires. After its end, 0 for five minutes.",
     ("peer",),
 )
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import re
-from functools import cache
 from collections.abc import Iterator
+from functools import cache
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final
 

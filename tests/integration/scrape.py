@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping
 from typing import Final
@@ -51,9 +50,8 @@ class Scrape:
         return next(key for key, value in values.items() if value)
 
     def peers_with_contact(self, source: str) -> set[str]:
-        """Return the peers whose last contact is known from this source. It is NaN for all others."""
-        silences = self.by("peer", "raft_peer_silence_seconds", source=source)
-        return {peer for peer, silence in silences.items() if not math.isnan(silence)}
+        """Return the peers whose last contact is known from this source."""
+        return {each.labels["peer"] for each in self.rows("raft_peer_silence_seconds", source=source)}
 
     @property
     def states(self) -> dict[str, str]:

@@ -264,7 +264,11 @@ def test_a_sidecar_sends_only_probes_and_one_at_a_time(home: Home) -> None:
             def timeouts() -> float:
                 now = try_scrape(sidecar)
                 labels = {"peer": "n2", "probe": "raft", "reason": "timeout"}
-                return now.value("raft_peer_probe_failures_total", **labels) if now else 0
+                return (
+                    sum(each.value for each in now.rows("raft_peer_probe_failures_total", **labels))
+                    if now
+                    else 0
+                )
 
             until("the sidecar has counted ten timeouts", lambda: timeouts() >= 10, PATIENCE)
             for silent in (connection, listener):  # no second probe and no second connection

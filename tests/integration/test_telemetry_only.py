@@ -61,8 +61,8 @@ def until_all_online(cluster: Cluster) -> dict[str, ClusterView]:
 
 
 def peers_with_heartbeats(cluster: Cluster, node: Node) -> set[str]:
-    silences = scrape(cluster.sidecars[node.id]).by("peer", "raft_peer_silence_seconds", source="heartbeat")
-    return {peer for peer, silence in silences.items() if silence < QUICK_H}
+    silences = scrape(cluster.sidecars[node.id]).rows("raft_peer_silence_seconds", source="heartbeat")
+    return {each.labels["peer"] for each in silences if each.value < QUICK_H}
 
 
 def test_the_leader_has_heartbeats_of_its_followers_and_followers_know_that_a_leader_exists(

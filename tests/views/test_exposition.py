@@ -363,3 +363,20 @@ def test_label_values_are_escaped() -> None:
     table.take(LeaderChanged(odd, 'a"b:1'), 0.0)
     scrape = Scrape(table, now=0.0)
     assert scrape.value("raft_peer_info", peer=odd, name="", address='a"b:1', suffrage="voter") == 1
+
+
+def test_a_series_that_ends_is_0_for_as_long_as_prometheus_looks_back():
+    table, times = empty(), iter([1.0, 300.0, 301.0])
+    table.take(Configuration(SERVERS), 0.0)
+    exposition = Exposition(
+        table, now=lambda: next(times), perf=float, wall=float, lag=float, store_errors=int
+    )
+
+    def values():
+        found = {metric.name: samples for metric, samples in exposition.collect()}
+        return [value for _, value in found["raft_peer_override_expiry_timestamp_seconds"]]
+
+    table.overrides["n2"] = Override(0.0, "n1", "ignore", 900.0, "ann", "disk swap", "n2")
+    assert values() == [900]
+    table.overrides.clear()
+    assert [values(), values()] == [[0], []]
