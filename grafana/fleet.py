@@ -1,4 +1,4 @@
-"""Raft / Fleet: the problems of all clusters. It stays readable with a hundred clusters."""
+"""Raft / Fleet: the problems of all clusters. It stays readable with a thousand clusters."""
 
 from __future__ import annotations
 
@@ -67,7 +67,7 @@ def _table() -> Built:
     table = tables.rows(
         Words(
             "All clusters",
-            "Blocked writes first, then the lowest failure tolerance. Click a cluster for details.",
+            "The lowest failure tolerance first, then blocked writes. Click a cluster for details.",
             "no sidecar answered in the last hour",
         ),
         Size(24, 10),
@@ -78,6 +78,7 @@ def _table() -> Built:
         Column(named(f"count by (cluster) ({promql.SIDECAR_DOWN})"), "Sidecars down"),
         labels={"cluster": "Cluster", "member": "Leader"},
         sort_by="Failure tolerance",
+        then_by="Writes",
     )
     tables.linked(table, "Cluster", "Show this cluster", _TO_CLUSTER)
     return tables.unlabelled(table)

@@ -41,6 +41,7 @@ def rows(
     *columns: Column,
     labels: dict[str, str],
     sort_by: str,
+    then_by: str = "",
     widths: Mapping[str, int] = MappingProxyType({}),
 ) -> table.Panel:
     """Show a table with a column for each label, then one for each query.
@@ -65,7 +66,9 @@ def rows(
     )
     for heading in filter(None, labels.values()):
         panel.override_by_name(heading, [_NOTHING, *_width(widths.get(heading))])
-    panel.sort_by([common.TableSortByFieldState().display_name(sort_by).desc(False)])
+    panel.sort_by(
+        [common.TableSortByFieldState().display_name(each).desc(False) for each in (sort_by, then_by) if each]
+    )
     for place, column in enumerate(columns):
         query = now(column.expression, letter(place), column.heading or "present")
         panel.with_target(query.format(PromQueryFormat.TABLE))

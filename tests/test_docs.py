@@ -167,7 +167,8 @@ def test_the_minimum_of_series_has_all_that_the_alerts_and_the_fleet_dashboard_r
     (regex,) = re.findall(r"regex: (.+)", (ROOT / "docs" / "fleet.md").read_text())
     panels = (ROOT / "grafana" / "dashboards" / "raft-fleet.json").read_text()
     rules = "".join(path.read_text() for path in (ROOT / "rules").glob("*.yml"))
-    shown = json.dumps([panel["targets"] for panel in json.loads(panels)["panels"] if "targets" in panel])
+    nested = [each for panel in json.loads(panels)["panels"] for each in panel.get("panels", [panel])]
+    shown = json.dumps([panel["targets"] for panel in nested])
     read = {metric.name for metric in METRICS if re.search(rf"\b{metric.name}\b", shown + rules)}
     assert {name for name in read if not re.fullmatch(regex, name)} == set()
 
