@@ -151,7 +151,7 @@ class FakeSidecar:
         self.groups: Sequence[TargetGroup] | None = None
         self.config = Config()
         self.report: Report | None = Report("n1", ())
-        self.stored = True
+        self.stored = False
         self.reload = AsyncMock(return_value=())
         self._wall, self._port = wall, 0
         self._state = ClusterState(Thresholds.of(1.0), (), 0.0)

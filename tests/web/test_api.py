@@ -70,6 +70,7 @@ async def serving(
     authorization: str | None = "Bearer hush", token: str | None = "hush"
 ) -> AsyncIterator[ApiClient]:
     sidecar = FakeSidecar(wall=lambda: WALL)
+    sidecar.stored = True
     sidecar.config = Config(
         telemetry=TelemetryConfig(prometheus=PrometheusConfig(url="http://a/metrics?key=x"))
     )
