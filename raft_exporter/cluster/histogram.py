@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import math
 from bisect import bisect_left
 from collections.abc import Sequence
-from itertools import accumulate
 
 BOUNDS: tuple[float, ...] = (
     0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0,
@@ -30,7 +28,3 @@ class Histogram:
         for i, count in enumerate(buckets):
             self.buckets[i] += count
         self.total += total
-
-    def cumulative(self) -> list[tuple[float, int]]:
-        """Return each upper bound and the number of values up to it. The last bound is infinite."""
-        return list(zip((*BOUNDS, math.inf), accumulate(self.buckets), strict=True))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import platform
 from collections.abc import Callable, Iterable, Iterator
+from functools import lru_cache
 from itertools import chain
 from typing import Final
 
@@ -30,6 +31,9 @@ CONTENT_KIND: Final = "raft"
 REMOVED: Final = "removed"
 """The ``suffrage`` of a member that the cluster removed while it was offline."""
 
+_OF_PEERS: Final = [metric for metric in metrics.METRICS if metric.name.startswith("raft_peer_")]
+_STATES: Final = tuple(State)
+_FAILURES: Final = [each for each in Outcome if each is not Outcome.OK]
 _WHILE_ACTIVE: Final = {
     metrics.HEALTH_CHECK.name,
     metrics.PEER_OVERRIDE.name,
@@ -164,7 +168,7 @@ class Exposition:
         yield metrics.BLIND_CHECK, [((name,), 1) for name in sorted(blind)]
 
     def _peers(self, now: float) -> Iterator[Family]:
-        rows = {metric: list[Sample]() for metric in metrics.METRICS if metric.name.startswith("raft_peer_")}
+        rows: dict[Metric, list[Sample]] = {metric: [] for metric in _OF_PEERS}
         wall = self._wall()
         for peer, member in self._state.members.items():
             server, override = member.server, self._state.overrides.get(peer)
@@ -194,7 +198,7 @@ class Exposition:
             rows[metrics.PEER_HEARTBEAT_FAILURES].append(((peer,), member.heartbeat_failures_total))
             rows[metrics.PEER_TERM].append(((peer,), view.term))
             rows[metrics.PEER_LAST_LOG_INDEX].append(((peer,), view.last_log_index))
-            rows[metrics.PEER_TRANSITIONS] += [((peer, to), member.transitions[to]) for to in State]
+            rows[metrics.PEER_TRANSITIONS] += [((peer, to), member.transitions.get(to, 0)) for to in _STATES]
             if member.heartbeats_total:
                 rows[metrics.PEER_HEARTBEAT_DURATION].append(((peer,), member.heartbeats))
             for kind, record in member.probes.items():
@@ -202,9 +206,7 @@ class Exposition:
                     continue
                 rows[metrics.PEER_PROBES].append(((peer, kind), record.total))
                 rows[metrics.PEER_PROBE_FAILURES] += [
-                    ((peer, kind, reason), record.failures[reason])
-                    for reason in Outcome
-                    if reason is not Outcome.OK
+                    ((peer, kind, reason), record.failures.get(reason, 0)) for reason in _FAILURES
                 ]
                 rows[metrics.PEER_PROBE_DURATION].append(((peer, kind), record.durations))
         yield from rows.items()
@@ -247,5 +249,6 @@ def _one(value: float | None) -> list[Sample]:
     return [((), value)]
 
 
-def _one_of(states: Iterable[str], current: str, *labels: str) -> list[Sample]:
-    return [((*labels, each), each == current) for each in states]
+@lru_cache(maxsize=1 << 10)
+def _one_of(states: Iterable[str], current: str, *labels: str) -> tuple[Sample, ...]:
+    return tuple(((*labels, each), each == current) for each in states)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable
+from itertools import accumulate
 
 import pytest
 from hypothesis import given
@@ -52,7 +53,7 @@ def test_a_histogram_counts_each_value_once(values: list[float]) -> None:
     histogram = Histogram()
     for value in values:
         histogram.observe(value)
-    for bound, count in histogram.cumulative():
+    for bound, count in zip((*BOUNDS, math.inf), accumulate(histogram.buckets), strict=True):
         assert count == sum(value <= bound for value in values)
     assert histogram.total == pytest.approx(math.fsum(values))
 
@@ -62,7 +63,7 @@ def test_histograms_can_be_merged() -> None:
     histogram.observe(0.3)
     histogram.observe(0.4)
     histogram.merge([1] * (len(BOUNDS) + 1), 2.0)
-    assert histogram.cumulative()[-1] == (math.inf, len(BOUNDS) + 3)
+    assert sum(histogram.buckets) == len(BOUNDS) + 3
     assert histogram.total == pytest.approx(2.7)
 
 

@@ -58,7 +58,7 @@ def test_gauges_with_all_labels_and_values(peer: str, value: float) -> None:
     assert_same_text([(Metric("raft_gauge", Kind.GAUGE, HELP, ("peer",)), [((peer,), value)])], expected)
 
 
-@pytest.mark.parametrize("peer", ['"', "\\", "\n", "\\n", '\\"', "n1,n2={}"])
+@pytest.mark.parametrize("peer", ['"', "\\", "\n", "\\n", '\\"', "n1,n2={}", "50% %s"])
 def test_special_characters_are_escaped(peer: str) -> None:
     counter = Metric("raft_events_total", Kind.COUNTER, HELP, ("peer", "kind"))
     expected = CounterMetricFamily("raft_events", HELP, labels=counter.labels)
