@@ -23,7 +23,7 @@ _NO_NOTIFICATIONS: Final = "route:\n  receiver: none\nreceivers:\n  - name: none
 WHOLE: Final = (
     "min by (cluster) (raft_cluster_voters_online)"
     ' == max by (cluster) (raft_cluster_members{suffrage="voter"})'
-    " and on (cluster) cluster:raft_voting_sidecar:count"
+    " and on (cluster) cluster:raft_voting_sidecar:count > 0"
 )
 """Selects the clusters with all voters online for which the shipped rules can fire alerts."""
 

@@ -10,6 +10,8 @@ import yaml
 RULES = Path(__file__).parents[2] / "rules"
 RUNBOOK = "https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md"
 ORDER = ["raft.rules", "raft.prometheus", "raft.members", "raft.health", "raft.nodes"]
+OTHER_ORDER = ["raft.members", "raft.prometheus", "raft.rules", "raft.health", "raft.nodes"]
+"""Prometheus evaluates each group on its own, so any group can be the first that sees a scrape."""
 
 
 class Scenario:
@@ -37,12 +39,12 @@ class Scenario:
         """Expect exactly these alerts of one name, ``at`` seconds after the start."""
         self._expected.append({"eval_time": f"{at}s", "alertname": name, "exp_alerts": list(alerts)})
 
-    def run(self, promtool, home):
+    def run(self, promtool, home, order=ORDER):
         """Run the test."""
         document = {
             "rule_files": [str(RULES / name) for name in ("raft.rules.yml", "raft.alerts.yml")],
             "evaluation_interval": f"{self._step}s",
-            "group_eval_order": ORDER,
+            "group_eval_order": order,
             "tests": [
                 {
                     "interval": f"{self._step}s",
@@ -103,9 +105,10 @@ class Cluster:
     def override(self, node, peer, start, expires, cleared=None):
         """Let one sidecar ignore a member until the override expires or is cleared."""
         end = cleared or expires
-        self.set(node, "raft_peer_override_active", {start: 1, end: None}, peer=peer, state="ignore")
+        ended = {end: 0, end + 300: None}
+        self.set(node, "raft_peer_override_active", {start: 1} | ended, peer=peer, state="ignore")
         expiry = "raft_peer_override_expiry_timestamp_seconds"
-        self.set(node, expiry, {start: expires, end: None}, peer=peer)
+        self.set(node, expiry, {start: expires} | ended, peer=peer)
 
     def stop(self, node, outage):
         """Let a sidecar not answer Prometheus for some seconds."""

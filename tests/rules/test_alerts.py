@@ -4,7 +4,7 @@ import pytest
 
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
-from tests.rules.scenario import RUNBOOK, Scenario
+from tests.rules.scenario import ORDER, OTHER_ORDER, RUNBOOK, Scenario
 
 ON = {0: 0.0, 30: 1.0, 300: 0.0}
 """A check that is active from 30 to 300 s."""
@@ -14,6 +14,12 @@ ON = {0: 0.0, 30: 1.0, 300: 0.0}
 def run(promtool, tmp_path):
     """Return a function that runs a scenario."""
     return lambda scenario: scenario.run(promtool, tmp_path)
+
+
+@pytest.fixture(params=[ORDER, OTHER_ORDER], ids=lambda order: f"{order[0]} first")
+def run_in_any_order(request, promtool, tmp_path):
+    """Return a function that runs a scenario whose result must not depend on the order of the groups."""
+    return lambda scenario: scenario.run(promtool, tmp_path, request.param)
 
 
 @pytest.fixture
@@ -109,7 +115,7 @@ def test_an_alert_stays_while_a_quarter_of_the_sidecars_reports_its_check(scenar
     run(scenario)
 
 
-def test_a_restart_of_a_sidecar_neither_starts_nor_ends_an_alert(scenario, cluster, run):
+def test_a_restart_of_a_sidecar_neither_starts_nor_ends_an_alert(scenario, cluster, run_in_any_order):
     for node, outage in (("n1", range(100, 130)), ("n2", range(130, 160)), ("n3", range(160, 190))):
         restarted = {0: 0, 30: 1, outage.start: 0, outage.stop + 20: 1}
         cluster.vote("peer_offline", "n3", **{node: restarted})
@@ -118,7 +124,7 @@ def test_a_restart_of_a_sidecar_neither_starts_nor_ends_an_alert(scenario, clust
         scenario.fires(at, "RaftPeerOffline", offline("n3"))
     for name in ("RaftExporterDown", "RaftNoReporters", "RaftQuorumLost"):
         scenario.fires(165, name)
-    run(scenario)
+    run_in_any_order(scenario)
 
 
 def test_a_member_that_the_cluster_removed_stays_offline_until_the_sidecars_forget_it(scenario, run):
@@ -132,11 +138,11 @@ def test_a_member_that_the_cluster_removed_stays_offline_until_the_sidecars_forg
         cluster.set(node, "raft_peer_info", {100: 1, 300: None}, suffrage="removed", **member)
     for at in range(30, 300, 5):
         scenario.fires(at, "RaftPeerOffline", offline("n3", "web-n3"))
-    scenario.fires(425, "RaftPeerOffline")
+    scenario.fires(435, "RaftPeerOffline")
     run(scenario)
 
 
-def test_if_every_sidecar_that_answers_is_isolated_the_quorum_is_lost(scenario, cluster, run):
+def test_if_every_sidecar_that_answers_is_isolated_the_quorum_is_lost(scenario, cluster, run_in_any_order):
     """Two of three hosts lose their power."""
     cluster.stop("n1", range(60, 300))
     cluster.stop("n2", range(60, 300))
@@ -148,7 +154,7 @@ def test_if_every_sidecar_that_answers_is_isolated_the_quorum_is_lost(scenario, 
     scenario.fires(300, "RaftQuorumLost", alert(BY_NAME["quorum_lost"]))
     scenario.fires(490, "RaftQuorumLost")
     scenario.fires(290, "RaftPeerOffline")
-    run(scenario)
+    run_in_any_order(scenario)
 
 
 def test_an_isolated_minority_has_no_vote(scenario, run):
@@ -172,7 +178,7 @@ def test_sidecars_that_know_no_cluster_have_no_vote(scenario, cluster, run):
     run(scenario)
 
 
-def test_while_no_sidecar_answers_active_alerts_stay(run):
+def test_while_no_sidecar_answers_active_alerts_stay(run_in_any_order):
     scenario = Scenario(seconds=900)
     cluster = scenario.cluster(names="web-")
     cluster.vote("peer_offline", "n3", n1={0: 0, 30: 1}, n2={0: 0, 30: 1}, n3={0: 0, 30: 1})
@@ -187,10 +193,29 @@ def test_while_no_sidecar_answers_active_alerts_stay(run):
     scenario.fires(155, "RaftNoReporters")
     scenario.fires(165, "RaftNoReporters", down)
     scenario.fires(890, "RaftNoReporters")
-    run(scenario)
+    run_in_any_order(scenario)
 
 
-def test_alerts_of_a_cluster_that_is_no_longer_scraped_end(scenario, cluster, run):
+def test_a_problem_of_one_sidecar_stays_until_that_sidecar_answers_again(scenario, cluster, run_in_any_order):
+    cluster.vote("disk_full", "n3", n3={30: 1, 60: None})
+    cluster.stop("n3", range(60, 400))
+    scenario.fires(395, "RaftDiskFull", alert(BY_NAME["disk_full"], peer="n3", name="n3"))
+    scenario.fires(470, "RaftDiskFull")
+    run_in_any_order(scenario)
+
+
+def test_active_alerts_stay_while_all_sidecars_are_isolated(scenario, cluster, run_in_any_order):
+    """Isolated sidecars report no problems of other members."""
+    votes = {0: 0, 30: 1, 60: 0, 360: None}
+    cluster.vote("peer_offline", "n3", n1=votes, n2=votes, n3=votes)
+    for node in cluster.nodes:
+        cluster.set(node, "raft_node_isolated", {0: 0, 60: 1, 400: 0})
+    scenario.fires(395, "RaftPeerOffline", offline("n3"))
+    scenario.fires(530, "RaftPeerOffline")
+    run_in_any_order(scenario)
+
+
+def test_alerts_of_a_cluster_that_is_no_longer_scraped_end(scenario, cluster, run_in_any_order):
     cluster.vote("peer_offline", "n3", n1=ON, n2=ON, n3=ON)
     for node in cluster.nodes:
         cluster.stop(node, range(100, 601))
@@ -198,7 +223,7 @@ def test_alerts_of_a_cluster_that_is_no_longer_scraped_end(scenario, cluster, ru
     scenario.fires(195, "RaftPeerOffline", offline("n3"))
     for name in ("RaftPeerOffline", "RaftNoReporters", "RaftExporterDown"):
         scenario.fires(350, name)
-    run(scenario)
+    run_in_any_order(scenario)
 
 
 def other(summary, description, anchor, **labels):
@@ -242,7 +267,7 @@ def test_a_second_leader_in_an_older_term_is_stale(scenario, cluster, run):
 
 @pytest.mark.parametrize("overridden", [False, True])
 def test_a_sidecar_that_does_not_answer_is_reported_unless_its_member_has_an_override(
-    scenario, cluster, run, overridden
+    scenario, cluster, run_in_any_order, overridden
 ):
     cluster.stop("n2", range(60, 300))
     if overridden:
@@ -254,7 +279,7 @@ def test_a_sidecar_that_does_not_answer_is_reported_unless_its_member_has_an_ove
     scenario.fires(115, "RaftExporterDown")
     scenario.fires(120, "RaftExporterDown", *([] if overridden else [expected]))
     scenario.fires(365, "RaftExporterDown")
-    run(scenario)
+    run_in_any_order(scenario)
 
 
 def test_a_member_without_a_sidecar_is_reported(run):
@@ -272,12 +297,12 @@ def test_a_member_without_a_sidecar_is_reported(run):
 
 
 def test_a_problem_that_only_some_sidecars_report_is_a_disagreement(scenario, run):
-    scenario.cluster(size=4).vote("peer_offline", "n3", n1={0: 1, 400: 0}, n2=0, n3=0, n4=0)
+    scenario.cluster(size=4).vote("peer_offline", "n3", n1={0: 0, 30: 1, 400: 0}, n2=0, n3=0, n4=0)
     labels = {"severity": "info", "check": "peer_offline", "peer": "n3"}
     summary = "Only some sidecars report the problem peer_offline."
     expected = other(summary, "25% of the sidecars report it.", "raftreportersdisagree", **labels)
-    scenario.fires(295, "RaftReportersDisagree")
-    scenario.fires(300, "RaftReportersDisagree", expected)
+    scenario.fires(325, "RaftReportersDisagree")
+    scenario.fires(330, "RaftReportersDisagree", expected)
     scenario.fires(405, "RaftReportersDisagree")
     run(scenario)
 
@@ -320,7 +345,9 @@ def test_an_override_at_one_sidecar_mutes_its_member(scenario, cluster, run, ove
     run(scenario)
 
 
-def test_an_override_counts_until_its_end_while_its_sidecar_does_not_answer(scenario, cluster, run):
+def test_an_override_counts_until_its_end_while_its_sidecar_does_not_answer(
+    scenario, cluster, run_in_any_order
+):
     """The operator sets it on the host that is then restarted."""
     cluster.override("n3", "n3", 20, 400)
     cluster.stop("n3", range(60, 600))
@@ -330,17 +357,19 @@ def test_an_override_counts_until_its_end_while_its_sidecar_does_not_answer(scen
     scenario.fires(395, "RaftExporterDown")
     scenario.fires(405, "RaftPeerOffline", offline("n3"))
     scenario.fires(405, "RaftQuorumAtRisk", alert(BY_NAME["quorum_at_risk"]))
-    run(scenario)
+    run_in_any_order(scenario)
 
 
-def test_an_override_that_was_cleared_does_not_return_while_a_sidecar_does_not_answer(scenario, cluster, run):
+def test_an_override_that_was_cleared_does_not_return_while_a_sidecar_does_not_answer(
+    scenario, cluster, run_in_any_order
+):
     cluster.override("n1", "n2", 20, 1000, cleared=200)
     cluster.override("n3", "n2", 20, 1000)
     cluster.stop("n3", range(60, 600))
     down(cluster, "n2", 75, "n1 n2")
     scenario.fires(195, "RaftPeerOffline")
     scenario.fires(200, "RaftPeerOffline", offline("n2"))
-    run(scenario)
+    run_in_any_order(scenario)
 
 
 @pytest.mark.parametrize("check", ["peer_offline", "peer_stalled", "peer_flapping", "replication_stalled"])
@@ -356,14 +385,59 @@ def test_the_quorum_is_at_risk_if_another_member_fails_during_planned_work(scena
     run(scenario)
 
 
-def test_an_override_of_the_last_member_does_not_mute_a_lost_quorum(scenario, cluster, run):
+def test_an_override_of_the_last_member_does_not_mute_a_lost_quorum(scenario, cluster, run_in_any_order):
     """Its sidecar exports 0 for the checks of its own node."""
     cluster.override("n3", "n3", 20, 1000)
     cluster.stop("n1", range(60, 600))
     cluster.stop("n2", range(60, 600))
     cluster.set("n3", "raft_node_isolated", {0: 0, 65: 1})
     scenario.fires(60, "RaftQuorumLost")
-    scenario.fires(65, "RaftQuorumLost", alert(BY_NAME["quorum_lost"]))
+    scenario.fires(70, "RaftQuorumLost", alert(BY_NAME["quorum_lost"]))
+    run_in_any_order(scenario)
+
+
+def test_an_override_of_another_member_does_not_shorten_the_wait_for_a_lost_quorum(scenario, cluster, run):
+    cluster.override("n3", "n1", 20, 1000)
+    cluster.stop("n1", range(60, 600))
+    cluster.stop("n2", range(60, 600))
+    cluster.set("n3", "raft_node_isolated", {0: 0, 65: 1})
+    cluster.vote("node_isolated", "n3", n3={0: 0, 80: 1})
+    scenario.fires(75, "RaftQuorumLost")
+    scenario.fires(80, "RaftQuorumLost", alert(BY_NAME["quorum_lost"]))
+    run(scenario)
+
+
+@pytest.mark.parametrize(
+    ("metric", "value"), [("raft_cluster_quorum", float("nan")), ("raft_node_in_configuration", 0)]
+)
+def test_a_sidecar_without_a_vote_that_is_not_isolated_proves_no_lost_quorum(
+    scenario, cluster, run_in_any_order, metric, value
+):
+    cluster.stop("n1", range(60, 600))
+    cluster.set("n2", metric, value)
+    cluster.set("n3", "raft_node_isolated", {0: 0, 65: 1})
+    cluster.vote("node_isolated", "n3", n3={0: 0, 75: 1})
+    for name in ("RaftQuorumLost", "RaftNoReporters"):
+        scenario.fires(200, name)
+    run_in_any_order(scenario)
+
+
+def test_a_removed_node_with_an_override_proves_no_lost_quorum(scenario, cluster, run):
+    cluster.override("n3", "n3", 20, 1000)
+    cluster.set("n3", "raft_node_in_configuration", 0)
+    cluster.stop("n1", range(60, 600))
+    cluster.stop("n2", range(60, 600))
+    scenario.fires(200, "RaftQuorumLost")
+    run(scenario)
+
+
+def test_an_override_that_a_sidecar_lost_in_a_restart_ends_after_two_minutes(scenario, cluster, run):
+    expiry = "raft_peer_override_expiry_timestamp_seconds"
+    cluster.set("n1", expiry, {20: 1000, 100: None}, peer="n3")
+    cluster.stop("n1", range(100, 110))
+    down(cluster, "n3", 60, "n2 n3")
+    scenario.fires(105, "RaftPeerOffline")
+    scenario.fires(220, "RaftPeerOffline", offline("n3"))
     run(scenario)
 
 

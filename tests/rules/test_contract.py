@@ -32,6 +32,13 @@ def test_the_rules_are_short():
     assert len(RULES_FILE.read_text().splitlines()) <= MAX_LINES
 
 
+def test_the_fastest_rules_read_only_problems_and_overrides_of_the_sidecars():
+    """Each other metric has a series per sidecar, which costs time also while nothing is wrong."""
+    fastest = [rule["expr"] for group in GROUPS if group["interval"] == "2s" for rule in group["rules"]]
+    read = {selector.name for each in fastest for selector in selectors(parse(each))}
+    assert read - RECORDS.keys() == {"raft_health_check", "raft_peer_override_expiry_timestamp_seconds"}
+
+
 def test_one_vote_is_enough_for_the_checks_that_only_one_sidecar_can_make():
     expression = RECORDS["cluster:raft_health_check:ratio"].source["expr"]
     (names,) = re.findall(r'check=~"([\w|]+)"', expression)
@@ -56,9 +63,8 @@ def test_rules_keep_the_cluster_label(rule):
         assert "cluster" in (matched(operation) or {"cluster"})
 
 
-def test_rules_compare_clocks_only_for_the_end_of_an_override():
-    clock = re.compile(r"_timestamp_seconds|\btime\(|\btimestamp\(")
-    found = [rule.name for rule in RULES if clock.search(rule.source["expr"])]
+def test_rules_read_the_clock_of_a_sidecar_only_for_the_end_of_an_override():
+    found = [rule.name for rule in RULES if "_timestamp_seconds" in rule.source["expr"]]
     assert found == ["instance_peer:raft_override_expiry:last"]
 
 

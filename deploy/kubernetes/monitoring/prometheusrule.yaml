@@ -13,61 +13,52 @@ spec:
     - name: raft.rules
       interval: 2s
       rules:
-        # The targets that do not answer.
-        - record: instance:raft_target_down:group
-          expr: group by (cluster, job, instance) (up == 0)
-
-        # The sidecars without a vote, whose node is isolated or no member, and the number of the others.
-        - record: instance:raft_voteless_sidecar:group
-          expr: group by (cluster, job, instance) (raft_node_isolated == 1 or raft_node_in_configuration == 0)
-        - record: cluster:raft_voting_sidecar:count
-          expr: count by (cluster) (raft_cluster_quorum > 0 unless on (cluster, job, instance) instance:raft_voteless_sidecar:group)
-
         # The end of each override. It also counts while the only sidecar that has it does not answer: its host can be repaired.
         - record: instance_peer:raft_override_expiry:last
           expr: >
-            raft_peer_override_expiry_timestamp_seconds > 0
-            or
-            instance_peer:raft_override_expiry:last > time() and on (cluster, job, instance) instance:raft_target_down:group
-            unless on (cluster, peer)
-            (instance_peer:raft_override_expiry:last unless on (cluster, job, instance) instance:raft_target_down:group)
+            max by (cluster, job, instance, peer) (
+              raft_peer_override_expiry_timestamp_seconds > 0
+              or on (cluster, peer)
+              instance_peer:raft_override_expiry:last > time()
+              unless on (cluster, job, instance, peer) raft_peer_override_expiry_timestamp_seconds
+              and on (cluster, job, instance) (instance:raft_target_down:group or last_over_time(raft_peer_override_expiry_timestamp_seconds[2m]) > 0)
+            )
 
-        # The problems that each sidecar reports. They stay while it does not answer.
+        # When each sidecar last reported each problem. A problem ends with a 0, and stays while the sidecar does not answer.
         - record: instance:raft_health_check:last
           expr: >
-            max by (cluster, job, instance, check, peer) (raft_health_check == 1)
-            or
-            instance:raft_health_check:last and on (cluster, job, instance) instance:raft_target_down:group
+            max by (cluster, job, instance, check, peer) (
+              time() * raft_health_check
+              or on (cluster, job, instance, check, peer)
+              (instance:raft_health_check:last > time() - 15 or instance:raft_health_check:last and on (cluster, job, instance) instance:raft_target_down:group)
+            ) > 0
 
         # The share of the votes for each active check. If all sidecars that answer are isolated, the quorum is lost. For some
         # checks, one sidecar is enough: that of the leader, of the node itself, or at one end of a broken connection.
         - record: cluster:raft_health_check:ratio
           expr: >
-            label_replace(group by (cluster) (instance:raft_voteless_sidecar:group), "check", "quorum_lost", "", "")
+            label_replace(max by (cluster) (instance:raft_voteless_sidecar:max) == 1, "check", "quorum_lost", "", "")
             unless on (cluster) cluster:raft_voting_sidecar:count
-            unless on (cluster) (
-              raft_health_check{check="node_isolated"} == 0 unless on (cluster, peer) instance_peer:raft_override_expiry:last
-            )
+            unless on (cluster) (instance:raft_voteless_sidecar:max unless on (cluster, job, instance) (
+              instance:raft_health_check:last{check="node_isolated"}
+              or instance:raft_voteless_node:last and on (cluster, peer) instance_peer:raft_override_expiry:last
+            ))
             or
-            max by (cluster, check, peer) (instance:raft_health_check:last{check=~"leader_unresponsive|apply_stalled|commit_stalled|commit_slow|peer_unreachable|follower_lagging|node_isolated|node_removed|address_changed|log_growing|disk_full|disk_full_soon|source_down|token_refused|token_expiring|state_unknown|observations_dropped|reload_failed|store_failing|test_alert"})
+            group by (cluster, check, peer) (instance:raft_health_check:last{check=~"leader_unresponsive|apply_stalled|commit_stalled|commit_slow|peer_unreachable|follower_lagging|node_isolated|node_removed|address_changed|log_growing|disk_full|disk_full_soon|source_down|token_refused|token_expiring|state_unknown|observations_dropped|reload_failed|store_failing|test_alert"})
             unless on (cluster, peer) instance_peer:raft_override_expiry:last
             or
-            sum by (cluster, check, peer) (
-              instance:raft_health_check:last
-              unless on (cluster, job, instance) (instance:raft_voteless_sidecar:group or instance:raft_target_down:group)
-            )
-            / on (cluster) group_left () cluster:raft_voting_sidecar:count
+            count by (cluster, check, peer) (
+              instance:raft_health_check:last unless on (cluster, job, instance) (instance:raft_voteless_sidecar:max or instance:raft_target_down:group)
+            ) / on (cluster) group_left () (cluster:raft_voting_sidecar:count > 0)
             unless on (cluster, peer) instance_peer:raft_override_expiry:last
 
-        # Starts above one half, ends below one quarter. Stays while no sidecar has a vote.
+        # Starts above one half, ends below one quarter. Stays while no sidecar has a vote, which is recorded seconds later.
         - record: cluster:raft_health_check:active
           expr: >
-            cluster:raft_health_check:ratio > 0.5
+            cluster:raft_health_check:ratio > 0.5 or cluster:raft_health_check:ratio >= 0.25 and cluster:raft_health_check:active
             or
-            cluster:raft_health_check:ratio >= 0.25 and cluster:raft_health_check:active
-            or
-            cluster:raft_health_check:active and on (cluster) cluster:raft_sidecar:max
-            unless on (cluster) cluster:raft_voting_sidecar:count
+            last_over_time(cluster:raft_health_check:active[15s]) unless on (cluster) cluster:raft_voting_sidecar:count > 0
+            and on (cluster) (instance:raft_voteless_node:last or cluster:raft_voting_sidecar:count)
 
         # The active checks with the name of the member, for the alerts. Members with an override do not put the quorum at risk.
         - record: cluster:raft_problem:active
@@ -83,23 +74,28 @@ spec:
     - name: raft.prometheus
       interval: 5s
       rules:
-        # Each sidecar, with its node as `peer`. A sidecar that does not answer stays as 0 while it is a target.
-        - record: instance:raft_sidecar:last
+        # The targets that do not answer. The sidecars whose node is isolated (1) or no member (0). The number of the others.
+        - record: instance:raft_target_down:group
+          expr: group by (cluster, job, instance) (up == 0)
+        - record: instance:raft_voteless_sidecar:max
+          expr: max by (cluster, job, instance) (raft_node_isolated == 1 or raft_node_in_configuration == 0)
+        - record: cluster:raft_voting_sidecar:count
+          expr: sum by (cluster) (raft_cluster_quorum > bool 0 unless on (cluster, job, instance) instance:raft_voteless_sidecar:max)
+
+        # The node of each sidecar without a vote, as `peer`. It stays while the sidecar is a target.
+        - record: instance:raft_voteless_node:last
           expr: >
-            max by (cluster, job, instance, peer) (label_replace(raft_node_info{id!=""}, "peer", "$1", "id", "(.*)"))
-            or
-            0 * (instance:raft_sidecar:last and on (cluster, job, instance) instance:raft_target_down:group)
-        - record: cluster:raft_sidecar:max
-          expr: max by (cluster) (instance:raft_sidecar:last)
+            group by (cluster, job, instance, peer) (label_replace(
+              (last_over_time(raft_node_info{id!=""}[5m]) or instance:raft_voteless_node:last)
+              and on (cluster, job, instance) (instance:raft_target_down:group or instance:raft_voteless_sidecar:max), "peer", "$1", "id", "(.+)"
+            ))
 
         # The term of each node that reports that it leads.
         - record: cluster_peer:raft_leader_term:max
           expr: >
-            max by (cluster, peer) (
-              raft_node_term * on (cluster, job, instance) group_left (peer) topk by (cluster, job, instance) (1,
-                instance:raft_sidecar:last and on (cluster, job, instance) raft_node_role{role="leader"} == 1
-              )
-            )
+            max by (cluster, peer) (raft_node_term * on (cluster, job, instance) group_left (peer) topk by (cluster, job, instance) (1,
+              label_replace(raft_node_info{id!=""} and on (cluster, job, instance) raft_node_role{role="leader"} == 1, "peer", "$1", "id", "(.+)")
+            ))
 
         - alert: RaftSplitBrain
           expr: count_values by (cluster) ("term", cluster_peer:raft_leader_term:max) > 1
@@ -111,7 +107,7 @@ spec:
             runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftsplitbrain
 
         - alert: RaftNoReporters
-          expr: cluster:raft_sidecar:max == 0
+          expr: group by (cluster) (instance:raft_voteless_node:last) unless on (cluster) (cluster:raft_voting_sidecar:count or instance:raft_voteless_sidecar:max)
           for: 1m
           keep_firing_for: 2m
           labels: {severity: critical}
@@ -131,7 +127,7 @@ spec:
             runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftstaleleader
 
         - alert: RaftExporterDown
-          expr: instance:raft_sidecar:last == 0 unless on (cluster, peer) instance_peer:raft_override_expiry:last
+          expr: instance:raft_voteless_node:last and on (cluster, job, instance) instance:raft_target_down:group unless on (cluster, peer) instance_peer:raft_override_expiry:last
           for: 1m
           keep_firing_for: 1m
           labels: {severity: warning}
@@ -179,9 +175,13 @@ spec:
             or on (cluster, peer)
             label_replace(group by (cluster, peer) (raft_peer_info), "name", "$1", "peer", "(.*)")
 
-        # The sidecars that have a vote, for queries of your own.
+        # Each sidecar with its node as `peer`, as 0 if it does not answer. And the sidecars that have a vote.
+        - record: instance:raft_sidecar:last
+          expr: >
+            max by (cluster, job, instance, peer) (label_replace(raft_node_info{id!=""}, "peer", "$1", "id", "(.*)"))
+            or 0 * (instance:raft_sidecar:last and on (cluster, job, instance) up == 0)
         - record: instance:raft_voting_sidecar:group
-          expr: group by (cluster, job, instance) (raft_cluster_quorum > 0) unless instance:raft_voteless_sidecar:group
+          expr: group by (cluster, job, instance) (raft_cluster_quorum > 0 unless on (cluster, job, instance) instance:raft_voteless_sidecar:max)
 
         - alert: RaftReporterMissing
           expr: >
