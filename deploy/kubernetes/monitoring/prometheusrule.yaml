@@ -173,7 +173,7 @@ spec:
             or on (cluster, peer)
             (cluster_peer_name:raft_member:last and on (cluster, peer) cluster:raft_health_check:active)
             or on (cluster, peer)
-            label_replace(group by (cluster, peer) (raft_peer_info), "name", "$1", "peer", "(.*)")
+            label_replace(group by (cluster, peer) (raft_peer_info{name=""}), "name", "$1", "peer", "(.*)")
 
         # Each sidecar with its node as `peer`, as 0 if it does not answer. And the sidecars that have a vote.
         - record: instance:raft_sidecar:last
