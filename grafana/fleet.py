@@ -54,7 +54,7 @@ def _numbers() -> Iterator[Built]:
         (
             "No data",
             "Clusters without a sidecar that answers. Their state is unknown.",
-            f"count({promql.KNOWN} unless on (cluster) {tolerance}) or 0 * count({promql.KNOWN})",
+            f"sum(0 * group by (cluster) ({tolerance}) or {promql.KNOWN})",
         ),
     ):
         words = Words(title, description, "no sidecar answers")

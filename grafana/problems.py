@@ -27,6 +27,7 @@ _SPLIT_BRAIN: Final = f'max by (cluster) (count_values by (cluster) ("term", {LE
 
 
 _CHECKS: Final = f"sum by (cluster, check, peer) ({of('raft_health_check')} == 1)"
+_SINCE: Final = of("raft_health_check_since_timestamp_seconds")
 
 
 def _reports(*, one_cluster: bool) -> str:
@@ -46,7 +47,9 @@ def _reports(*, one_cluster: bool) -> str:
     )
     if one_cluster:
         return _named(f"({others} or {_CHECKS})", remembered=True)
-    return f"{_named(_CHECKS, remembered=False)} or {copied(f'({others})', 'peer', 'member')}"
+    # Each sidecar has a series of raft_health_check, so only one operand reads it.
+    named = member(f"count by (cluster, check, peer) ({_SINCE})", remembered=False)
+    return f"{named} or on (cluster, check, peer) {copied(f'({_CHECKS} or {others})', 'peer', 'member')}"
 
 
 def _named(expression: str, *, remembered: bool) -> str:
@@ -55,7 +58,7 @@ def _named(expression: str, *, remembered: bool) -> str:
     return f"({named} or on (cluster, check, peer) {copied(expression, 'peer', 'member')})"
 
 
-_BEGAN: Final = f"min by (cluster, check, peer) ({of('raft_health_check_since_timestamp_seconds')})"
+_BEGAN: Final = f"min by (cluster, check, peer) ({_SINCE})"
 
 
 def _described(problem: str) -> str:

@@ -61,12 +61,13 @@ _INFO: Final = of("raft_peer_info")
 def member(expression: str, *, remembered: bool = True) -> str:
     """Add the label ``member`` to series with ``peer``: the server name in Consul or Nomad, else the id.
 
-    ``remembered`` also finds names of the last hour. With a thousand clusters, this takes a second.
+    ``remembered`` finds all members of the last hour. With a thousand clusters, this takes a second.
+    Otherwise, the result has only leaders and members with a problem, and only if they have a name.
     """
     if remembered:
         names = copied(copied(f"last_over_time({_INFO}[{REMEMBERED}])", "peer", "member"), "name", "member")
     else:
-        names = copied(of("raft_peer_info", 'name!=""'), "name", "member")
+        names = copied(of("raft_peer_name"), "name", "member")
     members = f"topk by (cluster, peer) (1, group by (cluster, peer, member) ({names}))"
     return f"{expression} * on (cluster, peer) group_left (member) {members}"
 
@@ -151,10 +152,10 @@ FAILURE_TOLERANCE: Final = f"(-1 * {_ALL_ISOLATED} or on (cluster) {_median(_TOL
 _LOWEST: Final = _median(f"min_over_time({_TOLERANCE}[$__rate_interval])")
 LOWEST_FAILURE_TOLERANCE: Final = f"(-1 * {_ALL_ISOLATED} or on (cluster) {_LOWEST})"
 """The same since the last step of a panel, so that it also shows short failures."""
-# `@ end()` selects the same clusters at every step. Only one selector reads the whole range: that is slow.
+# `@ end()` selects the same clusters at every step. The mean also differs if a failed voter was removed.
 _LOST_A_VOTER: Final = (
-    f"({_median(f'changes({_ONLINE}[$__range] @ end())')} > 0 or "
-    f"{_median(f'{_VOTERS} @ end()')} > {_median(f'{_ONLINE} @ end()')})"
+    f"(quantile by (cluster) (0.5, avg_over_time({_ONLINE}[$__range] @ end())) "
+    f"!= {_median(f'{_VOTERS} @ end()')})"
 )
 REDUCED_FAILURE_TOLERANCE: Final = (
     f"(-1 * {_ALL_ISOLATED} or on (cluster) ({_LOWEST} and on (cluster) {_LOST_A_VOTER}))"

@@ -11,10 +11,10 @@ from typing import Final
 from msgspec.structs import asdict
 
 from raft_exporter import __version__
-from raft_exporter.cluster.evidence import ObservationKind, Outcome, Role, Suffrage, Timer
+from raft_exporter.cluster.evidence import ObservationKind, Outcome, ProbeKind, Role, Suffrage, Timer
 from raft_exporter.cluster.override import IGNORE
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import State
+from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.config.reloader import Reloads
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.health_checks import HealthChecks
@@ -23,7 +23,7 @@ from raft_exporter.views import metrics
 from raft_exporter.views.cluster_view import member_view, node_view
 from raft_exporter.views.metrics import Metric
 from raft_exporter.views.process_metrics import process_metrics
-from raft_exporter.views.text_format import Family, Sample, render
+from raft_exporter.views.text_format import Buckets, Family, Sample, render
 
 CONTENT_KIND: Final = "raft"
 """The ``kind`` of a node whose API is not used."""
@@ -34,6 +34,8 @@ REMOVED: Final = "removed"
 _OF_PEERS: Final = [metric for metric in metrics.METRICS if metric.name.startswith("raft_peer_")]
 _STATES: Final = tuple(State)
 _FAILURES: Final = [each for each in Outcome if each is not Outcome.OK]
+_HEARTBEAT_BOUNDS: Final = (0.001, 0.005, 0.025, 0.1, 0.5, 2.5)
+_PROBE_BOUNDS: Final = dict.fromkeys(ProbeKind, _HEARTBEAT_BOUNDS[1:]) | {ProbeKind.SIDECAR: ()}
 _WHILE_ACTIVE: Final = {
     metrics.HEALTH_CHECK.name,
     metrics.PEER_OVERRIDE.name,
@@ -68,6 +70,7 @@ class Exposition:
     ) -> None:
         self._p99 = p99
         self._active_at: dict[str, dict[tuple[str, ...], float]] = {name: {} for name in _WHILE_ACTIVE}
+        self._heartbeats, self._heartbeats_at = 0, NEVER
         self._state = state
         self._now = now
         self._perf = perf
@@ -170,14 +173,26 @@ class Exposition:
         blind = {check.name for checks in self._health.blind.values() for check in checks}
         yield metrics.BLIND_CHECK, [((name,), 1) for name in sorted(blind)]
 
+    def _led_lately(self, now: float) -> bool:
+        """Return whether members have answered heartbeats of this node lately."""
+        total = sum(member.heartbeats_total for member in self._state.members.values())
+        if total != self._heartbeats:
+            self._heartbeats, self._heartbeats_at = total, now
+        return now - self._heartbeats_at < _LOOKBACK
+
     def _peers(self, now: float) -> Iterator[Family]:
         rows: dict[Metric, list[Sample]] = {metric: [] for metric in _OF_PEERS}
-        wall = self._wall()
+        wall, led_lately = self._wall(), self._led_lately(now)
+        named = {problem.peer for problem in self._health.active}
+        if self._state.role(now) is Role.LEADER:
+            named.add(self._state.node.id or "")
         for peer, member in self._state.members.items():
             server, override = member.server, self._state.overrides.get(peer)
             view = member_view(self._state, peer, server.name, now, wall)
             suffrage = REMOVED if view.removed else view.suffrage
             rows[metrics.PEER_INFO].append(((peer, view.name, view.address, suffrage), 1))
+            if view.name and peer in named:
+                rows[metrics.PEER_NAME].append(((peer, view.name), 1))
             rows[metrics.PEER_STATE] += _one_of(State, view.state, peer)
             rows[metrics.PEER_JUDGED_STATE] += _one_of(State, view.judged_state, peer)
             rows[metrics.PEER_STATE_AGE].append(((peer,), view.since_seconds))
@@ -202,8 +217,9 @@ class Exposition:
             rows[metrics.PEER_TERM].append(((peer,), view.term))
             rows[metrics.PEER_LAST_LOG_INDEX].append(((peer,), view.last_log_index))
             rows[metrics.PEER_TRANSITIONS] += [((peer, to), member.transitions.get(to, 0)) for to in _STATES]
-            if member.heartbeats_total:
-                rows[metrics.PEER_HEARTBEAT_DURATION].append(((peer,), member.heartbeats))
+            if led_lately and member.heartbeats_total:
+                durations = Buckets(member.heartbeats, _HEARTBEAT_BOUNDS)
+                rows[metrics.PEER_HEARTBEAT_DURATION].append(((peer,), durations))
             for kind, record in member.probes.items():
                 if not record.total:
                     continue
@@ -211,7 +227,8 @@ class Exposition:
                 rows[metrics.PEER_PROBE_FAILURES] += [
                     ((peer, kind, reason), record.failures.get(reason, 0)) for reason in _FAILURES
                 ]
-                rows[metrics.PEER_PROBE_DURATION].append(((peer, kind), record.durations))
+                durations = Buckets(record.durations, _PROBE_BOUNDS[kind])
+                rows[metrics.PEER_PROBE_DURATION].append(((peer, kind), durations))
         yield from rows.items()
 
     def _exporter(self) -> Iterator[Family]:

@@ -195,6 +195,13 @@ PEER_INFO: Final = Metric(
     "shown until it returns or is replaced, for one hour at most.",
     ("peer", "name", "address", "suffrage"),
 )
+PEER_NAME: Final = Metric(
+    "raft_peer_name",
+    _G,
+    "1 for each member with a name and an active health check, and for this node if it has a name and "
+    "leads. With many clusters, a query reads it faster than raft_peer_info.",
+    ("peer", "name"),
+)
 PEER_STATE: Final = Metric(
     "raft_peer_state",
     _G,
@@ -245,7 +252,7 @@ PEER_HEARTBEAT_FAILURES: Final = Metric(
 PEER_HEARTBEAT_DURATION: Final = Metric(
     "raft_peer_heartbeat_duration_seconds",
     _H,
-    "Round-trip time of answered heartbeats.",
+    "Round-trip time of answered heartbeats. The series end five minutes after the last one.",
     ("peer",),
 )
 PEER_PROBES: Final = Metric(
@@ -264,7 +271,8 @@ PEER_PROBE_FAILURES: Final = Metric(
 PEER_PROBE_DURATION: Final = Metric(
     "raft_peer_probe_duration_seconds",
     _H,
-    "Round-trip time of answered probes. For Raft probes, it is the latency of the member's main loop.",
+    "Round-trip time of answered probes. For Raft probes, it is the latency of the member's main loop. "
+    "For sidecars, the only bucket is +Inf.",
     ("peer", "probe"),
 )
 PEER_TERM: Final = Metric("raft_peer_term", _G, f"Last known term of the member. {_UNKNOWN}", ("peer",))

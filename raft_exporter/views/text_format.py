@@ -8,8 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import lru_cache
 from itertools import accumulate
-from operator import itemgetter
-from typing import Final, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
 from raft_exporter.cluster.histogram import BOUNDS, Histogram
 from raft_exporter.views.metrics import Kind, Metric
@@ -18,38 +17,45 @@ CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"
 OPENMETRICS: Final = "application/openmetrics-text"
 OPENMETRICS_CONTENT_TYPE: Final = f"{OPENMETRICS}; version=1.0.0; charset=utf-8"
 
+
+class Buckets(NamedTuple):
+    """A histogram, and those of its upper bounds that are exported. Each one costs a series."""
+
+    histogram: Histogram
+    bounds: tuple[float, ...]
+
+
 _Labels: TypeAlias = tuple[str, ...]
-Sample: TypeAlias = tuple[_Labels, float | Histogram | None]
+Sample: TypeAlias = tuple[_Labels, float | Buckets | None]
 """The label values and the value of a series. None is an unknown value."""
 Family: TypeAlias = tuple[Metric, Iterable[Sample]]
+_Row: TypeAlias = tuple[_Labels, tuple[float, ...] | None]
+"""The label values of a sample, and its bounds if it is a histogram."""
 
-_BOUNDS: Final = (0.001, 0.005, 0.025, 0.1, 0.5, 2.5)
-"""The upper bounds of the buckets, which are some of a histogram's. Each one costs a series per member."""
-_COUNTS: Final = itemgetter(*map(BOUNDS.index, _BOUNDS), -1, -1)
-"""Selects the cumulative counts of these buckets, of +Inf, and of all values."""
-_LE: Final = (*map(str, _BOUNDS), "+Inf")
+_POSITIONS: Final = {bound: position for position, bound in enumerate(BOUNDS)}
 
 
 def render(families: Iterable[Family], *, openmetrics: bool = False) -> str:
     """Return the text of all metric families."""
-    layout: list[Metric | _Labels] = []
+    layout: list[Metric | _Row] = []
     numbers: list[float | str] = []
     for metric, samples in families:
         layout.append(metric)
         for labels, value in samples:
-            layout.append(labels)
-            if isinstance(value, Histogram):
-                numbers += _numbers(value)
+            if isinstance(value, Buckets):
+                layout.append((labels, value.bounds))
+                numbers += _numbers(*value)
             else:
+                layout.append((labels, None))
                 numbers.append("NaN" if value is None else value + 0)  # True becomes 1
     return _template(tuple(layout), openmetrics) % tuple(numbers)
 
 
 @lru_cache(maxsize=2)
-def _template(layout: tuple[Metric | _Labels, ...], openmetrics: bool) -> str:
+def _template(layout: tuple[Metric | _Row, ...], openmetrics: bool) -> str:
     """Return the text with ``%s`` for each value. It is the same in most scrapes.
 
-    ``layout`` has each metric, followed by the label values of its series.
+    ``layout`` has each metric, followed by a row for each of its samples.
     """
     lines = []
     for each in layout:
@@ -57,7 +63,7 @@ def _template(layout: tuple[Metric | _Labels, ...], openmetrics: bool) -> str:
             metric = each
             lines.append(_header(metric, openmetrics).replace("%", "%%"))
         else:
-            lines += [f"{series.replace('%', '%%')} %s\n" for series in _all_series(metric, each)]
+            lines += [f"{series.replace('%', '%%')} %s\n" for series in _all_series(metric, *each)]
     return "".join(lines) + ("# EOF\n" if openmetrics else "")
 
 
@@ -70,8 +76,10 @@ def _header(metric: Metric, openmetrics: bool) -> str:
     return f"# HELP {name} {text}\n# TYPE {name} {kind}\n"
 
 
-def _numbers(histogram: Histogram) -> tuple[float, ...]:
-    return (*_COUNTS(list(accumulate(histogram.buckets))), histogram.total)
+def _numbers(histogram: Histogram, bounds: tuple[float, ...]) -> tuple[float, ...]:
+    """Return the values of the buckets, of +Inf, of ``_count`` and of ``_sum``."""
+    counts = list(accumulate(histogram.buckets))
+    return (*[counts[_POSITIONS[bound]] for bound in bounds], counts[-1], counts[-1], histogram.total)
 
 
 def _series(name: str, names: tuple[str, ...], labels: _Labels) -> str:
@@ -82,12 +90,12 @@ def _series(name: str, names: tuple[str, ...], labels: _Labels) -> str:
     return f"{name}{{{pairs}}}"
 
 
-def _all_series(metric: Metric, labels: _Labels) -> list[str]:
+def _all_series(metric: Metric, labels: _Labels, bounds: tuple[float, ...] | None) -> list[str]:
     """Return the series of one sample. A histogram has several."""
     name, names = metric.name, metric.labels
-    if metric.kind is not Kind.HISTOGRAM:
+    if bounds is None:
         return [_series(name, names, labels)]
-    buckets = [_series(f"{name}_bucket", (*names, "le"), (*labels, bound)) for bound in _LE]
+    buckets = [_series(f"{name}_bucket", (*names, "le"), (*labels, str(le))) for le in (*bounds, "+Inf")]
     return [*buckets, _series(f"{name}_count", names, labels), _series(f"{name}_sum", names, labels)]
 
 

@@ -39,6 +39,9 @@ class Cluster:
     isolated: tuple[str, ...] = ()
     overridden: str = ""
     checks: tuple[tuple[str, str], ...] = ()
+    named: tuple[str, ...] = ()
+    past: Mapping[str, str] = field(default_factory=dict)
+    """The first samples of some metrics, in the notation of promtool."""
 
     def series(self):
         """Return all series with their values."""
@@ -50,7 +53,7 @@ class Cluster:
 
             def export(metric, value, labels=target, **more):
                 shown = ", ".join(f"{name}={json.dumps(text)}" for name, text in (labels | more).items())
-                found[f"{metric}{{{shown}}}"] = value
+                found[f"{metric}{{{shown}}}"] = f"{self.past.get(metric, '')} {value}".strip()
 
             export("up", 1)
             export("raft_up", 1)
@@ -66,6 +69,8 @@ class Cluster:
             for check, subject in self.checks:
                 export("raft_health_check", 1, check=check, peer=subject)
                 export("raft_health_check_since_timestamp_seconds", 120, check=check, peer=subject)
+            for peer in self.named:
+                export("raft_peer_name", 1, peer=peer, name=f"web-{peer}")
             online = sum(self.views.get(node, {}).get(peer, "online") == "online" for peer in MEMBERS)
             export("raft_cluster_members", 3, suffrage="voter")
             export("raft_cluster_voters_online", online)
@@ -201,6 +206,20 @@ def test_problems_have_severity_member_since_and_runbook(ask):
     assert [answer.value for answer in since] == [120_000, 120_000]
 
 
+def test_the_fleet_shows_names_of_members_and_otherwise_their_ids(ask):
+    cluster = Cluster("orders", checks=(("peer_offline", "n3"), ("disk_full", "n1")), named=("n2", "n3"))
+    problems = {"dashboard": "raft-fleet", "panel": "Problems"}
+    assert by("member", ask(cluster, **problems, ref="A")) == {"web-n3": 120_000, "n1": 120_000}
+    assert by("member", ask(cluster, **problems, ref="B")) == {"web-n3": 3, "n1": 3}
+    assert by("member", ask(cluster, dashboard="raft-fleet", panel="All clusters", ref="D")) == {"web-n2": 3}
+
+
+@pytest.mark.parametrize(("at", "silent"), [(ALIVE, 0), ("8m", 2)])
+def test_the_fleet_counts_the_clusters_without_data(ask, at, silent):
+    clusters = (Cluster("orders"), Cluster("stock", isolated=MEMBERS))
+    assert ask(*clusters, dashboard="raft-fleet", panel="No data", at=at) == [Answer({}, silent)]
+
+
 def test_writes_are_accepted_or_blocked_since_a_time(ask):
     writes = {"dashboard": "raft-cluster", "panel": "Writes"}
     assert [each.value for each in ask(Cluster("orders"), **writes)] == [1]
@@ -281,6 +300,19 @@ def test_several_clusters_are_separate_and_selectable(ask):
     assert by("peer", states) == {"n1": STATE_NUMBERS["offline"], "n2": 1, "n3": 1}
     lost = {"dashboard": "raft-fleet", "panel": "Clusters with reduced failure tolerance"}
     assert by("cluster", ask(*clusters, **lost)) == {"orders": 0}
+
+
+@pytest.mark.parametrize(
+    "past",
+    [
+        {"raft_cluster_voters_online": "3 2"},
+        {"raft_cluster_voters_online": "4 4 3", "raft_cluster_members": "4 4 4"},
+    ],
+    ids=["a short failure", "a failed voter was removed"],
+)
+def test_the_history_of_the_fleet_has_the_clusters_that_lost_a_voter_earlier(ask, past):
+    reduced = {"dashboard": "raft-fleet", "panel": "Clusters with reduced failure tolerance"}
+    assert by("cluster", ask(Cluster("orders", past=past), Cluster("stock"), **reduced)) == {"orders": 1}
 
 
 def test_the_history_of_the_fleet_has_each_failure_tolerance(ask):

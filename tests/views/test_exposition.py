@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 import math
+import re
 import subprocess
 import sys
 import time
@@ -329,6 +330,7 @@ def test_unknown_values_are_nan() -> None:
 
 
 ONLY_WHEN_USED: Final = {
+    "raft_peer_name",
     "raft_health_check",
     "raft_health_check_since_timestamp_seconds",
     "raft_peer_heartbeat_duration_seconds",
@@ -363,6 +365,20 @@ def test_label_values_are_escaped() -> None:
     table.take(LeaderChanged(odd, 'a"b:1'), 0.0)
     scrape = Scrape(table, now=0.0)
     assert scrape.value("raft_peer_info", peer=odd, name="", address='a"b:1', suffrage="voter") == 1
+
+
+def test_the_histograms_of_heartbeats_end_five_minutes_after_the_last_one():
+    table, times = watched(), iter([NOW, NOW + 299, NOW + 300, NOW + 301])
+    exposition = Exposition(
+        table, now=lambda: next(times), perf=float, wall=float, lag=float, store_errors=int
+    )
+
+    def counts():
+        return re.findall(r"raft_peer_heartbeat_duration_seconds_count\S+ (\d+)", exposition.text())
+
+    assert [counts(), counts(), counts()] == [["3"], ["3"], []]
+    table.take(HeartbeatsAnswered("n2", 1, 0.001, (1, *[0] * len(BOUNDS)), 0.1), NOW + 301)
+    assert counts() == ["4"]
 
 
 def test_a_series_that_ends_is_0_for_as_long_as_prometheus_looks_back():

@@ -24,7 +24,7 @@ from prometheus_client.registry import Collector
 
 from raft_exporter.cluster.histogram import Histogram
 from raft_exporter.views.metrics import Kind, Metric
-from raft_exporter.views.text_format import Family, render
+from raft_exporter.views.text_format import Buckets, Family, render
 
 HELP: Final = 'A "help" text with \\ and\na new line.'
 
@@ -71,15 +71,16 @@ def test_special_characters_are_escaped(peer: str) -> None:
     )
 
 
-def test_histograms() -> None:
+@pytest.mark.parametrize("buckets", [{"0.001": 2, "0.1": 2, "0.5": 3, "2.5": 3}, {}])
+def test_histograms(buckets) -> None:
     durations = Histogram()
     for seconds in (0.0004, 0.001, 0.3, 99.0):
         durations.observe(seconds)
     expected = HistogramMetricFamily("raft_seconds", HELP, labels=("peer",))
-    buckets = {"0.001": 2, "0.005": 2, "0.025": 2, "0.1": 2, "0.5": 3, "2.5": 3, "+Inf": 4}
-    expected.add_metric(("n1",), list(buckets.items()), durations.total)
+    bounds = tuple(map(float, buckets))
+    expected.add_metric(("n1",), [*buckets.items(), ("+Inf", 4)], durations.total)
     metric = Metric("raft_seconds", Kind.HISTOGRAM, HELP, ("peer",))
-    assert_same_text([(metric, [(("n1",), durations)])], expected)
+    assert_same_text([(metric, [(("n1",), Buckets(durations, bounds))])], expected)
 
 
 def test_an_unknown_value_is_nan() -> None:
