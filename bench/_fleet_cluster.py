@@ -34,7 +34,10 @@ NODES: Final = ("n1", "n2", "n3", "n4", "n5")
 _LEADER: Final = NODES[0]
 VICTIM: Final = NODES[-1]
 """The node that is down in a faulty cluster."""
-_SERVERS: Final = tuple(Server(id=node, address=f"10.0.0.{node[1:]}:7000") for node in NODES)
+_SERVERS: Final = tuple(
+    Server(id=node, address=f"10.0.0.{node[1:]}:7000", name=f"{node}.example") for node in NODES
+)
+"""They have names, as in Consul and Nomad. Queries for names then read more series."""
 _WELL: Final = 60
 """Seconds that pass before the cluster is used, healthy and, in a faulty cluster, with the fault."""
 _NAME: Final = re.compile(r"(?:# (?:HELP|TYPE) )?(\w+?)(?:_bucket|_sum|_count)?\b")

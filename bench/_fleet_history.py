@@ -1,48 +1,64 @@
-"""Gives a new Prometheus the last hour of a fleet. Panels are slower with more samples."""
+"""Gives a new Prometheus the past of a fleet. Rules and panels are slower with more samples.
+
+The samples arrive by remote write, so they are in memory, as in a Prometheus that has scraped them.
+"""
 
 from __future__ import annotations
 
 import re
-import subprocess
+import struct
 import time
-from collections.abc import Iterable, Iterator
-from pathlib import Path
+from collections.abc import Iterator, Sequence
+from functools import cache
+from itertools import pairwise
+from typing import Final
 
-from bench._fleet_cluster import only
-from bench._fleet_dashboard import RANGE, Query
 from bench._fleet_server import Fleet, targets
-from raft_exporter.runtime.errors import DemoError
+
+_HISTORY: Final = 4500
+"""In seconds: the range of the dashboard, and half a chunk of 120 samples, as in the average series."""
+_SAMPLE: Final = re.compile(r"^(\w+)(?:\{(.*)\})? (\S+)$", re.MULTILINE)
 
 
-def with_history(queries: Iterable[Query]) -> frozenset[str]:
-    """Return the metrics of which these queries read more than the last sample."""
-    return frozenset(
-        name
-        for each in queries
-        for name in re.findall(r"(\w+)\{" if each.step else r"(\w+)\{[^}]*\}\[", each.expression)
-    )
-
-
-def backfill(fleet: Fleet, size: int, names: frozenset[str], scrape: float, data: Path) -> None:
-    """Write constant samples of these metrics to the folder ``data``; DemoError if promtool fails."""
+def write_requests(fleet: Fleet, size: int, scrape: int) -> Iterator[bytes]:
+    """Yield remote write requests with a constant sample of each series every ``scrape`` seconds."""
     now = int(time.time())
-    times = [f" {at}\n" for at in range(now - RANGE, now, round(scrape))]
-    file = data.with_suffix(".txt")
-    with file.open("w") as history:
-        history.writelines(sample + sample.join(times) for sample in _samples(fleet, size, names))
-        history.write("# EOF\n")
-    command = ["promtool", "tsdb", "create-blocks-from", "openmetrics", "--quiet", str(file), str(data)]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    file.unlink()
-    if done.returncode:
-        raise DemoError(f"promtool can't write the history: {done.stderr.strip()}")
+    # Prometheus refuses samples that are an hour older than its newest one.
+    for start, end in pairwise((now - _HISTORY, now - _HISTORY // 2, now)):
+        yield from _requests(fleet, size, range(start, end, scrape))
 
 
-def _samples(fleet: Fleet, size: int, names: frozenset[str]) -> Iterator[str]:
-    """Yield each series with the labels of its target, and with its value."""
+def _requests(fleet: Fleet, size: int, times: Sequence[int]) -> Iterator[bytes]:
+    """Yield a request for each sidecar, with samples at these Unix times."""
+
+    @cache
+    def samples(value: str) -> bytes:
+        number = b"\x09" + struct.pack("<d", float(value))
+        return b"".join(_field(2, number + b"\x10" + _varint(1000 * at)) for at in times)
+
     for cluster, instance, path in targets(size):
-        target = f'cluster="{cluster}",instance="{instance}",job="raft"'
-        for line in only(fleet.texts[path], names).splitlines():
-            if found := re.fullmatch(r"(\w+)(?:\{(.*)\})? (\S+)", line):
-                name, labels, value = found.groups()
-                yield f"{name}{{{','.join(filter(None, (target, labels)))}}} {value}"
+        target = [("cluster", cluster), ("instance", instance), ("job", "raft")]
+        request = []
+        for name, pairs, value in _SAMPLE.findall(f"up 1\n{fleet.text(path)}"):
+            labels = sorted([("__name__", name), *target, *re.findall(r'(\w+)="([^"]+)"', pairs)])
+            request.append(_field(1, b"".join(map(_label, labels)) + samples(value)))
+        yield _snappy(b"".join(request))
+
+
+@cache
+def _label(pair: tuple[str, str]) -> bytes:
+    return _field(1, _field(1, pair[0].encode()) + _field(2, pair[1].encode()))
+
+
+def _field(number: int, content: bytes) -> bytes:
+    """Return a field of Protocol Buffers that has a length."""
+    return bytes([number << 3 | 2]) + _varint(len(content)) + content
+
+
+def _varint(number: int) -> bytes:
+    return bytes([number]) if number < 0x80 else bytes([number & 0x7F | 0x80]) + _varint(number >> 7)
+
+
+def _snappy(content: bytes) -> bytes:
+    """Return a Snappy block with one literal. It does not compress."""
+    return _varint(len(content)) + b"\xfc" + struct.pack("<I", len(content) - 1) + content

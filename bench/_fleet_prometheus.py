@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+import io
 import statistics
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final
 
 import aiohttp
@@ -82,6 +83,20 @@ class Prometheus:
         async with self._session.get(f"{self._url}/api/v1/rules") as answer:
             return dict(await answer.json())
 
+    async def write(self, requests: Iterable[bytes]) -> None:
+        """Send remote write requests; DemoError if Prometheus refuses one."""
+        for request in requests:
+            await self._post("api/v1/write", request)
+
+    async def reload(self) -> None:
+        """Let Prometheus read its configuration; DemoError if it is wrong."""
+        await self._post("-/reload", b"")
+
+    async def _post(self, path: str, body: bytes) -> None:
+        async with self._session.post(f"{self._url}/{path}", data=io.BytesIO(body)) as answer:
+            if not answer.ok:
+                raise DemoError(f"Prometheus refuses /{path}: {(await answer.text()).strip()}")
+
     async def count(self, selector: str) -> int:
         """Return the number of series of a selector, 0 if Prometheus does not answer."""
         try:
@@ -93,14 +108,17 @@ class Prometheus:
             return 0
         return int(found[0]["value"][1]) if found else 0
 
-    async def seconds(self, queries: Sequence[Query]) -> float:
-        """Return how long Prometheus takes for queries that arrive together: the median of five times."""
-        times = []
-        for _ in range(5):
+    async def seconds(self, panels: Mapping[str, Sequence[Query]]) -> dict[str, float]:
+        """Return how long Prometheus takes for the queries of each panel: the median of five rounds.
+
+        The panels take turns, so that one garbage collection does not delay all rounds of one panel.
+        """
+        times: dict[str, list[float]] = {title: [] for title in panels}
+        for title in [*panels] * 5:
             began = time.monotonic()
-            await asyncio.gather(*map(self._ask, queries))
-            times.append(time.monotonic() - began)
-        return statistics.median(times)
+            await asyncio.gather(*map(self._ask, panels[title]))
+            times[title].append(time.monotonic() - began)
+        return {title: statistics.median(each) for title, each in times.items()}
 
     async def _ask(self, query: Query) -> None:
         now = time.time()

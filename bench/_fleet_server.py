@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import re
 from collections.abc import AsyncIterator, Iterator, Sequence
 from pathlib import Path
 from typing import Final
@@ -15,6 +16,8 @@ from bench._fleet_cluster import NODES, SyntheticCluster, only, series
 
 _ONE_IN: Final = 50
 """One of so many clusters has a dead member."""
+_MEMBER: Final = re.compile(r'(?<=")(?=n\d)')
+"""The beginning of a label value that is the id or the name of a member."""
 
 
 def faulty(cluster: int) -> bool:
@@ -26,11 +29,8 @@ def targets(size: int) -> Iterator[tuple[str, str, str]]:
     """Yield the labels ``cluster`` and ``instance`` of each sidecar, and the path of its metrics."""
     for cluster in range(size):
         for node in NODES:
-            yield (
-                f"c{cluster}",
-                f"c{cluster}-{node}:19641",
-                f"/{'faulty' if faulty(cluster) else 'healthy'}/{node}",
-            )
+            kind = "faulty" if faulty(cluster) else "healthy"
+            yield f"c{cluster}", f"c{cluster}-{node}:19641", f"/{kind}/{node}/c{cluster}"
 
 
 def configuration(size: int, server: str, scrape: float, rules: Sequence[Path]) -> str:
@@ -48,14 +48,18 @@ def configuration(size: int, server: str, scrape: float, rules: Sequence[Path]) 
 
 
 class Fleet:
-    """Serves the metrics of the sidecars on loopback. All healthy clusters return the same text."""
+    """Serves the metrics of the sidecars on loopback. Healthy clusters differ only in their members."""
 
     def __init__(self, names: frozenset[str]) -> None:
         self._names = names
         self._clusters = {"healthy": SyntheticCluster(faulty=False), "faulty": SyntheticCluster(faulty=True)}
-        self.texts: dict[str, str] = {}
-        """The served metrics by path."""
+        self._parts: dict[str, list[str]] = {}
         self._render()
+
+    def text(self, path: str) -> str:
+        """Return the metrics at this path. The ids and names of the members start with their cluster."""
+        sidecar, _, cluster = path.rpartition("/")
+        return f"{cluster}-".join(self._parts[sidecar])
 
     def exported(self, size: int) -> tuple[int, int]:
         """Return how many series ``size`` clusters export, and how many of them are served."""
@@ -70,7 +74,7 @@ class Fleet:
     async def served(self) -> AsyncIterator[str]:
         """Start the server, yield its HOST:PORT, and simulate the clusters."""
         app = web.Application()
-        app.router.add_get("/{kind}/{node}", self._answer)
+        app.router.add_get("/{kind}/{node}/{cluster}", self._answer)
         runner = web.AppRunner(app, access_log=None)
         await runner.setup()
         turns = asyncio.create_task(self._turn())
@@ -95,12 +99,12 @@ class Fleet:
             self._render()
 
     def _render(self) -> None:
-        self.texts = {
-            f"/{kind}/{node}": only(cluster.text(node), self._names)
+        self._parts = {
+            f"/{kind}/{node}": _MEMBER.split(only(cluster.text(node), self._names))
             for kind, cluster in self._clusters.items()
             for node in NODES
         }
 
     async def _answer(self, request: web.Request) -> web.Response:
-        body = self.texts[request.path].encode()
+        body = self.text(request.path).encode()
         return web.Response(body=body, headers={"Content-Type": "text/plain; version=0.0.4"})

@@ -3,7 +3,7 @@
 It also measures how long each panel of Raft / Fleet takes. A real Prometheus with the shipped rules scrapes
 five sidecars per cluster every 15 s. The benchmark simulates the sidecars. One of 50 clusters has a dead
 member, so that alerts fire. Sidecars only export the metrics that the rules and the dashboard read.
-Prometheus starts with an hour of the series whose past the dashboard reads.
+Prometheus starts with 75 minutes of their samples.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from msgspec import Struct
 
 from bench._fleet_cluster import NODES, read_by
 from bench._fleet_dashboard import queries
-from bench._fleet_history import backfill, with_history
+from bench._fleet_history import write_requests
 from bench._fleet_prometheus import Evaluations, Prometheus, intervals, paced
 from bench._fleet_server import Fleet, configuration
 from bench._footprint_programs import baseline_source
@@ -80,8 +80,8 @@ async def measure(
 ) -> Cost:
     """Scrape ``size`` clusters, wait ``settle`` seconds, and measure for ``watch`` seconds."""
     program = shutil.which("prometheus")
-    if program is None or not shutil.which("promtool"):
-        raise DemoError("Prometheus or promtool is not installed")
+    if program is None:
+        raise DemoError("Prometheus is not installed")
     shipped = {path.name: path.read_text() for path in RULES}
     asked = [each for panel in queries().values() for each in panel]
     shown = [f"- {{rules: [expr: {json.dumps(each.expression)}]}}" for each in asked]
@@ -93,33 +93,37 @@ async def measure(
         for name, text in shipped.items():
             rules.append(Path(home) / name)
             rules[-1].write_text(text if interval is None else paced(text, interval))
-        backfill(fleet, size, with_history(asked), scrape, Path(home) / "data")
         config = Path(home) / "prometheus.yml"
+        config.write_text("{}")
         command = [
             *(program, f"--config.file={config}", f"--storage.tsdb.path={home}/data", "--log.level=warn"),
             f"--web.listen-address={_HOST}:{port}",
+            *("--web.enable-remote-write-receiver", "--web.enable-lifecycle"),
         ]
         process = Process("prometheus", command, Path(home) / "prometheus.log")
         timeout = aiohttp.ClientTimeout(total=30)
         async with fleet.served() as server, aiohttp.ClientSession(timeout=timeout) as session:
-            config.write_text(configuration(size, server, scrape, rules))
             process.start()
             try:
                 prometheus = Prometheus(f"http://{_HOST}:{port}", session)
-                await _all_up(prometheus, process, size)
+                await _until_count("vector(1)", 1, prometheus, process)
+                await prometheus.write(write_requests(fleet, size, round(scrape)))
+                config.write_text(configuration(size, server, scrape, rules))
+                await prometheus.reload()
+                await _until_count("scrape_samples_scraped > 0", size * len(NODES), prometheus, process)
                 await _pass(settle, prometheus)
                 return await _watched(prometheus, fleet, size, watch)
             finally:
                 await asyncio.to_thread(process.stop)
 
 
-async def _all_up(prometheus: Prometheus, process: Process, size: int) -> None:
+async def _until_count(query: str, series: int, prometheus: Prometheus, process: Process) -> None:
     deadline = time.monotonic() + _PATIENCE
-    while await prometheus.count("up == 1") < size * len(NODES):
+    while await prometheus.count(query) < series:
         if not process.running:
             raise DemoError(f"prometheus ended: {process.log.read_text()[-500:]}")
         if time.monotonic() > deadline:
-            raise DemoError(f"expected {size * len(NODES)} targets up within {_PATIENCE:g} s")
+            raise DemoError(f"expected {series} series of {query} within {_PATIENCE:g} s")
         await asyncio.sleep(1)
 
 
@@ -142,7 +146,7 @@ async def _watched(prometheus: Prometheus, fleet: Fleet, size: int, seconds: flo
         evaluations.take(await prometheus.evaluations())
         await asyncio.sleep(1)
     used = (await prometheus.own(cpu) - cpu_before) / (time.monotonic() - began)
-    panels = {title: await prometheus.seconds(each) for title, each in queries().items()}
+    panels = await prometheus.seconds(queries())
     exported, loaded = fleet.exported(size)
     at = {name: each for path in RULES for name, each in intervals(path.read_text()).items()}
     return Cost(

@@ -125,6 +125,19 @@ def test_prometheus_scrapes_five_sidecars_per_cluster() -> None:
     assert faulty == {"c49", "c99"}
 
 
+def test_a_cluster_of_five_has_at_most_2000_series() -> None:
+    exported, _ = Fleet(frozenset()).exported(50)
+    assert exported <= 50 * 2000
+
+
+def test_each_cluster_has_members_of_its_own() -> None:
+    text = Fleet(frozenset({"raft_peer_name"})).text("/faulty/n1/c49")
+    assert [line for line in text.splitlines() if not line.startswith("#")] == [
+        'raft_peer_name{peer="c49-n1",name="c49-n1.example"} 1',
+        'raft_peer_name{peer="c49-n5",name="c49-n5.example"} 1',
+    ]
+
+
 def test_the_number_of_series_is_that_of_all_clusters() -> None:
     served = Fleet(frozenset({"raft_up"}))
     exported, loaded = served.exported(100)
