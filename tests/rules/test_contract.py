@@ -17,7 +17,7 @@ DOCS = Path(__file__).parents[2] / "docs"
 LABELS = {metric.name: {"cluster", "job", "instance", *metric.labels} for metric in METRICS} | {
     "up": {"cluster", "job", "instance"}
 }
-MAX_LINES = 190
+MAX_LINES = 183
 
 every_rule = pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.name)
 every_alert = pytest.mark.parametrize("rule", ALERTS.values(), ids=lambda rule: rule.name)
@@ -28,7 +28,7 @@ def test_the_alerts_of_the_health_checks_are_up_to_date():
 
 
 def test_the_rules_are_short():
-    """The other file is generated. Each health check adds ten lines to it."""
+    """The other file is generated. Each health check adds nine lines to it."""
     assert len(RULES_FILE.read_text().splitlines()) <= MAX_LINES
 
 

@@ -8,7 +8,7 @@ spec:
   # Each sidecar exports its health checks as raft_health_check. These rules count the votes of all sidecars of a cluster.
   # All aggregations keep the label `cluster`. One cluster needs no such label. Several clusters in one Prometheus do.
   #
-  # Requires Prometheus 2.42 (keep_firing_for). docs/development/rules.md explains the rules.
+  # Requires Prometheus 2.42 (keep_firing_for). Do not raise the intervals. docs/development/rules.md explains the rules.
   groups:
     - name: raft.rules
       interval: 2s
@@ -18,8 +18,7 @@ spec:
           expr: >
             max by (cluster, job, instance, peer) (
               raft_peer_override_expiry_timestamp_seconds > 0
-              or on (cluster, peer)
-              instance_peer:raft_override_expiry:last > time()
+              or on (cluster, peer) instance_peer:raft_override_expiry:last > time()
               unless on (cluster, job, instance, peer) raft_peer_override_expiry_timestamp_seconds
               and on (cluster, job, instance) (instance:raft_target_down:group or last_over_time(raft_peer_override_expiry_timestamp_seconds[2m]) > 0)
             )
@@ -29,8 +28,8 @@ spec:
           expr: >
             max by (cluster, job, instance, check, peer) (
               time() * raft_health_check
-              or on (cluster, job, instance, check, peer)
-              (instance:raft_health_check:last > time() - 15 or instance:raft_health_check:last and on (cluster, job, instance) instance:raft_target_down:group)
+              or on (cluster, job, instance, check, peer) instance:raft_health_check:last > time() - 15
+              or on (cluster, job, instance, check, peer) instance:raft_health_check:last and on (cluster, job, instance) instance:raft_target_down:group
             ) > 0
 
         # The share of the votes for each active check. If all sidecars that answer are isolated, the quorum is lost. For some
@@ -43,29 +42,25 @@ spec:
               instance:raft_health_check:last{check="node_isolated"}
               or instance:raft_voteless_node:last and on (cluster, peer) instance_peer:raft_override_expiry:last
             ))
-            or
-            group by (cluster, check, peer) (instance:raft_health_check:last{check=~"leader_unresponsive|apply_stalled|commit_stalled|commit_slow|peer_unreachable|follower_lagging|node_isolated|node_removed|address_changed|log_growing|disk_full|disk_full_soon|source_down|token_refused|token_expiring|state_unknown|observations_dropped|reload_failed|store_failing|test_alert"})
+            or group by (cluster, check, peer) (instance:raft_health_check:last{check=~"leader_unresponsive|apply_stalled|commit_stalled|commit_slow|peer_unreachable|follower_lagging|node_isolated|node_removed|address_changed|log_growing|disk_full|disk_full_soon|source_down|token_refused|token_expiring|state_unknown|observations_dropped|reload_failed|store_failing|test_alert"})
             unless on (cluster, peer) instance_peer:raft_override_expiry:last
-            or
-            count by (cluster, check, peer) (
+            or count by (cluster, check, peer) (
               instance:raft_health_check:last unless on (cluster, job, instance) (instance:raft_voteless_sidecar:max or instance:raft_target_down:group)
             ) / on (cluster) group_left () (cluster:raft_voting_sidecar:count > 0)
             unless on (cluster, peer) instance_peer:raft_override_expiry:last
 
-        # Starts above one half, ends below one quarter. Stays while no sidecar has a vote, which is recorded seconds later.
+        # Starts above one half, ends below one quarter. Stays while no sidecar has a vote.
         - record: cluster:raft_health_check:active
           expr: >
             cluster:raft_health_check:ratio > 0.5 or cluster:raft_health_check:ratio >= 0.25 and cluster:raft_health_check:active
-            or
-            last_over_time(cluster:raft_health_check:active[15s]) unless on (cluster) cluster:raft_voting_sidecar:count > 0
+            or last_over_time(cluster:raft_health_check:active[15s]) unless on (cluster) cluster:raft_voting_sidecar:count > 0
             and on (cluster) (instance:raft_voteless_node:last or cluster:raft_voting_sidecar:count)
 
         # The active checks with the name of the member, for the alerts. Members with an override do not put the quorum at risk.
         - record: cluster:raft_problem:active
           expr: >
             cluster:raft_health_check:active * on (cluster, peer) group_left (name) cluster_peer_name:raft_member:last
-            or on (cluster, check, peer)
-            label_replace(cluster:raft_health_check:active, "name", "$1", "peer", "(.+)")
+            or on (cluster, check, peer) label_replace(cluster:raft_health_check:active, "name", "$1", "peer", "(.+)")
             unless on (cluster, check) (
               cluster:raft_health_check:active{check="quorum_at_risk"} and on (cluster) instance_peer:raft_override_expiry:last
               unless on (cluster) cluster:raft_health_check:active{check=~"peer_(offline|stalled|flapping)|(leader|replication)_stalled|disk_full"}
@@ -170,10 +165,8 @@ spec:
         - record: cluster_peer_name:raft_member:last
           expr: >
             topk by (cluster, peer) (1, group by (cluster, peer, name) (raft_peer_info{name!=""}))
-            or on (cluster, peer)
-            (cluster_peer_name:raft_member:last and on (cluster, peer) cluster:raft_health_check:active)
-            or on (cluster, peer)
-            label_replace(group by (cluster, peer) (raft_peer_info{name=""}), "name", "$1", "peer", "(.*)")
+            or on (cluster, peer) (cluster_peer_name:raft_member:last and on (cluster, peer) cluster:raft_health_check:active)
+            or on (cluster, peer) label_replace(group by (cluster, peer) (raft_peer_info{name=""}), "name", "$1", "peer", "(.*)")
 
         # Each sidecar with its node as `peer`, as 0 if it does not answer. And the sidecars that have a vote.
         - record: instance:raft_sidecar:last
