@@ -9,8 +9,8 @@ import yaml
 
 RULES = Path(__file__).parents[2] / "rules"
 RUNBOOK = "https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md"
-ORDER = ["raft.rules", "raft.prometheus", "raft.members", "raft.health", "raft.nodes"]
-OTHER_ORDER = ["raft.members", "raft.prometheus", "raft.rules", "raft.health", "raft.nodes"]
+ORDER = ["raft.rules", "raft.prometheus", "raft.leaders", "raft.members", "raft.health", "raft.nodes"]
+OTHER_ORDER = ["raft.members", "raft.leaders", "raft.prometheus", "raft.rules", "raft.health", "raft.nodes"]
 """Prometheus evaluates each group on its own, so any group can be the first that sees a scrape."""
 
 

@@ -4,10 +4,8 @@ metadata:
   name: raft-exporter
 spec:
   # Recording rules of raft-exporter, and the alerts that only Prometheus can judge. raft.alerts.yml has the other alerts.
-  #
   # Each sidecar exports its health checks as raft_health_check. These rules count the votes of all sidecars of a cluster.
   # All aggregations keep the label `cluster`. One cluster needs no such label. Several clusters in one Prometheus do.
-  #
   # Requires Prometheus 2.42 (keep_firing_for). Do not raise the intervals. docs/development/rules.md explains the rules.
   groups:
     - name: raft.rules
@@ -85,22 +83,6 @@ spec:
               and on (cluster, job, instance) (instance:raft_target_down:group or instance:raft_voteless_sidecar:max), "peer", "$1", "id", "(.+)"
             ))
 
-        # The term of each node that reports that it leads.
-        - record: cluster_peer:raft_leader_term:max
-          expr: >
-            max by (cluster, peer) (raft_node_term * on (cluster, job, instance) group_left (peer) topk by (cluster, job, instance) (1,
-              label_replace(raft_node_info{id!=""} and on (cluster, job, instance) raft_node_role{role="leader"} == 1, "peer", "$1", "id", "(.+)")
-            ))
-
-        - alert: RaftSplitBrain
-          expr: count_values by (cluster) ("term", cluster_peer:raft_leader_term:max) > 1
-          keep_firing_for: 1m
-          labels: {severity: critical}
-          annotations:
-            summary: Two nodes lead in the same term.
-            description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check whether two clusters have the same label. Otherwise, stop all writes."
-            runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftsplitbrain
-
         - alert: RaftNoReporters
           expr: group by (cluster) (instance:raft_voteless_node:last) unless on (cluster) (cluster:raft_voting_sidecar:count or instance:raft_voteless_sidecar:max)
           for: 1m
@@ -110,16 +92,6 @@ spec:
             summary: No sidecar of the cluster answers Prometheus.
             description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}The state of the cluster is unknown. Check the network of Prometheus."
             runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftnoreporters
-
-        - alert: RaftStaleLeader
-          expr: cluster_peer:raft_leader_term:max < on (cluster) group_left () max by (cluster) (cluster_peer:raft_leader_term:max)
-          for: 30s
-          keep_firing_for: 1m
-          labels: {severity: warning}
-          annotations:
-            summary: "{{ $labels.peer }} still leads in an older term."
-            description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}It may serve old data. Restart {{ $labels.peer }}."
-            runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftstaleleader
 
         - alert: RaftExporterDown
           expr: instance:raft_voteless_node:last and on (cluster, job, instance) instance:raft_target_down:group unless on (cluster, peer) instance_peer:raft_override_expiry:last
@@ -157,6 +129,34 @@ spec:
             summary: "{{ $labels.peer }} has had an override for more than a day."
             description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}It mutes the alerts of {{ $labels.peer }}. Clear it, if the work is done."
             runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftoverridetooold
+
+    - name: raft.leaders
+      interval: 10s
+      rules:
+        - record: cluster_peer:raft_leader_term:max
+          expr: >
+            max by (cluster, peer) (raft_node_term * on (cluster, job, instance) group_left (peer) topk by (cluster, job, instance) (1,
+              label_replace(raft_node_info{id!=""} and on (cluster, job, instance) raft_node_role{role="leader"} == 1, "peer", "$1", "id", "(.+)")
+            ))
+
+        - alert: RaftSplitBrain
+          expr: count_values by (cluster) ("term", cluster_peer:raft_leader_term:max) > 1
+          keep_firing_for: 1m
+          labels: {severity: critical}
+          annotations:
+            summary: Two nodes lead in the same term.
+            description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check whether two clusters have the same label. Otherwise, stop all writes."
+            runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftsplitbrain
+
+        - alert: RaftStaleLeader
+          expr: cluster_peer:raft_leader_term:max < on (cluster) group_left () max by (cluster) (cluster_peer:raft_leader_term:max)
+          for: 30s
+          keep_firing_for: 1m
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $labels.peer }} still leads in an older term."
+            description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}It may serve old data. Restart {{ $labels.peer }}."
+            runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftstaleleader
 
     - name: raft.members
       interval: 1m
