@@ -53,6 +53,7 @@ groups:
       - record: cluster:raft_problem:active
         expr: >
           cluster:raft_health_check:active * on (cluster, peer) group_left (name) cluster_peer_name:raft_member:last
+          or on (cluster, check, peer) cluster:raft_health_check:active * on (cluster, peer) group_left (name) topk by (cluster, peer) (1, raft_peer_name)
           or on (cluster, check, peer) label_replace(cluster:raft_health_check:active, "name", "$1", "peer", "(.+)")
           unless on (cluster, check) (
             cluster:raft_health_check:active{check="quorum_at_risk"} and on (cluster) instance_peer:raft_override_expiry:last

@@ -93,6 +93,16 @@ def test_an_alert_names_the_members_that_are_down(scenario, run):
     run(scenario)
 
 
+def test_a_member_that_fails_before_its_name_is_recorded_has_one_alert(scenario, cluster, run):
+    member = {"peer": "n4", "name": "web-n4"}
+    for node in cluster.nodes:
+        cluster.vote("peer_offline", "n4", **{node: {100: 1}})
+        cluster.set(node, "raft_peer_name", {100: 1}, **member)
+        cluster.set(node, "raft_peer_info", {100: 1}, suffrage="voter", **member)
+    scenario.fires(110, "RaftPeerOffline", offline("n4", "web-n4"))
+    run(scenario)
+
+
 def test_without_a_cluster_label_the_texts_name_no_cluster(scenario, run):
     scenario.cluster("").vote("peer_offline", "n3", n1=ON, n2=ON, n3=0)
     scenario.fires(60, "RaftPeerOffline", offline("n3", cluster=""))

@@ -17,7 +17,7 @@ DOCS = Path(__file__).parents[2] / "docs"
 LABELS = {metric.name: {"cluster", "job", "instance", *metric.labels} for metric in METRICS} | {
     "up": {"cluster", "job", "instance"}
 }
-MAX_LINES = 183
+MAX_LINES = 184
 
 every_rule = pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.name)
 every_alert = pytest.mark.parametrize("rule", ALERTS.values(), ids=lambda rule: rule.name)
@@ -36,7 +36,11 @@ def test_the_fastest_rules_read_only_problems_and_overrides_of_the_sidecars():
     """Each other metric has a series per sidecar, which costs time also while nothing is wrong."""
     fastest = [rule["expr"] for group in GROUPS if group["interval"] == "2s" for rule in group["rules"]]
     read = {selector.name for each in fastest for selector in selectors(parse(each))}
-    assert read - RECORDS.keys() == {"raft_health_check", "raft_peer_override_expiry_timestamp_seconds"}
+    assert read - RECORDS.keys() == {
+        "raft_health_check",
+        "raft_peer_name",
+        "raft_peer_override_expiry_timestamp_seconds",
+    }
 
 
 def test_one_vote_is_enough_for_the_checks_that_only_one_sidecar_can_make():
