@@ -21,8 +21,8 @@ _PROBLEMS: Final = {check.name: (check.alert, check.severity) for check in CHECK
 }
 """The alert and the severity of each problem, by name."""
 
-_ISOLATED: Final = of("raft_node_isolated")
-_QUORUM_LOST: Final = f"sum by (cluster) ({_ISOLATED}) and on (cluster) min by (cluster) ({_ISOLATED}) == 1"
+_QUORUM_LOST: Final = f"sum by (cluster) (1 + ln({of('raft_node_isolated')})) > 0"
+"""The number of sidecars, if all are isolated. ln(0) is -Inf, so one selector is enough."""
 _SPLIT_BRAIN: Final = f'max by (cluster) (count_values by (cluster) ("term", {LEADERS_TERM})) - 1 > 0'
 
 

@@ -243,6 +243,10 @@ def test_quorum_is_lost_if_all_sidecars_are_isolated(ask):
     assert by("runbook", ask(cluster, **PROBLEMS, ref="B")) == {"raftquorumlost": 3}
 
 
+def test_quorum_is_not_lost_while_one_sidecar_is_not_isolated(ask):
+    assert by("runbook", ask(Cluster("orders", isolated=MEMBERS[1:]), **PROBLEMS, ref="B")) == {"alerts": 3}
+
+
 def test_isolated_node_has_no_vote(ask):
     cluster = Cluster("orders", CUT_OFF, isolated=("n1",))
     states = ask(cluster, dashboard="raft-cluster", panel="State of each member")
