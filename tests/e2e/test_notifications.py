@@ -4,7 +4,7 @@ import pytest
 import requests
 from msgspec.structs import replace
 
-from raft_exporter.demo.cluster import free_ports, until
+from raft_exporter.demo.cluster import Cluster, free_ports, until
 from raft_exporter.demo.monitoring import Monitoring, Watch
 from raft_exporter.demo.receiver import Receiver
 from tests.e2e.accelerated_sidecar import SPEED
@@ -22,13 +22,14 @@ LOST = ReceivedAlert("pager", "RaftQuorumLost")
 
 def test_a_lost_quorum_pages_without_prometheus_and_its_alerts_are_merged_later(alerting_parts, home):
     (port,) = free_ports(1)
-    cluster = home.cluster(replace(QUICK, alertmanager=f"http://127.0.0.1:{port}", name=NAME))
+    cluster = Cluster(home.path, settings=replace(QUICK, alertmanager=f"http://127.0.0.1:{port}", name=NAME))
     with Receiver() as receiver:
         rules, routes = accelerated_rules(home.path, SPEED), alertmanager_config(receiver.url, SPEED)
         watch = Watch({NAME: cluster.targets}, rules, alertmanager=routes)
         monitoring = Monitoring(home.path, watch, alertmanager_port=port)
         home.run(monitoring.alertmanager)
-        until_healthy(cluster)
+        until("Alertmanager answers", lambda: monitoring.alerts() is not None, TIMEOUT)
+        until_healthy(home.run(cluster))
         for victim in cluster.followers():
             victim.kill()
         until("a page", lambda: AlertLog(receiver.notifications, NAME).all_received([LOST]), TIMEOUT)

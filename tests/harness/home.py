@@ -5,18 +5,29 @@ from __future__ import annotations
 import re
 from contextlib import ExitStack
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final, Protocol, TypeVar
 
-from raft_exporter.demo.cluster import Cluster, Process, ProcessGroup, Settings
+from raft_exporter.demo.cluster import Cluster, Settings
 
 QUICK: Final = Settings(heartbeat_timeout="500ms", election_timeout="500ms", leader_lease_timeout="250ms")
 """Half the default timeouts, to make the tests faster. Five heartbeats still fit into a timeout."""
 
-_P = TypeVar("_P", bound=Process | ProcessGroup)
+
+class Stoppable(Protocol):
+    """A process, a group of processes, or a server in a thread."""
+
+    def start(self) -> object: ...
+    def stop(self) -> object: ...
+
+
+_P = TypeVar("_P", bound=Stoppable)
 
 
 class Home:
-    """A directory, and processes that are stopped at the end."""
+    """A directory, and processes that are stopped at the end, in reverse order.
+
+    Run an Alertmanager here before the sidecars that notify it. They log an error if it does not answer.
+    """
 
     def __init__(self, path: Path) -> None:
         self.path = path

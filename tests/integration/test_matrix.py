@@ -38,6 +38,13 @@ class Alerts(http.server.ThreadingHTTPServer):
         self.received = []
         self.url = f"http://127.0.0.1:{self.server_port}"
 
+    def start(self):
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def stop(self):
+        self.shutdown()
+        self.server_close()
+
     def texts(self, check):
         """Return the texts of all alerts about this problem."""
         key = check.check, check.peer
@@ -62,16 +69,16 @@ class _Handler(http.server.BaseHTTPRequestHandler):
 
 
 @pytest.fixture(scope="module")
-def alerts():
-    with Alerts() as alerts:
-        threading.Thread(target=alerts.serve_forever, daemon=True).start()
-        yield alerts
-        alerts.shutdown()
+def alerts(module_home):
+    return module_home.run(Alerts())
 
 
 @pytest.fixture(scope="module")
 def cluster(alerts, module_home, raftnodes):
-    return module_home.cluster(Settings("300ms", "300ms", "150ms", alertmanager=alerts.url, name="matrix"))
+    settings = Settings("300ms", "300ms", "150ms", alertmanager=alerts.url, name="matrix")
+    cluster = module_home.cluster(settings)
+    until("no problem", lambda: no_problem(cluster), PATIENCE)
+    return cluster
 
 
 @pytest.fixture(scope="module", autouse=True)
