@@ -125,8 +125,8 @@ def _reduced_tolerance() -> Built:
     return panels.samples(
         Words(
             "Clusters with reduced failure tolerance",
-            "Lowest failure tolerance in each interval, of the clusters in which a voter was not online at "
-            "some time of the range. Gap: no credible sidecar answered.",
+            "Lowest failure tolerance in each interval, of the clusters in which a voter was unknown or not "
+            "online at some time of the range. Gap: no credible sidecar answered.",
             "all voters of all clusters were online",
         ),
         Size(24, 8),

@@ -160,7 +160,7 @@ _LOST_A_VOTER: Final = (
 REDUCED_FAILURE_TOLERANCE: Final = (
     f"(-1 * {_ALL_ISOLATED} or on (cluster) ({_LOWEST} and on (cluster) {_LOST_A_VOTER}))"
 )
-"""The same, only of the clusters in which a voter was not online at some time of the range."""
+"""The same, only of the clusters in which a voter was unknown or not online at some time of the range."""
 WRITES: Final = (
     f"(avg by (cluster) ({of('raft_cluster_writes_possible')} >= 0) >= bool 0.5 "
     f"or on (cluster) 0 * {_ALL_ISOLATED})"

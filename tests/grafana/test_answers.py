@@ -40,6 +40,8 @@ class Cluster:
     overridden: str = ""
     checks: tuple[tuple[str, str], ...] = ()
     named: tuple[str, ...] = ()
+    older: tuple[str, ...] = ()
+    """Sidecars of a released version, which export no names and no start of a problem."""
     past: Mapping[str, str] = field(default_factory=dict)
     """The first samples of some metrics, in the notation of promtool."""
 
@@ -68,8 +70,9 @@ class Cluster:
             export("raft_exporter_threshold_seconds", 5.5, threshold="gone_after")
             for check, subject in self.checks:
                 export("raft_health_check", 1, check=check, peer=subject)
+            for check, subject in () if node in self.older else self.checks:
                 export("raft_health_check_since_timestamp_seconds", 120, check=check, peer=subject)
-            for peer in self.named:
+            for peer in () if node in self.older else self.named:
                 export("raft_peer_name", 1, peer=peer, name=f"web-{peer}")
             online = sum(self.views.get(node, {}).get(peer, "online") == "online" for peer in MEMBERS)
             export("raft_cluster_members", 3, suffrage="voter")
@@ -214,6 +217,20 @@ def test_the_fleet_shows_names_of_members_and_otherwise_their_ids(ask):
     assert by("member", ask(cluster, dashboard="raft-fleet", panel="All clusters", ref="D")) == {"web-n2": 3}
 
 
+@pytest.mark.parametrize(("older", "shown"), [(MEMBERS[1:], "web-n3"), (MEMBERS, "n3")])
+def test_the_fleet_also_counts_sidecars_of_an_older_version(ask, older, shown):
+    cluster = Cluster("orders", checks=(("peer_offline", "n3"),), named=("n3",), older=older)
+    assert by("member", ask(cluster, dashboard="raft-fleet", panel="Problems", ref="B")) == {shown: 3}
+
+
+def test_the_fleet_shows_the_name_of_an_isolated_node(ask):
+    cluster = Cluster("orders", checks=(("node_isolated", "n3"),), named=("n3",))
+    for ref in "AB":
+        assert by("member", ask(cluster, dashboard="raft-fleet", panel="Problems", ref=ref)).keys() == {
+            "web-n3"
+        }
+
+
 @pytest.mark.parametrize(("at", "silent"), [(ALIVE, 0), ("8m", 2)])
 def test_the_fleet_counts_the_clusters_without_data(ask, at, silent):
     clusters = (Cluster("orders"), Cluster("stock", isolated=MEMBERS))
@@ -311,8 +328,9 @@ def test_several_clusters_are_separate_and_selectable(ask):
     [
         {"raft_cluster_voters_online": "3 2"},
         {"raft_cluster_voters_online": "4 4 3", "raft_cluster_members": "4 4 4"},
+        {"raft_cluster_voters_online": "3 NaN"},
     ],
-    ids=["a short failure", "a failed voter was removed"],
+    ids=["a short failure", "a failed voter was removed", "a voter was unknown"],
 )
 def test_the_history_of_the_fleet_has_the_clusters_that_lost_a_voter_earlier(ask, past):
     reduced = {"dashboard": "raft-fleet", "panel": "Clusters with reduced failure tolerance"}
