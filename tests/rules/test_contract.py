@@ -33,7 +33,7 @@ def test_the_rules_are_short():
 
 
 def test_the_fastest_rules_read_only_problems_and_overrides_of_the_sidecars():
-    """Each other metric has a series per sidecar, which costs time also while nothing is wrong."""
+    """Each series costs time also while nothing is wrong. Together, these have about one per sidecar."""
     fastest = [rule["expr"] for group in GROUPS if group["interval"] == "2s" for rule in group["rules"]]
     read = {selector.name for each in fastest for selector in selectors(parse(each))}
     assert read - RECORDS.keys() == {

@@ -76,7 +76,7 @@ spec:
         - record: cluster:raft_voting_sidecar:count
           expr: sum by (cluster) (raft_cluster_quorum > bool 0 unless on (cluster, job, instance) instance:raft_voteless_sidecar:max)
 
-        # The node of each sidecar without a vote, as `peer`. It stays while the sidecar is a target.
+        # The node of each sidecar without a vote, as `peer`. It stays while the sidecar does not answer.
         - record: instance:raft_voteless_node:last
           expr: >
             group by (cluster, job, instance, peer) (label_replace(
