@@ -51,7 +51,11 @@ def test_a_dead_server_raises_each_alert_once_although_the_cluster_removes_it(sy
             victim.start()
             until("the end of the alerts", lambda: alert_log().all_resolved(), TIMEOUT)
             assert alert_log().status_changes() == dict.fromkeys(expected, FIRED_ONCE)
+            # When RaftQuorumAtRisk is resolved, its list of the members that are down can be empty.
             texts = [
-                alert.annotations["description"] for each in receiver.notifications for alert in each.alerts
+                alert.annotations["description"]
+                for each in receiver.notifications
+                for alert in each.alerts
+                if (alert.name, alert.status) != ("RaftQuorumAtRisk", "resolved")
             ]
             assert all(victim.name in text for text in texts), texts
