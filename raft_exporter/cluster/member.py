@@ -84,6 +84,10 @@ class Member:
         self.voters_before_removal: int | None = None
         """The number of voters when it was removed while offline. None: it is in the configuration."""
         self.detected = Detected.unknown(now)
+        self.returned_at = now
+        """When it last became online after at least T in other states."""
+        self._left_at = NEVER
+        """When it last stopped being online."""
         self._failures: deque[float] = deque(maxlen=_FLAPPING)
         """When it went offline."""
         self.restored_contact_at = NEVER
@@ -250,6 +254,10 @@ class Member:
             self.transitions[self.detected.state] += 1
         if self.detected.down and not before.down:
             self._failures.append(now)
+        if before.state is State.ONLINE:
+            self._left_at = now
+        elif self.detected.state is State.ONLINE and now - self._left_at >= thresholds.unit:
+            self.returned_at = now
         return Transition(self.server, before, self.detected, evidence)
 
     def report(

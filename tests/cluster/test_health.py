@@ -228,6 +228,20 @@ def test_a_follower_that_returned_has_time_until_the_leader_sends_entries(story)
     assert story.run(60.0, *evidence, probe("n3", last_log_index=20)) == []
 
 
+@pytest.mark.parametrize(
+    ("silence", "expected"), [(2.5, ["replication_stalled n3", "quorum_at_risk"]), (4.0, [])]
+)
+def test_only_a_longer_interruption_restarts_the_time_without_log_entries(story, silence, expected):
+    """On Vault, half-open connections of the leader block the Raft port of the follower again and again."""
+    evidence = leading(last_log_index=20, commit_index=20), probe("n1"), probe("n2", last_log_index=20)
+    raised = []
+    for _ in range(8):
+        raised += story.run(story.now + 6.0, *evidence, probe("n3", last_log_index=15))
+        raised += story.run(story.now + silence, *evidence, unreachable("n3"))
+        assert story.state("n3") is State.SUSPECT
+    assert checks(raised) == expected
+
+
 def test_a_follower_without_log_entries_detects_this_itself(story):
     stalled = status(leader="n2", last_log_index=10, commit_index=10)
     others = probe("n2", last_log_index=20), probe("n3", last_log_index=20)

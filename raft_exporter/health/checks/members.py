@@ -20,7 +20,7 @@ _WITHOUT_ENTRIES: Final = 9.5
 """Seconds. Less than the time of three reports on Vault.
 
 After failures, the leader waits for up to 10.24 s until it sends entries to a follower again. But a follower
-that returns is online only after 3 T.
+that returns is online only after 3 T. After an interruption of less than T, the leader waits much less.
 """
 
 
@@ -64,7 +64,7 @@ def _replication_stalled(seen: Seen) -> Iterator[Found]:
     """Yield the members whose last report shows the same log as their first one after the leader had more."""
     for peer, member in seen.state.members.items():
         exceeded_at = seen.trends.log.exceeded_at(member.last_log_index, seen.now)
-        since = max(exceeded_at, member.log_changed_at, member.detected.since)
+        since = max(exceeded_at, member.log_changed_at, member.returned_at)
         if member.log_at - since >= _WITHOUT_ENTRIES and has_answered(seen.state, peer, seen.now):
             yield Found(peer=peer, since=since)
 
