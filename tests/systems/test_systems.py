@@ -8,6 +8,7 @@ import shutil
 import pytest
 
 from raft_exporter.demo.cluster import until
+from tests.systems.bounds import PATIENCE
 from tests.systems.cluster import SYSTEMS, SystemCluster
 from tests.systems.faults import FAULTS, why_impossible
 from tests.systems.outages import Outages
@@ -48,6 +49,9 @@ def running(request, tmp_path_factory):
         pytest.skip(f"{SYSTEMS[system].program} is not on PATH")
     with SystemCluster(system, variant, tmp_path_factory.mktemp(system)) as cluster:
         with Recorder(cluster.sidecars.values()) as recorder:
+            # The first event is not "healthy" if only some tests are selected.
+            sidecars = cluster.sidecars.values()
+            until("the sidecars know the members", lambda: all(each.states() for each in sidecars), PATIENCE)
             yield cluster, recorder, Outages()
 
 
