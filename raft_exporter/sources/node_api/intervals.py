@@ -23,6 +23,8 @@ from raft_exporter.sources.telemetry.main_loop import MainLoop, Signs
 _SECONDS: Final = 10.0
 _RETRY: Final = 60.0
 """Time after a failure. Consul logs an error each time if one of its values is not a number."""
+_TAKEOVER: Final = 5.0
+"""Time in which a Vault server that became active can still be too slow."""
 
 
 class _Sample(Struct, frozen=True, rename="pascal"):
@@ -64,7 +66,14 @@ class Intervals:
         """Forget everything, because the node may restart, or has no leader that moves its main loop."""
         self._main_loop = MainLoop()
         self._timestamp = ""
-        self._asked_at = self._ended_at = self._due = NEVER
+        self._asked_at = self._ended_at = self._due = self._hurry_until = NEVER
+
+    def hurry(self, now: float) -> None:
+        """Repeat failed requests without a pause for a short time, because the node can answer from now on.
+
+        Evidence begins with a sign of the main loop, so a hang that starts during a pause is never detected.
+        """
+        self._due, self._hurry_until = NEVER, now + _TAKEOVER
 
     async def ask(self, api: Api, path: str, now: float) -> list[Evidence]:
         """Return the evidence of a new interval. It is empty if there is none, or if the request fails."""
@@ -77,7 +86,7 @@ class Intervals:
         except (TimeoutError, NodeError, msgspec.DecodeError, UnicodeDecodeError):
             interval = None
         if interval is None:
-            self._asked_at, self._due = NEVER, now + _RETRY
+            self._asked_at, self._due = NEVER, now if now < self._hurry_until else now + _RETRY
             return []
         before, self._asked_at = self._asked_at, now
         if interval.timestamp == self._timestamp:

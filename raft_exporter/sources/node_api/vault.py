@@ -232,6 +232,7 @@ class VaultAdapter(Adapter):
         self._intervals = Intervals()
         self._logs_due = NEVER
         self._has_prometheus = True
+        self._was_active = False
         self._leads: bool | None = None
         """Whether the node was the leader in the last response with a leader. None before that."""
 
@@ -319,6 +320,9 @@ class VaultAdapter(Adapter):
         news = self._turns.news(identity, None if servers is None else servers.configuration)
         # After its disk was full, a former leader of OpenBao can stay active beside the new one.
         is_active = leader is not None and leader.is_self and not health.standby and self._leads is not False
+        if is_active and not self._was_active:
+            self._intervals.hurry(loop.time())  # a Vault standby redirects the request
+        self._was_active = is_active
         served = self._members.result(loop.time()) if is_active and api.sends(self.auth_header) else None
         # A leader that lost its office, for example because its disk is full, can still report its old view.
         is_current = logs is not None and named is not None and logs.leader == named.node_id

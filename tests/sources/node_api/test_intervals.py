@@ -66,3 +66,12 @@ async def test_a_failed_request_is_repeated_only_after_a_minute(answer):
     for now in range(121):
         assert await intervals.ask(api, "/metrics", now) == []
     assert len(api.requests) == 3
+
+
+async def test_failed_requests_are_repeated_at_once_for_five_seconds_after_a_node_became_active():
+    api, intervals = Direct({"/metrics": NodeError("redirect", "")}), Intervals()
+    await intervals.ask(api, "/metrics", 0)
+    intervals.hurry(1)
+    for now in range(1, 60):
+        await intervals.ask(api, "/metrics", now)
+    assert len(api.requests) == 1 + 6

@@ -206,6 +206,19 @@ async def test_the_leader_is_found_by_its_metrics_or_by_its_address(metrics, ter
     assert ("telemetry stanza" in found.hints.get(METRICS, "")) is bool(metrics)
 
 
+async def test_a_standby_that_became_active_is_asked_for_its_main_loop_at_once():
+    """Each turn asks for the Prometheus format. The second request is for the JSON with the main loop."""
+    node = standby(metrics=redirect)
+    async with asking(node, VaultAdapter(), token="root") as turns:
+        await turns()
+        assert node.paths().count(METRICS) == 2
+        await turns()
+        assert node.paths().count(METRICS) == 1
+        node.answers = active().answers
+        await turns(2)
+        assert node.paths().count(METRICS) == 1 + 2
+
+
 STANDBYS = {
     "a standby": ({}, Role.FOLLOWER, "n1"),
     "a DR secondary": ({"health": health(472)}, Role.FOLLOWER, "n1"),
