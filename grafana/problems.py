@@ -48,6 +48,7 @@ def _reports(*, one_cluster: bool) -> str:
     if one_cluster:
         return _named(f"({others} or {_CHECKS})", remembered=True)
     # Each sidecar has a series for node_isolated, so only one operand reads that check.
+    # _SINCE has it while it is active, but sidecars of older versions do not export _SINCE.
     few = of("raft_health_check", 'check!="node_isolated"')
     named = member(f"count by (cluster, check, peer) ({few} == 1 or {_SINCE})", remembered=False)
     return f"{named} or on (cluster, check, peer) {copied(f'({_CHECKS} or {others})', 'peer', 'member')}"

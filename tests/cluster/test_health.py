@@ -232,7 +232,7 @@ def test_a_follower_that_returned_has_time_until_the_leader_sends_entries(story)
     ("silence", "expected"), [(2.5, ["replication_stalled n3", "quorum_at_risk"]), (4.0, [])]
 )
 def test_only_a_longer_interruption_restarts_the_time_without_log_entries(story, silence, expected):
-    """On Vault, half-open connections of the leader block the Raft port of the follower again and again."""
+    """If large packets to a Vault follower are lost, it is suspect for a moment again and again."""
     evidence = leading(last_log_index=20, commit_index=20), probe("n1"), probe("n2", last_log_index=20)
     raised = []
     for _ in range(8):

@@ -71,7 +71,7 @@ class Intervals:
     def hurry(self, now: float) -> None:
         """Repeat failed requests without a pause for a short time, because the node can answer from now on.
 
-        Evidence begins with a sign of the main loop, so a hang that starts during a pause is never detected.
+        A hang is detected only if an earlier response had a sign of the main loop.
         """
         self._due, self._hurry_until = NEVER, now + _TAKEOVER
 
@@ -86,7 +86,8 @@ class Intervals:
         except (TimeoutError, NodeError, msgspec.DecodeError, UnicodeDecodeError):
             interval = None
         if interval is None:
-            self._asked_at, self._due = NEVER, now if now < self._hurry_until else now + _RETRY
+            self._asked_at = NEVER
+            self._due = now if now < self._hurry_until else now + _RETRY
             return []
         before, self._asked_at = self._asked_at, now
         if interval.timestamp == self._timestamp:
