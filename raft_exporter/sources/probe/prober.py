@@ -72,7 +72,7 @@ class Prober(ABC, Generic[R]):
         self.timing = timing
         self._take_result = report
         self._connection: Channel[R] | None = None
-        self._schedule = Schedule(timing)
+        self._schedule = Schedule()
         self._unanswered = 0
         """The number of successive new connections that the member closed without a valid answer."""
         self._logged: set[str] = set()
@@ -182,7 +182,7 @@ class Prober(ABC, Generic[R]):
 
         If the connection lasted less than ``timing.retry``, wait anyway: the member may close all of them.
         """
-        due = self._schedule.due(began, self.clock.now())
+        due = self._schedule.due(began, self.clock.now(), self.timing)
         if self._connection is not None:
             if not await self._connection.closes_before(due):
                 return
@@ -204,7 +204,7 @@ class Prober(ABC, Generic[R]):
         certificate_left: float | None = None,
         other_id: str = "",
     ) -> None:
-        self._schedule.add(outcome, self.clock.now())
+        self._schedule.add(outcome, self.clock.now(), self.timing)
         if outcome is Outcome.OK:
             self._ever_answered = True
             self._logged.clear()

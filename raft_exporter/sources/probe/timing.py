@@ -52,31 +52,30 @@ class Timing(Struct, frozen=True):
 class Schedule:
     """Decides when to probe a member again, from the outcomes so far."""
 
-    def __init__(self, timing: Timing) -> None:
-        self._timing = timing
+    def __init__(self) -> None:
         self._refusals = self._bad_answers = 0
         self._failing_since: float | None = None
         self._returned_at = float("-inf")
 
-    def add(self, outcome: Outcome, now: float) -> None:
+    def add(self, outcome: Outcome, now: float, timing: Timing) -> None:
         """Use the outcome of a probe."""
         self._refusals = self._refusals + 1 if outcome is Outcome.REFUSED else 0
         self._bad_answers = self._bad_answers + 1 if outcome is Outcome.BAD_ANSWER else 0
         if outcome is not Outcome.OK:
             self._failing_since = now if self._failing_since is None else self._failing_since
         elif self._failing_since is not None:
-            if now - self._failing_since >= _GONE_FOR * self._timing.interval:
+            if now - self._failing_since >= _GONE_FOR * timing.interval:
                 self._returned_at = now
             self._failing_since = None
 
-    def due(self, began: float, now: float) -> float:
+    def due(self, began: float, now: float, timing: Timing) -> float:
         """Return when to begin the next probe. The last one began at ``began``."""
         if self._bad_answers == 1:  # a node that stops can accept a connection before it closes the port
-            delay = self._timing.retry / 5
-        elif self._refusals in {1, 2} or now - self._returned_at < _RETURN_TAKES * self._timing.interval:
-            delay = self._timing.retry
+            delay = timing.retry / 5
+        elif self._refusals in {1, 2} or now - self._returned_at < _RETURN_TAKES * timing.interval:
+            delay = timing.retry
         elif self._failing_since is not None:
-            delay = self._timing.interval
+            delay = timing.interval
         else:
-            return next_turn(now, self._timing.interval)
+            return next_turn(now, timing.interval)
         return max(began + delay, now + delay / 5)

@@ -5,23 +5,25 @@ import pytest
 from raft_exporter.cluster.evidence import Outcome
 from raft_exporter.sources.probe.timing import Schedule, Timing
 
+TIMING = Timing.of(1.0, None, None)
+
 
 @pytest.fixture
 def schedule():
-    return Schedule(Timing.of(1.0, None, None))
+    return Schedule()
 
 
 def test_a_member_that_comes_back_is_probed_twice_as_often(schedule):
-    schedule.add(Outcome.TIMEOUT, 100.0)
-    schedule.add(Outcome.OK, 101.8)
-    assert schedule.due(101.8, 101.8) == 102.0, "it failed for less than 2 T"
-    schedule.add(Outcome.TIMEOUT, 101.8)
-    schedule.add(Outcome.TIMEOUT, 102.8)
-    assert schedule.due(102.8, 102.8) == pytest.approx(103.3), "while it fails"
-    schedule.add(Outcome.OK, 103.8)
-    schedule.add(Outcome.OK, 107.7)
-    assert schedule.due(107.7, 107.7) == pytest.approx(107.97)
-    assert schedule.due(108.0, 108.0) == 108.5, "4 T after its return"
+    schedule.add(Outcome.TIMEOUT, 100.0, TIMING)
+    schedule.add(Outcome.OK, 101.8, TIMING)
+    assert schedule.due(101.8, 101.8, TIMING) == 102.0, "it failed for less than 2 T"
+    schedule.add(Outcome.TIMEOUT, 101.8, TIMING)
+    schedule.add(Outcome.TIMEOUT, 102.8, TIMING)
+    assert schedule.due(102.8, 102.8, TIMING) == pytest.approx(103.3), "while it fails"
+    schedule.add(Outcome.OK, 103.8, TIMING)
+    schedule.add(Outcome.OK, 107.7, TIMING)
+    assert schedule.due(107.7, 107.7, TIMING) == pytest.approx(107.97)
+    assert schedule.due(108.0, 108.0, TIMING) == 108.5, "4 T after its return"
 
 
 @pytest.mark.parametrize(
@@ -35,8 +37,8 @@ def test_a_member_that_comes_back_is_probed_twice_as_often(schedule):
 def test_the_first_failures_are_soon_confirmed(schedule, outcome, intervals):
     found = []
     for _ in intervals:
-        schedule.add(outcome, 100.0)
-        found.append(schedule.due(100.0, 100.0) - 100.0)
+        schedule.add(outcome, 100.0, TIMING)
+        found.append(schedule.due(100.0, 100.0, TIMING) - 100.0)
     assert found == pytest.approx(intervals)
 
 
