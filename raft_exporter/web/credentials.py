@@ -73,7 +73,8 @@ class Passwords:
         """Return whether the password is correct, or None if too many requests of this address wait."""
         # The response time must not show whether a user exists.
         stored = self.users.get(name) or b"$2b$%b$%b" % (self._highest_cost(), b"." * 53)
-        digest = hashlib.blake2b(stored + password, key=self._key).digest()
+        # With the name, because all unknown users have the same hash. A name has no colon.
+        digest = hashlib.blake2b(b"%b%b:%b" % (stored, name.encode(), password), key=self._key).digest()
         if digest not in self._known:
             turn = self._turns.setdefault(address, _Turn())
             if turn.waiting == MAX_WAITING:

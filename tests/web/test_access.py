@@ -182,6 +182,12 @@ async def test_an_unknown_user_takes_as_long_as_the_slowest_hash(gate, compared)
     assert stored[4:6] == b"05"
 
 
+async def test_each_name_costs_one_comparison_whether_the_user_exists_or_not(gate, compared):
+    for name in ("eve", "ann", "root", "eve", "ann"):
+        assert await gate.ask(basic(name=name, password="x")) == 401
+    assert len(compared) == 3
+
+
 async def test_the_cache_drops_wrong_passwords_first(gate, monkeypatch, compared):
     monkeypatch.setattr(credentials, "MAX_KNOWN", 4)
     assert await gate.ask(basic()) == 200
