@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Iterator, Sequence
+from enum import Enum, auto
 from typing import Final
 
 from msgspec import Struct
@@ -23,10 +24,20 @@ _CHECK_SECONDS: Final = 5.0
 
 
 class Reloads(Struct, frozen=True):
-    """The result of the latest reload, and the Unix time of the latest successful one."""
+    """Whether all files on disk are in use, and the Unix time of the latest successful reload."""
 
     successful: bool
     succeeded_at: float
+
+
+class _Failure(Enum):
+    """What could not be loaded. Each failure ends only when its own cause is gone."""
+
+    CONFIGURATION = auto()
+    """The configuration file is not valid, or its changes are not applied."""
+    NAMED_FILES = auto()
+    """The configuration is the same, but a reload could not use a file that it names."""
+    WATCHED_FILES = auto()
 
 
 class Reloader:
@@ -43,12 +54,18 @@ class Reloader:
         apply: Callable[[Config], Awaitable[None]],
         wall: Callable[[], float],
     ) -> None:
-        self.reloads = Reloads(successful=True, succeeded_at=wall())
+        self._failures: set[_Failure] = set()
+        self._succeeded_at = wall()
         self._config = config
         self._load = load
         self._apply = apply
         self._wall = wall
         self._lock = asyncio.Lock()
+
+    @property
+    def reloads(self) -> Reloads:
+        """The result of the reloads so far."""
+        return Reloads(successful=not self._failures, succeeded_at=self._succeeded_at)
 
     async def reload(self) -> Sequence[str]:
         """Read the configuration and apply its reloadable keys. Return the changed keys that need a restart.
@@ -56,6 +73,7 @@ class Reloader:
         ConfigError or StartError if that fails. The previous configuration then stays in use.
         """
         async with self._lock:
+            config = None
             try:
                 new = await asyncio.to_thread(self._load)
                 config = _with_reloadable_keys(self._config, new)
@@ -63,12 +81,15 @@ class Reloader:
                 await self._apply(config)
             except Exception as error:
                 reason = _reason(error)
-                self._failed(reason)
+                self._failures.discard(_Failure.CONFIGURATION)
+                self._failed(
+                    _Failure.NAMED_FILES if config == self._config else _Failure.CONFIGURATION, reason
+                )
                 if isinstance(error, RaftExporterError):
                     raise
                 raise StartError(reason) from error
             self._config = config
-            self._succeeded()
+            self._succeeded(*_Failure)
             needs_restart = tuple(_changed_keys(config, new))
             if needs_restart:
                 event(_log, logging.WARNING, "restart needed", keys=", ".join(needs_restart))
@@ -87,19 +108,24 @@ class Reloader:
                 if await asyncio.to_thread(changed):
                     async with self._lock:
                         await apply(self._config)
-                        self._succeeded()
+                        if _Failure.NAMED_FILES in self._failures:
+                            await self._apply(self._config)
+                        self._succeeded(_Failure.NAMED_FILES, _Failure.WATCHED_FILES)
+                self._failures.discard(_Failure.WATCHED_FILES)
                 logged = ""
             except Exception as error:
                 if (reason := _reason(error)) != logged:
                     logged = reason
-                    self._failed(reason)
+                    self._failed(_Failure.WATCHED_FILES, reason)
 
-    def _succeeded(self) -> None:
-        self.reloads = Reloads(successful=True, succeeded_at=self._wall())
+    def _succeeded(self, *ended: _Failure) -> None:
+        self._failures.difference_update(ended)
+        if not self._failures:
+            self._succeeded_at = self._wall()
         event(_log, logging.INFO, "configuration reloaded")
 
-    def _failed(self, reason: str) -> None:
-        self.reloads = replace(self.reloads, successful=False)
+    def _failed(self, failure: _Failure, reason: str) -> None:
+        self._failures.add(failure)
         event(_log, logging.ERROR, "reload failed, keeping previous configuration", error=reason)
 
 

@@ -311,6 +311,29 @@ async def test_a_web_configuration_that_lost_its_users_is_not_used(text, file):
         assert (await accepts(it, "first"), await accepts(it, "second")) == (False, True)
 
 
+@pytest.mark.parametrize("cause", ["invalid", "not applied"])
+async def test_a_renewed_file_does_not_hide_a_configuration_that_is_not_in_use(cause, file, caplog):
+    caplog.set_level(logging.INFO, "raft_exporter")
+    async with running_with(file) as it:
+        it.fault = ConfigError(["c.yml: no"]) if cause == "invalid" else None
+        with pytest.raises(RaftExporterError):
+            await it.to(reports=ReportsConfig(token_file="/nowhere"))
+        write_users(file, hashed("second"))
+        await until(lambda: "configuration reloaded" in caplog.messages)
+        assert not it.sidecar._reloader.reloads.successful
+        it.fault = None
+        await it.to(reports=ReportsConfig())
+        assert it.sidecar._reloader.reloads.successful
+
+
+async def test_a_file_that_is_moved_back_ends_the_failure(file):
+    async with running_with(file) as it:
+        away = file.rename(file.with_suffix(".old"))
+        await until(lambda: not it.sidecar._reloader.reloads.successful)
+        away.rename(file)
+        await until(lambda: it.sidecar._reloader.reloads.successful)
+
+
 async def test_changed_files_are_used_while_all_name_lookups_hang(file, monkeypatch):
     loop, answered = asyncio.get_running_loop(), threading.Event()
     loop.set_default_executor(LookupThreads())
