@@ -33,8 +33,9 @@ MAX_LINE: Final = 262_144
 
 _Age = Annotated[float, Meta(ge=0, le=1e12)]
 _Count = Annotated[int, Meta(ge=0, le=2**63 - 1)]
-_Id = Annotated[str, Meta(min_length=1, max_length=256)]
-_Text = Annotated[str, Meta(max_length=1024)]
+_NO_CONTROLS: Final = r"\A[^\x00-\x1f\x7f-\x9f\u2028\u2029]*\Z"
+_Id = Annotated[str, Meta(min_length=1, max_length=256, pattern=_NO_CONTROLS)]
+_Text = Annotated[str, Meta(max_length=1024, pattern=_NO_CONTROLS)]
 _Timeout = Annotated[float, Meta(ge=5, le=600_000)]
 
 REASONS: Final = (

@@ -124,6 +124,19 @@ def test_invalid_content_is_an_error(kind, fields, reason):
     assert error.value.reason == reason
 
 
+@pytest.mark.parametrize("text", ["n\x1b[2J", "n1\n", "n\x85", "n\u2028", "\x00"])
+def test_ids_and_addresses_with_control_characters_are_rejected(text):
+    for kind, fields in [
+        ("hello", {"stream_version": 1, "node_id": text}),
+        ("hello", {"stream_version": 1, "node_id": "n1", "address": text}),
+        ("configuration", {"servers": [server(text) | {"address": "a:1"}]}),
+        ("observation", {"kind": "leader", "leader_id": text}),
+    ]:
+        with pytest.raises(StreamError, match=r"^expected a message of the observer: [ -~]*$"):
+            read(kind, **fields)
+    assert read("hello", stream_version=1, node_id="ü 1").id == "ü 1"
+
+
 def test_heartbeats_have_the_age_of_the_last_one():
     peer = {"peer": "n2", "count": 2, "last_age_ms": 100, "sum_ms": 3, "buckets": [2] + [0] * len(BOUNDS)}
     (heartbeats,) = read("heartbeats", age_ms=50, peers=[peer, peer | {"count": 0}])
