@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import signal
 import sys
+import time
+from typing import Final
 
 import click
 
@@ -14,9 +17,13 @@ from raft_exporter.cli.safe_to_restart import THIS_NODE, described, wait_until_s
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.cluster.override import IGNORE, MAX_SECONDS
+from raft_exporter.health.restart import RestartAdvice
+from raft_exporter.views.api_responses import ActiveOverride
 from raft_exporter.views.terminal.problems import Paragraph
 from raft_exporter.views.wording import local_time
 from raft_exporter.web.client import SidecarClient
+
+_STOP_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 @click.group()
@@ -55,23 +62,29 @@ def start(
 
     MEMBER is its id, name, address or host. Default: the server of this sidecar. If several members wait, the
     first one is next. The maintenance ends by itself when the member was down and is online again. The exit
-    code is 1 if it was not safe in time.
+    code is 1 if it was not safe in time. An override of the member that lasts longer stays as it is.
     """
     peer = client.restart_advice(member).id
-    override = client.set_override(
-        peer, IGNORE, patience + seconds, author, reason, until_online=True
-    ).override
-    advice = None
-    try:
+    previous = _override_of(client, peer)
+    advice: RestartAdvice | None = None
+    if previous is not None and previous.expires_in_seconds >= patience + seconds:
+        override = previous  # it mutes the alerts, and reserves the restart
         advice = wait_until_safe(lambda: client.restart_advice(peer), patience)
-    finally:
-        if advice is None or not advice.safe:
-            client.clear_override(peer, author, "not safe in time")
+    else:
+        _interrupt_on_signals()
+        began, own = time.monotonic(), None
+        try:
+            override = own = client.set_override(
+                peer, IGNORE, patience + seconds, author, reason, until_online=True
+            ).override
+            advice = wait_until_safe(lambda: client.restart_advice(peer), patience)
+        finally:
+            if (advice is None or not advice.safe) and _is_active(client, peer, own, (author, reason)):
+                _restore(client, peer, previous, time.monotonic() - began, author)
     terminal = Terminal()
     terminal.show(*described(advice))
     if advice.safe:
-        latest = local_time(override.expires_at)
-        terminal.show(Paragraph(f"Its alerts are muted until it is back, at the latest until {latest}."))
+        terminal.show(Paragraph(_muted(override, own=override is not previous)))
     terminal.show(*problems_of(client))
     if not advice.safe:
         sys.exit(1)
@@ -88,5 +101,57 @@ def end(client: SidecarClient, member: str, reason: str | None, author: str) -> 
     MEMBER is its id, name, address or host. Default: the server of this sidecar.
     """
     advice = client.restart_advice(member)
+    override = _override_of(client, advice.id)
+    if override is not None and override.until_online is False:
+        show(f"{advice.name} is not in maintenance. Its override by {override.author} stays.")
+        return
     client.clear_override(advice.id, author, reason)
     show(f"the maintenance of {advice.name} has ended")
+
+
+def _override_of(client: SidecarClient, peer: str) -> ActiveOverride | None:
+    return next((each for each in client.overrides().overrides if each.peer == peer), None)
+
+
+def _is_active(client: SidecarClient, peer: str, own: ActiveOverride | None, texts: tuple[str, str]) -> bool:
+    """Return whether the override of this command is still the active one.
+
+    ``own`` is None if its request had no answer. Its author and reason, ``texts``, then identify it.
+    """
+    active = _override_of(client, peer)
+    if active is None:
+        return False
+    return (active.author, active.reason) == texts if own is None else active.set_at == own.set_at
+
+
+def _restore(
+    client: SidecarClient, peer: str, previous: ActiveOverride | None, waited: float, author: str
+) -> None:
+    """Put back the override that the maintenance replaced, or clear that of the maintenance."""
+    if previous is None or previous.expires_in_seconds <= waited:
+        client.clear_override(peer, author, "not safe in time")
+        return
+    left, until_online = previous.expires_in_seconds - waited, bool(previous.until_online)
+    client.set_override(
+        peer, previous.state, left, previous.author, previous.reason, until_online=until_online
+    )
+
+
+def _muted(override: ActiveOverride, *, own: bool) -> str:
+    until = local_time(override.expires_at)
+    if own or override.until_online:
+        return f"Its alerts are muted until it is back, at the latest until {until}."
+    return f"Its alerts are muted until {until} by {override.author}: {override.reason}"
+
+
+def _interrupt_on_signals() -> None:
+    """Treat SIGTERM and SIGHUP like Ctrl+C. Further signals must not interrupt the clean-up."""
+
+    def interrupt(*_: object) -> None:
+        for each in _STOP_SIGNALS:
+            signal.signal(each, signal.SIG_IGN)
+        raise KeyboardInterrupt
+
+    for number in _STOP_SIGNALS:
+        if signal.getsignal(number) is not signal.SIG_IGN:  # nohup
+            signal.signal(number, interrupt)

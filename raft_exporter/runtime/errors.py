@@ -60,7 +60,15 @@ class StartError(RaftExporterError):
 
 
 class ClientError(RaftExporterError):
-    """A failed request to a running sidecar."""
+    """A failed request to a running sidecar. ``status`` is the HTTP status of a refusal."""
+
+    def __init__(self, message: str, status: int | None = None) -> None:
+        self.status = status
+        super().__init__(message)
+
+
+class UnknownMemberError(ClientError):
+    """A name fits no member or several, and the sidecar knows the members. A retry does not help."""
 
 
 class StoreError(RaftExporterError):

@@ -50,6 +50,8 @@ class ActiveOverride(Struct, frozen=True):
     expires_at: float
     expires_in_seconds: float
     node: str
+    until_online: bool | None = None
+    """It is a maintenance, which also ends when the member is back. Older sidecars do not report this."""
 
     @classmethod
     def of(cls, override: Override, wall: float) -> ActiveOverride:
@@ -63,6 +65,7 @@ class ActiveOverride(Struct, frozen=True):
             expires_at=override.expires_at,
             expires_in_seconds=max(override.expires_at - wall, 0.0),
             node=override.node,
+            until_online=override.until_online,
         )
 
 

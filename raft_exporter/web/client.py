@@ -21,7 +21,7 @@ from raft_exporter.config.schema import TlsConfig
 from raft_exporter.config.types import one_line
 from raft_exporter.health.restart import RestartAdvice
 from raft_exporter.runtime import unix_socket
-from raft_exporter.runtime.errors import ClientError, system_reason
+from raft_exporter.runtime.errors import ClientError, UnknownMemberError, system_reason
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.views.api_responses import (
     ActiveOverrides,
@@ -33,6 +33,7 @@ from raft_exporter.views.api_responses import (
 )
 from raft_exporter.views.cluster_view import ClusterView, HealthView
 from raft_exporter.views.discovery import TargetGroup
+from raft_exporter.views.member_lookup import find_members
 
 _TIMEOUT: Final = 5.0
 _PIECE: Final = 64 * 1024
@@ -142,8 +143,21 @@ class SidecarClient:
         return self._request("GET", "checkup", _CHECKUP)
 
     def restart_advice(self, peer: str) -> RestartAdvice:
-        """Return whether a member may be restarted now."""
-        return self._request("GET", f"safe-to-restart/{quote(peer, safe='')}", _ADVICE)
+        """Return whether a member may be restarted now. UnknownMemberError if the name is wrong."""
+        try:
+            return self._request("GET", f"safe-to-restart/{quote(peer, safe='')}", _ADVICE)
+        except ClientError as error:
+            if peer and error.status in {400, 404} and self._is_wrong_name(peer):
+                raise UnknownMemberError(str(error), error.status) from error
+            raise
+
+    def _is_wrong_name(self, name: str) -> bool:
+        try:
+            members = self.cluster().members
+        except ClientError:
+            return False
+        # A sidecar that has just started can know only its own node.
+        return any(not each.own for each in members) and len(find_members(members, name)) != 1
 
     def document(self, path: str) -> bytes:
         """Return the body of the answer to a GET request, such as that for ``/metrics``."""
@@ -232,7 +246,8 @@ class SidecarClient:
                 if response.status_code != 200:
                     hint = self._hint(method, response.status_code)
                     raise ClientError(
-                        f"{url}: expected status 200, got {response.status_code}{_reason(content)}{hint}"
+                        f"{url}: expected status 200, got {response.status_code}{_reason(content)}{hint}",
+                        response.status_code,
                     )
                 return content
         except OSError as error:  # those of requests are such, and it lets others through

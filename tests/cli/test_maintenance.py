@@ -1,66 +1,158 @@
 """The command ``maintenance``."""
 
-from tests.cli.commands import API, run
-from tests.cli.test_override import STANDING, UNTIL
-from tests.cli.test_safe_to_restart import advise
+import importlib
+import signal
+import subprocess
+import sys
+from types import SimpleNamespace
 
-OVERRIDE = f"{API}/overrides/n2"
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.runtime.errors import ClientError, UnknownMemberError
+from raft_exporter.views.wording import local_time
+from raft_exporter.web.client import SidecarClient
+from tests.cli.commands import printed, run
+from tests.cli.conftest import AT, Clock
+from tests.web.fake_sidecar import FakeSidecar, cluster, member
+
+START = ("maintenance", "start", "n2", "--author", "ann", "--for", "20m", "--wait", "5m")
 
 
-def maintenance(sidecar, *arguments):
-    """Run a subcommand. Return its result and the methods of its changes of the member n2."""
-    sidecar.put(OVERRIDE, json={"override": STANDING, "stored": True})
-    sidecar.delete(OVERRIDE, json={"peer": "n2", "stored": True})
-    result = run("maintenance", *arguments, "--author", "ann")
-    return result, [each.method for each in sidecar.request_history if each.method != "GET"]
+@pytest.fixture(autouse=True)
+def reasons(monkeypatch):
+    """The reasons against a restart."""
+    reasons, safe = [], FakeSidecar.restart_advice
+    monkeypatch.setattr(
+        FakeSidecar,
+        "restart_advice",
+        lambda self, peer: replace(
+            safe(self, peer), safe=not reasons, reasons=(*reasons,), away_seconds=None
+        ),
+    )
+    return reasons
 
 
-def test_it_mutes_the_alerts_until_the_member_is_back(requests_mock, clock):
-    advise(requests_mock, "n2")
-    result, changes = maintenance(requests_mock, "start", "n2", "--for", "20m", "--wait", "5m")
-    assert result.exit_code == 0
-    assert result.stdout.splitlines() == [
-        "n2 can be restarted now.",
-        f"Its alerts are muted until it is back, at the latest until {UNTIL}.",
+@pytest.fixture
+def clock(monkeypatch):
+    """A clock for the command alone: the sidecar runs in this process too."""
+    clock = Clock()
+    time = SimpleNamespace(monotonic=lambda: clock.now, sleep=clock.sleep)
+    monkeypatch.setattr(importlib.import_module("raft_exporter.cli.maintenance"), "time", time)
+    monkeypatch.setattr(importlib.import_module("raft_exporter.cli.safe_to_restart"), "time", time)
+    monkeypatch.setattr(signal, "signal", lambda *_: None)
+    return clock
+
+
+def active(sidecar):
+    return [
+        (each.state, each.author, each.reason, each.expires_at - AT, each.until_online)
+        for each in sidecar.overrides.active()
     ]
-    assert changes == ["PUT"]
-    (change,) = (each for each in requests_mock.request_history if each.method == "PUT")
-    assert change.json() == {
-        "state": "ignore",
-        "for_seconds": 1500.0,
-        "author": "ann",
-        "reason": "maintenance",
-        "until_online": True,
-    }
 
 
-def test_it_mutes_nothing_if_a_restart_is_not_safe_in_time(requests_mock, clock):
-    advise(requests_mock, "n2", "n3 is offline.")
-    result, changes = maintenance(requests_mock, "start", "n2", "--wait", "1m")
-    assert result.exit_code == 1
+def by_bob(duration):
+    run("override", "set", "n2", "offline", "--for", duration, "--reason", "disk", "--author", "bob")
+
+
+def test_it_mutes_the_alerts_until_the_member_is_back(sidecar, clock):
+    assert printed(*START).splitlines() == [
+        "n2 can be restarted now.",
+        f"Its alerts are muted until it is back, at the latest until {local_time(AT + 1500)}.",
+    ]
+    assert active(sidecar) == [("ignore", "ann", "maintenance", 1500, True)]
+
+
+def test_it_mutes_nothing_if_a_restart_is_not_safe_in_time(sidecar, clock, reasons):
+    reasons.append("n3 is offline.")
+    result = run(*START, "--wait", "2s")
+    assert (result.exit_code, active(sidecar)) == (1, [])
     assert "- n3 is offline." in result.stdout
-    assert changes == ["PUT", "DELETE"]
 
 
-def test_it_mutes_nothing_if_the_sidecar_stops_answering(requests_mock, clock):
-    advise(requests_mock, "n2", "n3 is offline.")
-    clock.at = [(1.0, lambda: requests_mock.get(f"{API}/safe-to-restart/n2", status_code=503))]
-    result, changes = maintenance(requests_mock, "start", "n2", "--wait", "1m")
-    assert result.exit_code == 1
-    assert changes == ["PUT", "DELETE"]
+def test_it_mutes_nothing_if_the_advice_fails(sidecar, clock, reasons, monkeypatch):
+    def fail(*_):
+        raise ClientError("no answer")
+
+    clock.at = [(1.0, lambda: monkeypatch.setattr(SidecarClient, "restart_advice", fail))]
+    assert (run(*START, "--wait", "2s").exit_code, active(sidecar)) == (1, [])
 
 
-def test_the_default_is_the_server_of_the_sidecar(requests_mock, clock):
-    advise(requests_mock, "n2")
-    advise(requests_mock, "n2", path="")
-    result, changes = maintenance(requests_mock, "start")
-    assert (result.stdout.splitlines()[0], changes) == ("n2 can be restarted now.", ["PUT"])
-    result, changes = maintenance(requests_mock, "end")
-    assert (result.stdout, changes) == ("the maintenance of n2 has ended\n", ["PUT", "DELETE"])
+def test_it_mutes_nothing_if_the_answer_to_its_override_is_lost(sidecar, clock, monkeypatch):
+    send = SidecarClient.set_override
+
+    def lose(*arguments, **options):
+        send(*arguments, **options)
+        raise ClientError("no answer")
+
+    monkeypatch.setattr(SidecarClient, "set_override", lose)
+    assert (run(*START).exit_code, active(sidecar)) == (1, [])
 
 
-def test_it_can_be_ended_earlier_with_a_reason(requests_mock):
-    advise(requests_mock, "n2")
-    result, changes = maintenance(requests_mock, "end", "n2", "--reason", "done")
-    assert (result.exit_code, changes) == (0, ["DELETE"])
-    assert requests_mock.request_history[-1].query == "author=ann&reason=done"
+@pytest.mark.parametrize("against", [[], ["n3 is offline."]])
+def test_a_longer_override_stays_as_it_is(sidecar, clock, reasons, against):
+    by_bob("2h")
+    reasons += against
+    result = run(*START, "--wait", "2s")
+    assert result.exit_code == len(against)
+    assert (f"muted until {local_time(AT + 7200)} by bob: disk" in result.stdout) is not bool(against)
+    assert "n2 is not in maintenance" in printed("maintenance", "end", "n2", "--author", "ann")
+    assert active(sidecar) == [("offline", "bob", "disk", 7200, False)]
+
+
+@pytest.mark.parametrize(("duration", "left"), [("10s", [("offline", "bob", "disk", 8, False)]), ("1s", [])])
+def test_a_shorter_override_returns_if_a_restart_is_not_safe(sidecar, clock, reasons, duration, left):
+    by_bob(duration)
+    reasons.append("n3 is offline.")
+    assert (run(*START, "--wait", "2s").exit_code, active(sidecar)) == (1, left)
+
+
+@pytest.mark.parametrize(("state", "left"), [("offline", [("offline", "bob", "disk", 60, False)]), ("", [])])
+def test_a_change_during_the_wait_stays(sidecar, clock, reasons, state, left):
+    reasons.append("n3 is offline.")
+    clock.at = [(1.0, lambda: sidecar.overrides.set("n2", state, 60, "bob", "disk"))]
+    result = run(*START, "--wait", "2s")
+    assert (result.exit_code, active(sidecar)) == (1, left)
+    assert "- n3 is offline." in result.stdout
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
+def test_a_signal_during_the_wait_leaves_no_override(sidecar, reasons, number):
+    def defaults():
+        signal.signal(number, signal.SIG_DFL)
+
+    reasons.append("n3 is offline.")
+    words = [sys.executable, "-m", "raft_exporter", *START, "--url", sidecar.url]
+    with subprocess.Popen(words, stderr=subprocess.PIPE, text=True, preexec_fn=defaults) as command:  # noqa: PLW1509
+        waiting, during = command.stderr.readline(), active(sidecar)
+        command.send_signal(number)
+        assert (command.wait(30), len(during), active(sidecar)) == (130, 1, []), waiting
+
+
+def test_the_default_is_the_server_of_the_sidecar(sidecar, clock):
+    assert printed("maintenance", "start", "--author", "ann").startswith("n1 can be restarted now.")
+    assert printed("maintenance", "end", "--author", "ann") == "the maintenance of n1 has ended\n"
+    assert active(sidecar) == []
+
+
+def test_it_can_be_ended_earlier_with_a_reason(sidecar, clock):
+    printed(*START)
+    printed("maintenance", "end", "n2", "--author", "bob", "--reason", "done")
+    assert [(each.cleared, each.author, each.reason) for each in sidecar.overrides.entries()] == [
+        (True, "bob", "done")
+    ]
+
+
+@pytest.mark.parametrize(
+    ("members", "name", "final"),
+    [
+        (["n1", "n2"], "n9", True),
+        (["n1", "db.a", "db.b"], "db", True),
+        (["n1"], "n2", False),
+    ],
+)
+def test_a_wrong_name_is_final_only_if_the_members_are_known(sidecar, members, name, final):
+    sidecar.view = cluster(*map(member, members))
+    with pytest.raises(ClientError, match=name) as caught:
+        SidecarClient(sidecar.url).restart_advice(name)
+    assert isinstance(caught.value, UnknownMemberError) is final

@@ -20,6 +20,7 @@ STANDING = {
     "expires_at": AT + 7200,
     "expires_in_seconds": 7200.0,
     "node": "n1",
+    "until_online": False,
 }
 UNTIL = local_time(AT + 7200)
 SHARE = "set the same web.token_file, of 16 characters or more, at all sidecars to share it"
