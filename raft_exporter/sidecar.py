@@ -6,6 +6,7 @@ import asyncio
 import logging
 import time
 from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
@@ -23,6 +24,7 @@ from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.runtime.logs import event, setup
 from raft_exporter.runtime.observed_clock import ObservedClock
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.runtime.tasks import Tasks, start_once
 from raft_exporter.sources.disk import DataDirectory
 from raft_exporter.sources.node_sources import NodeSources, check_tls
 from raft_exporter.sources.observer.source import ObserverSource
@@ -98,7 +100,7 @@ class Sidecar:
         self._alertmanager = Alertmanager(config.alertmanager, self._alerts)
         self._data = DataDirectory(config.node.data_dir, lambda: self._node.data_dir)
         self._reloader = Reloader(config, load or (lambda: config), self._apply, self._wall)
-        self._watching: asyncio.Task[None] | None = None
+        self._tasks = Tasks()
         self._test_alert_until = NEVER
 
     async def start(self) -> list[str]:
@@ -115,9 +117,7 @@ class Sidecar:
         await self._apply(config)
         self._alertmanager.start()
         self._data.start()
-        self._watching = asyncio.create_task(
-            self._reloader.watch(self._access.files_changed, self._apply_web)
-        )
+        self._tasks.start("files", partial(self._reloader.watch, self._access.files_changed, self._apply_web))
         event(_log, logging.INFO, "serving", urls=" ".join(self._server.urls))
         self._events.record(EntryKind.STARTED)
         return self._server.urls
@@ -134,7 +134,7 @@ class Sidecar:
 
         Call ``alive`` each time. Return when ``stop`` is set.
         """
-        stopping = asyncio.create_task(stop.wait())
+        stopping = start_once("stop", stop.wait())
         due = self._real()
         while not stopping.done():
             due = max(due + self.state.detection_interval(self._now()), self._real())
@@ -145,8 +145,7 @@ class Sidecar:
 
     async def stop(self) -> None:
         """Stop all parts. Probes may finish first, so that no answer is left unread at a node."""
-        if self._watching is not None:
-            self._watching.cancel()
+        self._tasks.cancel()
         leaving = self._probing.stop()
         await self._alertmanager.close()
         await self._data.close()

@@ -9,6 +9,7 @@ import logging
 import os
 import signal
 from collections.abc import Callable, Coroutine
+from functools import partial
 from pathlib import Path
 from typing import Any, Final, get_args
 
@@ -25,6 +26,7 @@ from raft_exporter.runtime.errors import RaftExporterError
 from raft_exporter.runtime.logs import Format, Level, event, setup
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.systemd import Notifier
+from raft_exporter.runtime.tasks import Tasks, start_once
 from raft_exporter.sidecar import Sidecar
 from raft_exporter.sources.node_api.registry import NAMES
 
@@ -137,23 +139,22 @@ async def _run(config: Config, load: Callable[[], Config]) -> None:
     notifier = Notifier.from_environment(os.environ)
     token = os.environ.get(TOKEN)
     sidecar = Sidecar(config, Secret(token) if token else None, load)
-    reloading: asyncio.Task[None] | None = None
+    tasks = Tasks()
     try:
         if await _finished_before(stop, sidecar.start()):
             notifier.ready()
-            reloading = asyncio.create_task(_reload_on(hangup, sidecar, notifier))
+            tasks.start("reload", partial(_reload_on, hangup, sidecar, notifier))
             await sidecar.run_until(stop, notifier.alive)
         event(_log, logging.INFO, "stopping")
     finally:
         notifier.stopping()
-        if reloading is not None:
-            reloading.cancel()
+        tasks.cancel()
         await sidecar.stop()
 
 
 async def _finished_before(stop: asyncio.Event, start: Coroutine[Any, Any, object]) -> bool:
     """Await ``start``; cancel it and return False if ``stop`` is set first."""
-    starting, stopped = asyncio.create_task(start), asyncio.create_task(stop.wait())
+    starting, stopped = start_once("start", start), start_once("stop", stop.wait())
     await asyncio.wait({starting, stopped}, return_when=asyncio.FIRST_COMPLETED)
     stopped.cancel()
     if not starting.done():

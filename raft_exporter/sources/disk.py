@@ -10,6 +10,7 @@ from typing import Final
 
 from raft_exporter.runtime.errors import system_reason
 from raft_exporter.runtime.logs import event
+from raft_exporter.runtime.tasks import Tasks
 
 _log = logging.getLogger(__name__)
 
@@ -27,25 +28,18 @@ class DataDirectory:
 
     def __init__(self, path: str | None, reported: Callable[[], str] = str) -> None:
         self.free: int | None = None
-        self.hangs = False
-        """Whether the file system does not answer, such as NFS without its server.
-
-        Most local ones also answer while their disk hangs. There, only the main loop of the node shows it.
-        """
         self._path = path
         self._reported = reported
         self._problem = ""
-        self._task: asyncio.Task[None] | None = None
+        self._tasks = Tasks()
 
     def start(self) -> None:
         """Measure every two seconds."""
-        self._task = asyncio.create_task(self._run())
+        self._tasks.start("disk", self._run)
 
     async def close(self) -> None:
         """Stop. A disk that hangs does not delay this."""
-        if self._task is not None:
-            self._task.cancel()
-            await asyncio.wait([self._task])
+        await self._tasks.close()
 
     async def _run(self) -> None:
         while True:
@@ -58,7 +52,7 @@ class DataDirectory:
         measuring = asyncio.get_running_loop().run_in_executor(None, _free, path)
         done, _ = await asyncio.wait([measuring], timeout=_PATIENCE)
         if not done:
-            self.free, self.hangs = None, True
+            self.free = None
             self._log(path, "the disk does not answer")
         try:
             self.free = await measuring
@@ -68,7 +62,6 @@ class DataDirectory:
             # The node can report a directory of another host or container.
             if self._path is not None or not isinstance(error, FileNotFoundError):
                 self._log(path, system_reason(error))
-        self.hangs = False
 
     def _log(self, path: str, problem: str) -> None:
         if not self._problem:

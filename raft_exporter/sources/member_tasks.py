@@ -7,6 +7,8 @@ import math
 from collections.abc import Callable, Mapping
 from typing import Final, Generic, Protocol, TypeVar
 
+from raft_exporter.runtime.tasks import Tasks
+
 MAX_INTERVALS: Final = 1.2
 """The longest time between two turns, in intervals."""
 
@@ -49,17 +51,19 @@ class PerMember(Generic[Place, W]):
     def __init__(self, make: Callable[[str, Place], W]) -> None:
         self._make = make
         self._active: dict[str, tuple[Place, W, asyncio.Task[None]]] = {}
-        self._ending: set[asyncio.Task[None]] = set()
+        self._tasks = Tasks()
 
     def assign(self, wanted: Mapping[str, Place]) -> None:
         """Run one worker for each member in ``wanted``. Replace it if the place of the member changed."""
-        for peer, (place, _, _) in list(self._active.items()):
+        for peer, (place, _, task) in list(self._active.items()):
             if wanted.get(peer) != place:
-                self._stop(peer)
+                del self._active[peer]
+                task.cancel()
         for peer, place in wanted.items():
             if peer not in self._active:
                 worker = self._make(peer, place)
-                self._active[peer] = place, worker, asyncio.create_task(worker.run())
+                task = self._tasks.start(f"{type(worker).__name__} of {peer}", worker.run)
+                self._active[peer] = place, worker, task
 
     def workers(self) -> list[W]:
         """Return the active workers."""
@@ -67,12 +71,5 @@ class PerMember(Generic[Place, W]):
 
     def stop(self) -> set[asyncio.Task[None]]:
         """Cancel all workers. Return the tasks that have not ended yet."""
-        for peer in list(self._active):
-            self._stop(peer)
-        return set(self._ending)
-
-    def _stop(self, peer: str) -> None:
-        _, _, task = self._active.pop(peer)
-        task.cancel()
-        self._ending.add(task)
-        task.add_done_callback(self._ending.discard)
+        self._active.clear()
+        return self._tasks.cancel()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Callable, Mapping
+from functools import partial
 from typing import Final
 
 import aiohttp
@@ -18,6 +19,7 @@ from raft_exporter.config.schema import Kind, NodeConfig
 from raft_exporter.runtime.errors import NodeError, StartError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.runtime.tasks import Tasks
 from raft_exporter.runtime.watched_files import state_of
 from raft_exporter.sources.http import open_session
 from raft_exporter.sources.node_api.adapter import Adapter
@@ -67,7 +69,7 @@ class NodeSources:
         """The open sessions, by the path of their Unix socket. It is empty for TCP."""
         self._api: NodeSource | None = None
         self._prometheus: PrometheusTelemetry | None = None
-        self._clients: list[asyncio.Task[None]] = []
+        self._clients = Tasks()
         self._clients_use: object = None
         self._telemetry = Telemetry(
             self._take_from_telemetry,
@@ -77,7 +79,7 @@ class NodeSources:
         )
         self.percentiles = self._telemetry.percentiles
         self._statsd: StatsdSource | None = None
-        self._tasks: list[asyncio.Task[None]] = []
+        self._tasks = Tasks()
         """The tasks that a reload does not restart."""
 
     async def start(self, config: Config) -> None:
@@ -88,24 +90,24 @@ class NodeSources:
             await self._statsd.start(telemetry.listen, telemetry.relay)
             self._state.inputs.up.setdefault(TELEMETRY, False)
         if telemetry.listen or telemetry.prometheus.url is not None:
-            self._tasks.append(asyncio.create_task(self._flush()))
+            self._tasks.start("telemetry", self._flush)
         if not _has_source(config):
-            self._tasks.append(asyncio.create_task(self._find(config)))
+            self._tasks.start("search for a server", partial(self._find, config))
 
     async def apply(self, config: Config) -> None:
         """Start the HTTP clients, or restart them if the HeartbeatTimeout or a TLS file has changed."""
         use = config.node.heartbeat_timeout, state_of(tls_of(config.node.api).files)
         if use != self._clients_use:
             self._clients_use = use
-            await _stop(self._clients)
+            await self._clients.close()
             if self._up(API):
                 self._take_from_api(StatusLost())
             self._start_clients(config)
 
     async def close(self) -> None:
         """Stop all clients."""
-        await _stop(self._tasks)  # first, since the search can start clients
-        await _stop(self._clients)
+        await self._tasks.close()  # first, since the search can start clients
+        await self._clients.close()
         if self._statsd is not None:
             self._statsd.close()
         for session in self._sessions.values():
@@ -120,16 +122,22 @@ class NodeSources:
     def hints(self) -> Mapping[str, str]:
         """The missing permissions and settings, by endpoint."""
         hints = {"API": self._finder.hint} if self._finder.hint else {}
+        if self._api is not None and self._api.keeper.hint:
+            hints["login"] = self._api.keeper.hint
+            if self._api.keeper.login is None:
+                return hints  # the others would ask for a token file
         for client in (self._adapter, self._prometheus):
             hints |= {} if client is None else client.hints
         return hints
 
     @property
     def refused_token(self) -> str:
-        """A sentence that names the system if it refuses the token as invalid or expired, else empty.
+        """A sentence if the system refuses the login, or the token as invalid or expired, else empty.
 
         A token without a permission is not refused. Its hint names the permission.
         """
+        if self._api is not None and self._api.keeper.refusal:
+            return f"The login of the sidecar fails: {self._api.keeper.refusal.rstrip('.')}."
         return "" if self._adapter is None else self._adapter.refused_token
 
     @property
@@ -178,7 +186,8 @@ class NodeSources:
                 take=self._take_from_api,
                 inputs=self._state.inputs,
             )
-            self._clients += [asyncio.create_task(each) for each in (self._api.run(), self._api.keep_token())]
+            self._clients.start("node API", self._api.run)
+            self._clients.start("token", self._api.keep_token)
         if prometheus.url is not None:
             token = TokenFile(api.token_file)
             self._prometheus = PrometheusTelemetry(
@@ -191,7 +200,7 @@ class NodeSources:
                 interval=lambda: prometheus.interval or self._state.thresholds.unit / 2,
                 clock=self._now,
             )
-            self._clients.append(asyncio.create_task(self._prometheus.run()))
+            self._clients.start("node metrics", self._prometheus.run)
 
     def _session(self, socket: str) -> aiohttp.ClientSession:
         """Return the session that connects to a Unix socket, or to any TCP address if the path is empty."""
@@ -224,14 +233,6 @@ class NodeSources:
 
     def _up(self, source: str) -> bool:
         return bool(self._state.inputs.up.get(source))
-
-
-async def _stop(tasks: list[asyncio.Task[None]]) -> None:
-    for task in tasks:
-        task.cancel()
-    if tasks:
-        await asyncio.wait(tasks)
-    tasks.clear()
 
 
 def _has_source(config: Config) -> bool:

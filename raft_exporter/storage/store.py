@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import logging
 from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -14,6 +15,7 @@ import msgspec
 from raft_exporter.config.schema import StoreConfig
 from raft_exporter.runtime.errors import StoreError, UnusableDatabaseError
 from raft_exporter.runtime.logs import event
+from raft_exporter.runtime.tasks import Tasks
 from raft_exporter.storage import database
 from raft_exporter.storage.database import Stored
 from raft_exporter.storage.events import Entry
@@ -59,12 +61,14 @@ class Store:
         self._failing = False
         self._changed = asyncio.Event()
         self._waiting: list[asyncio.Future[bool]] = []
-        self._task: asyncio.Task[None] | None = None
+        self._tasks = Tasks()
+        self._open = False
 
     async def open(self) -> None:
         """Restore the content of the database. After 5 seconds, continue without it and restore it later."""
         if self._config.path is not None:
-            self._task = asyncio.create_task(self._run(Path(self._config.path)))
+            self._tasks.start("database", partial(self._run, Path(self._config.path)))
+            self._open = True
             await self.save()
 
     def append(self, events: Sequence[Entry]) -> None:
@@ -74,7 +78,7 @@ class Store:
 
     async def save(self, patience: float = _TIMEOUT) -> bool:
         """Write everything now. Return whether it was on the disk within ``patience`` seconds."""
-        if self._task is None:
+        if not self._open:
             return False
         saved = asyncio.get_running_loop().create_future()
         self._waiting.append(saved)
@@ -84,10 +88,10 @@ class Store:
 
     async def close(self) -> None:
         """Write everything, if that is possible within a second."""
-        if self._task is not None:
+        if self._open:
             if not await self.save(_CLOSE_TIMEOUT):
                 event(_log, logging.WARNING, "state not saved", path=self._config.path)
-            self._task.cancel()
+            await self._tasks.close()
 
     async def _run(self, path: Path) -> None:
         while True:

@@ -12,6 +12,7 @@ import logging
 import ssl
 from collections.abc import Callable, Sequence
 from datetime import UTC, datetime
+from functools import partial
 from typing import Any, Final
 
 import aiohttp
@@ -20,6 +21,7 @@ from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
 from raft_exporter.health.checks.check import Problem
 from raft_exporter.runtime.errors import RaftExporterError, StartError, system_reason
 from raft_exporter.runtime.logs import event
+from raft_exporter.runtime.tasks import Tasks
 from raft_exporter.runtime.watched_files import WatchedFiles
 from raft_exporter.sources.http import open_session
 from raft_exporter.sources.node_api.client import TokenFile, without_query
@@ -30,6 +32,7 @@ _log = logging.getLogger(__name__)
 _CHECK_SECONDS: Final = 0.25
 _REPEAT_SECONDS: Final = 15.0
 """Alertmanager ends an alert that is not repeated."""
+_RETRY_SECONDS: Final = 1.0
 _VALID_SECONDS: Final = 300.0
 """Alertmanager ends an alert by its own clock, which can be four minutes ahead."""
 _TIMEOUT: Final = 5.0
@@ -66,11 +69,7 @@ class Alertmanager:
         self._alerts = alerts
         self._token = TokenFile(config.token_file)
         self._context: WatchedFiles[ssl.SSLContext] | None = None
-        self._failing: set[str] = set()
-        self._sent: set[str] = set()
-        """The labels of the alerts that were active in the last turn."""
-        self._due = 0.0
-        self._task: asyncio.Task[None] | None = None
+        self._tasks = Tasks()
 
     def start(self) -> None:
         """Start to send alerts, if a URL is configured. StartError if a file is not valid."""
@@ -83,32 +82,35 @@ class Alertmanager:
                 self._context = WatchedFiles("alertmanager.tls", tls.files, lambda: tls_context(tls))
         except RaftExporterError as error:
             raise StartError(f"alertmanager: {error}") from error
-        self._task = asyncio.create_task(self._run())
+        for number, url in enumerate(self._config.urls, 1):
+            self._tasks.start(f"Alertmanager {number}", partial(self._run, url))
 
     async def close(self) -> None:
         """Stop."""
-        if self._task is not None:
-            self._task.cancel()
-            await asyncio.wait([self._task])
+        await self._tasks.close()
 
-    async def _run(self) -> None:
+    async def _run(self, url: str) -> None:
+        """Send to one Alertmanager, so that it does not delay the others."""
+        loop = asyncio.get_running_loop()
+        sent: set[str] = set()
+        due, failing = 0.0, False
         async with open_session() as session:
             while True:
-                try:
-                    await self._turn(session)
-                except Exception as error:  # an error must not end all later notifications
-                    event(_log, logging.ERROR, "alerts not sent, retrying", exc_info=error)
+                alerts = self._alerts()
+                active = {repr(each["labels"]) for each in alerts}
+                if alerts and (loop.time() >= due or not active <= sent):
+                    error = await self._send(session, url, alerts)
+                    if error is not None and not failing:
+                        event(_log, logging.ERROR, "alerts not sent, retrying", url=url, error=error)
+                    failing = error is not None
+                    due = loop.time() + (_RETRY_SECONDS if failing else _REPEAT_SECONDS)
+                sent = active
                 await asyncio.sleep(_CHECK_SECONDS)
 
-    async def _turn(self, session: aiohttp.ClientSession) -> None:
-        alerts, now = self._alerts(), asyncio.get_running_loop().time()
-        active = {repr(each["labels"]) for each in alerts}
-        if alerts and (now >= self._due or not active <= self._sent):
-            self._due = now + _REPEAT_SECONDS
-            await asyncio.gather(*(self._send(session, url, alerts) for url in self._config.urls))
-        self._sent = active
-
-    async def _send(self, session: aiohttp.ClientSession, url: str, alerts: Sequence[dict[str, Any]]) -> None:
+    async def _send(
+        self, session: aiohttp.ClientSession, url: str, alerts: Sequence[dict[str, Any]]
+    ) -> str | None:
+        """Return why the alerts were not accepted, or None."""
         try:
             token = self._token.read()
             tls = None if self._context is None else self._context.get()
@@ -121,14 +123,11 @@ class Alertmanager:
                 timeout=aiohttp.ClientTimeout(_TIMEOUT),
                 allow_redirects=False,
             ) as answer:
-                error = _refusal(answer)
+                return _refusal(answer)
         except TimeoutError:
-            error = f"no answer within {_TIMEOUT:g} s"
+            return f"no answer within {_TIMEOUT:g} s"
         except (RaftExporterError, aiohttp.ClientError, OSError) as failure:
-            error = system_reason(failure) if isinstance(failure, OSError) else str(failure)
-        if error is not None and url not in self._failing:
-            event(_log, logging.ERROR, "alerts not sent, retrying", url=url, error=error)
-        self._failing = self._failing - {url} if error is None else self._failing | {url}
+            return system_reason(failure) if isinstance(failure, OSError) else str(failure)
 
 
 def _refusal(answer: aiohttp.ClientResponse) -> str | None:

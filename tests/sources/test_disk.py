@@ -60,12 +60,11 @@ async def test_a_disk_that_hangs_takes_one_thread(monkeypatch, caplog):
     monkeypatch.setattr(disk, "_free", hang)
     directory = DataDirectory("/data")
     directory.start()
-    await until(lambda: directory.hangs)
+    await until(lambda: caplog.messages and calls)
     assert (directory.free, calls, caplog.messages) == (None, ["/data"], ["free disk space unknown"])
     monkeypatch.setattr(disk, "_PATIENCE", 30.0)
     answers.set()
     await until(lambda: directory.free == 5)
-    assert directory.hangs is False
     await directory.close()
 
 

@@ -2,6 +2,7 @@
 
 import asyncio
 import base64
+import socket
 from contextlib import asynccontextmanager
 from itertools import chain, repeat
 from unittest.mock import Mock
@@ -18,6 +19,7 @@ from raft_exporter.runtime.errors import StartError
 from raft_exporter.web import alertmanager
 from raft_exporter.web.alertmanager import Alertmanager, alert
 from tests.serving import closed_port
+from tests.waiting import until
 
 OFFLINE = Problem(PEER_OFFLINE, 0.0, 0.0, "web-3 is offline: the Raft port refuses connections.", "n3")
 LOST = Problem(QUORUM_LOST, 0.0, 0.0, "The cluster has lost its quorum.")
@@ -120,17 +122,27 @@ async def test_requests_contain_the_token(server, tmp_path, token, header):
 async def test_only_status_200_confirms_an_alert_else_it_is_sent_again(
     server, monkeypatch, caplog, answer, error
 ):
-    monkeypatch.setattr(alertmanager, "_REPEAT_SECONDS", 0.0)
+    monkeypatch.setattr(alertmanager, "_RETRY_SECONDS", 0.0)
     server.status, server.headers = answer
     async with sending(lambda: ALERTS, server.url, f"http://{closed_port()}"):
-        for _ in range(3):
-            await server.alerts.get()
+        await until(lambda: server.alerts.qsize() >= 3 and len(caplog.records) >= 2)
     errors = [vars(record)["fields"]["error"] for record in caplog.records]
     assert len(errors) == 2
     assert error in errors
 
 
-async def test_a_bug_does_not_end_the_notifications(server, caplog):
+async def test_an_alertmanager_that_hangs_does_not_delay_the_others(server, monkeypatch):
+    monkeypatch.setattr(alertmanager, "_TIMEOUT", 600.0)
+    alerts = [{"labels": {"alertname": "first"}}]
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        async with sending(lambda: alerts, f"http://127.0.0.1:{silent.getsockname()[1]}", server.url):
+            await server.alerts.get()
+            alerts.append({"labels": {"alertname": "second"}})
+            assert await asyncio.wait_for(server.alerts.get(), 10) == alerts
+
+
+async def test_a_bug_does_not_end_the_notifications(server, monkeypatch, caplog):
+    monkeypatch.setattr("raft_exporter.runtime.tasks._RESTART_SECONDS", 0.0)
     alerts = Mock(side_effect=chain([ZeroDivisionError], repeat(ALERTS)))
     async with sending(alerts, server.url):
         assert await server.alerts.get() == ALERTS

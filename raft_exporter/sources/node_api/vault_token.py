@@ -35,6 +35,8 @@ _RETRY: Final = 15.0
 _SOON: Final = 3 * 86400.0
 _SHARE: Final = 0.1
 _MAX_ERROR: Final = 300
+_REFUSED: Final = frozenset({400, 401, 403, 404})
+"""The statuses of a wrong role, account or mount. A sealed or overloaded server has other ones."""
 
 
 class _Auth(Struct, frozen=True):
@@ -86,7 +88,16 @@ class TokenKeeper:
         self._lifetime = 0.0
         self.login: Secret | None = None
         """The token of the login."""
+        self.refusal = ""
+        """Why the login fails, if a retry is not likely to help. Otherwise empty."""
         self._error = ""
+
+    @property
+    def hint(self) -> str:
+        """Why the login fails and what to check, or an empty text."""
+        if self.refusal:
+            return f"{self.refusal}; check node.api.login, and the role {self._login.role} at the server"
+        return self._error if self._login.role else ""
 
     @property
     def ends_in(self) -> float | None:
@@ -129,8 +140,10 @@ class TokenKeeper:
         # Without the permission, or if the token is not renewable, it only matters when it ends.
         renewed = await api.post(_RENEW, {})
         if renewed.status == HTTPStatus.OK:
+            knows_lifetime = self._lifetime > 0
             self._note(decode(_RENEW, renewed, _GRANTED).auth.lease_duration)
-            return
+            if knows_lifetime:  # near the end of a token, a renewal does not show it
+                return
         found = await api.get(_LOOKUP)
         if found.status == HTTPStatus.OK:
             data = decode(_LOOKUP, found, _FOUND).data
@@ -141,13 +154,18 @@ class TokenKeeper:
         try:
             (account,) = secret_lines(self._login.jwt_file) or ("",)
         except (StartError, ValueError) as error:
-            raise NodeError("token_file", f"{self._login.jwt_file}: expected one line: {error}") from None
+            self.refusal = f"{self._login.jwt_file}: expected one line: {error}"
+            raise NodeError("token_file", self.refusal) from None
         path = f"/v1/auth/{self._login.mount}/login"
         answer = await api.post(path, {"role": role, "jwt": account})
         if answer.status != HTTPStatus.OK:
-            raise NodeError("permission", f"{path}: {_refusal(answer)}")
+            failure = f"{path}: {_refusal(answer)}"
+            if answer.status in _REFUSED:
+                self.refusal = failure
+            raise NodeError("permission", failure)
         auth = decode(path, answer, _GRANTED).auth
         self.login = self._token = Secret(auth.client_token)
+        self.refusal = ""
         self._note(auth.lease_duration)
 
     def _note(self, ttl: float, lifetime: float = 0.0) -> None:
@@ -170,6 +188,6 @@ def _refusal(answer: Answer) -> str:
     """Return why a login failed. The server names the wrong role or claim, and never the signed token."""
     try:
         errors = ", ".join(_ERRORS.decode(answer.body).errors)
-    except msgspec.DecodeError:
+    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
         errors = ""
     return one_line(errors[:_MAX_ERROR]) or f"expected status 200, got {answer.status}"

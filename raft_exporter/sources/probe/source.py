@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Callable, Mapping
+from functools import partial
 from typing import TypeAlias
 
 from msgspec import Struct
@@ -17,6 +18,7 @@ from raft_exporter.config.schema import Kind, Port, TlsConfig
 from raft_exporter.config.types import parse_address
 from raft_exporter.runtime.errors import ConfigError, NodeError, StartError
 from raft_exporter.runtime.logs import event
+from raft_exporter.runtime.tasks import Tasks
 from raft_exporter.runtime.watched_files import WatchedFiles
 from raft_exporter.sources.member_tasks import PerMember
 from raft_exporter.sources.probe.raft_port import RAFT_PORTS, PortProtocol
@@ -54,7 +56,7 @@ class ProbeSource:
         """The configured address of each static member."""
         self._probers: PerMember[_Target, RaftProber | TlsProber] = PerMember(self._prober)
         self._protocols: WatchedFiles[_Protocols] = _protocols(None)
-        self._identifying: asyncio.Task[None] | None = None
+        self._tasks = Tasks()
         self._identified_at: tuple[str, int] | None = None
         """The address of this node while the sidecar asks it for its id."""
 
@@ -72,7 +74,7 @@ class ProbeSource:
             and self._port() != "vault"
             and not self._state.node.introduced
         ):
-            self._identifying = asyncio.create_task(self._identify(node.raft))
+            self._tasks.start("node id", partial(self._identify, node.raft))
 
     def check_tls(self) -> None:
         """Read the files of ``probe.tls`` again if they have changed. StartError if they can't be used."""
@@ -100,11 +102,7 @@ class ProbeSource:
 
     def stop(self) -> set[asyncio.Task[None]]:
         """Stop all probers. Return their tasks: they end when no answer is left unread at a node."""
-        leaving = self._probers.stop()
-        if self._identifying is not None:
-            self._identifying.cancel()
-            leaving.add(self._identifying)
-        return leaving
+        return self._probers.stop() | self._tasks.cancel()
 
     @property
     def enabled(self) -> bool:

@@ -1,0 +1,56 @@
+"""The login and the renewal of the token, with the answers of Vault."""
+
+from unittest.mock import AsyncMock, Mock
+
+import pytest
+
+from raft_exporter.config.schema import LoginConfig
+from raft_exporter.runtime.errors import NodeError
+from raft_exporter.runtime.secret import Secret
+from raft_exporter.sources.node_api.client import Answer
+from raft_exporter.sources.node_api.vault_token import TokenKeeper
+
+GRANTED = Answer(200, "application/json", b'{"auth": {"client_token": "t", "lease_duration": 172800}}')
+
+
+def keeper_with(login, api):
+    api.without = lambda _: api
+    return TokenKeeper(login, AsyncMock(return_value=api), lambda: None)
+
+
+@pytest.mark.parametrize(
+    ("status", "body", "refusal"),
+    [
+        (400, b'{"errors": ["invalid role name"]}', "invalid role name"),
+        (403, b'{"errors": ["\xff"]}', "expected status 200, got 403"),
+        (404, b"<html>", "expected status 200, got 404"),
+        (429, b'{"errors": ["rate limit"]}', None),
+        (503, b'{"errors": ["Vault is sealed"]}', None),
+    ],
+)
+async def test_a_refused_login_is_reported_until_one_succeeds(tmp_path, status, body, refusal):
+    (tmp_path / "jwt").write_text("signed")
+    api = Mock(post=AsyncMock(side_effect=[Answer(status, "application/json", body), GRANTED]))
+    keeper = keeper_with(LoginConfig(role="r", jwt_file=str(tmp_path / "jwt")), api)
+    with pytest.raises(NodeError):
+        await keeper._keep(None)
+    assert keeper.refusal == (f"/v1/auth/kubernetes/login: {refusal}" if refusal else "")
+    await keeper._keep(None)
+    assert (keeper.refusal, keeper.hint) == ("", "")
+
+
+async def test_a_missing_account_is_a_refusal(tmp_path):
+    keeper = keeper_with(LoginConfig(role="r", jwt_file=str(tmp_path / "jwt")), Mock())
+    with pytest.raises(NodeError):
+        await keeper._keep(None)
+    assert keeper.hint.startswith(str(tmp_path / "jwt"))
+
+
+async def test_after_a_restart_the_lifetime_is_that_of_the_token_and_not_its_rest():
+    found = Answer(200, "application/json", b'{"data": {"ttl": 172800, "creation_ttl": 2764800}}')
+    api = Mock(post=AsyncMock(return_value=GRANTED), get=AsyncMock(return_value=found))
+    keeper, token = keeper_with(LoginConfig(), api), Secret("t")
+    for _ in range(2):
+        await keeper._keep(token)
+        assert keeper.ends_in == pytest.approx(172800, abs=60)
+    assert api.get.await_count == 1
