@@ -67,7 +67,7 @@ class Network:
 
     def __init__(self, ip: str, count: int, home: Path, seed: int) -> None:
         self._ip = ip
-        self._hosts = range(1, count + 1)
+        self._hosts = list(range(1, count + 1))
         self._name = f"rxc{os.getpid()}-{next(_NUMBERS)}"
         self._switch_namespace = f"{self._name}-switch"
         self._control = home / "switch.sock"
@@ -141,20 +141,23 @@ class Network:
     def _make(self) -> None:
         self._run("netns", "add", self._switch_namespace)
         for host in self._hosts:
-            name, port = self.namespace(host), self._port(host)
-            link = ("eth0", "type", "veth", "peer", "name")
-            mac = (switch.HOSTS_MAC + bytes([host])).hex(":")
-            inside = ("-netns", name)
-            self._run("netns", "add", name)
-            self._run(*inside, "link", "add", *link, port, "netns", self._switch_namespace)
-            self._run(*inside, "link", "set", "eth0", "address", mac)
-            self._run(*inside, "address", "add", f"{self.address(host)}/24", "dev", "eth0")
-            for device in ("lo", "eth0"):
-                self._run(*inside, "link", "set", device, "up")
-            self._run("-netns", self._switch_namespace, "link", "set", port, "up")
+            self._make_host(host)
         self._switch.start()
         until("the switch listens", lambda: self._control.is_socket() or not self._switch.running)
         self.heal()
+
+    def _make_host(self, host: int) -> None:
+        name, port = self.namespace(host), self._port(host)
+        link = ("eth0", "type", "veth", "peer", "name")
+        mac = (switch.HOSTS_MAC + bytes([host])).hex(":")
+        inside = ("-netns", name)
+        self._run("netns", "add", name)
+        self._run(*inside, "link", "add", *link, port, "netns", self._switch_namespace)
+        self._run(*inside, "link", "set", "eth0", "address", mac)
+        self._run(*inside, "address", "add", f"{self.address(host)}/24", "dev", "eth0")
+        for device in ("lo", "eth0"):
+            self._run(*inside, "link", "set", device, "up")
+        self._run("-netns", self._switch_namespace, "link", "set", port, "up")
 
     def _remove(self) -> None:
         self._switch.stop()

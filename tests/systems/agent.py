@@ -2,15 +2,23 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import uuid
 from abc import abstractmethod
 from typing import Any, ClassVar
 
-from tests.systems.server import Server, host_of
+from tests.systems.server import SNAPSHOT_INTERVAL, SNAPSHOT_THRESHOLD, TRAILING_LOGS, Server, host_of
 
 MANAGEMENT_TOKEN = str(uuid.UUID(int=1))
 """The management token for servers with ACLs."""
+GOSSIP_KEY = base64.b64encode(bytes(range(32))).decode()
+
+SHORT_LOG = {
+    "raft_trailing_logs": TRAILING_LOGS,
+    "raft_snapshot_threshold": SNAPSHOT_THRESHOLD,
+    "raft_snapshot_interval": f"{SNAPSHOT_INTERVAL}s",
+}
 
 
 class AgentServer(Server):
@@ -34,6 +42,12 @@ class AgentServer(Server):
             "agent",
             *(f"{self.config_flag}={file}" for file in (config, *self.telemetry())),
         ]
+
+    def revoke_token(self, token: str) -> None:
+        for each in self.call("GET", "/v1/acl/tokens"):
+            path = f"/v1/acl/token/{each['AccessorID']}"
+            if self.call("GET", path)["SecretID"] == token:
+                self.call("DELETE", path)
 
     def leader(self) -> str | None:
         return host_of(self.ask("/v1/status/leader?stale") or "") or None

@@ -1,11 +1,11 @@
-"""Three servers of a system and their sidecars."""
+"""The servers of a system and their sidecars."""
 
 from __future__ import annotations
 
 from pathlib import Path
 from typing import Final
 
-from raft_exporter.demo.cluster import RaftCluster, until
+from raft_exporter.demo.cluster import RaftCluster, SidecarProcess, until
 from tests.systems.bounds import PATIENCE
 from tests.systems.consul import ConsulServer
 from tests.systems.disk import Disk, why_no_disks
@@ -21,16 +21,14 @@ SYSTEMS: Final[dict[str, type[Server]]] = {
 
 
 class SystemCluster(RaftCluster[Server]):
-    """Three servers that form one cluster, with one sidecar each. The context stops them at its end."""
+    """Servers that form one cluster, with one sidecar each. The context stops them at its end."""
 
     def __init__(self, system: str, variant: Variant, home: Path) -> None:
-        server = SYSTEMS[system]
-        hosts = [f"{server.network}.{number}" for number in (1, 2, 3)]
         super().__init__(home)
-        self.variant = variant
-        self.servers = [server(host, hosts, home, variant) for host in hosts]
+        self.kind, self.variant = SYSTEMS[system], variant
+        self.servers = self._first_servers()
         self.nodes = {each.id: each for each in self.servers}
-        self._token_file = home / server.token_file
+        self._token_file = home / self.kind.token_file
 
     def start(self) -> None:
         """Start the servers, and their sidecars when the cluster is healthy."""
@@ -62,9 +60,13 @@ class SystemCluster(RaftCluster[Server]):
         self._token_file.touch(mode=0o600)
         self._token_file.write_text(self.leader().make_token(lifetime))
 
+    def _first_servers(self) -> list[Server]:
+        hosts = [f"{self.kind.network}.{number + 1}" for number in range(self.variant.voters)]
+        return [self.kind(host, hosts, self.home, self.variant) for host in hosts]
+
     @property
     def _disks(self) -> list[Disk]:
-        return [disk for server in self.servers for disk in server.disks]
+        return [disk for server in self.nodes.values() for disk in server.disks]
 
     def _agreed_leader(self) -> str | None:
         leaders = {server.leader() for server in self.servers if server.running}
@@ -82,7 +84,9 @@ class SystemCluster(RaftCluster[Server]):
         if self.variant.token:
             self.write_token()
         (self.home / "sidecars.secret").write_text("a-secret-of-the-sidecars")
-        token_file = self._token_file if self.variant.token else None
-        self.sidecars = {server.id: server.sidecar(token_file) for server in self.servers}
+        self.sidecars = {server.id: self._sidecar(server) for server in self.servers}
         for sidecar in self.sidecars.values():
             sidecar.start()
+
+    def _sidecar(self, server: Server) -> SidecarProcess:
+        return server.sidecar(self._token_file if self.variant.token else None)

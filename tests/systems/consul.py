@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import base64
+import json
 from typing import Any
 
-from tests.systems.agent import MANAGEMENT_TOKEN, AgentServer
+from msgspec.structs import asdict
+
+from tests.systems.agent import GOSSIP_KEY, MANAGEMENT_TOKEN, SHORT_LOG, AgentServer
 from tests.systems.server import Server
 
 
@@ -19,24 +23,48 @@ class ConsulServer(AgentServer):
     raft_port = 8300
     token_header = "X-Consul-Token"
     config_flag = "-config-file"
+    tls_name = "server.dc1.consul"
+    election_timeout = 5.0
+    snapshot_save = "/v1/snapshot"
+    snapshot_restore = "PUT", "/v1/snapshot"
 
     def settings(self) -> dict[str, Any]:
         tokens = {"initial_management": MANAGEMENT_TOKEN, "agent": MANAGEMENT_TOKEN}
         return {
             "server": True,
-            "bootstrap_expect": len(self.hosts),
+            "bootstrap_expect": self.variant.voters,
             "node_name": self.id,
             "data_dir": str(self.data),
             "bind_addr": self.host,
-            "client_addr": self.host,
+            "client_addr": self.api_host,
             "retry_join": list(self.hosts),
             "retry_interval": "1s",
             "disable_update_check": True,
             "acl": {"enabled": True, "default_policy": "deny", "tokens": tokens} if self.variant.acl else {},
+        } | self._secured_settings()
+
+    def _secured_settings(self) -> dict[str, Any]:
+        if self.tls is None:
+            return {}
+        defaults = asdict(self.tls) | {"verify_incoming": True, "verify_outgoing": True}
+        return SHORT_LOG | {
+            "encrypt": GOSSIP_KEY,
+            "ports": {"http": -1, "https": self.api_port},
+            "tls": {"defaults": defaults, "internal_rpc": {"verify_server_hostname": True}},
         }
 
-    def write_request(self, value: str) -> tuple[str, str, object]:
-        return "PUT", "/v1/kv/value", value
+    def write_request(self, value: str, key: str = "value") -> tuple[str, str, object]:
+        return "PUT", f"/v1/kv/{key}", value
+
+    def read(self, key: str) -> str | None:
+        found = self._get(f"/v1/kv/{key}?consistent")
+        return json.loads(base64.b64decode(found[0]["Value"])) if found else None
+
+    def applied_index(self) -> int:
+        return int(self.call("GET", "/v1/agent/self", timeout=5.0)["Stats"]["raft"]["applied_index"])
+
+    def transfer_leadership(self, to: Server) -> None:
+        self.call("POST", f"/v1/operator/raft/transfer-leader?id={(to.data / 'node-id').read_text()}")
 
     def leave(self, leader: Server) -> None:
         self.call("PUT", "/v1/agent/leave")

@@ -68,6 +68,7 @@ class Disk:
     @contextmanager
     def hanging(self) -> Iterator[None]:
         """Let all writes hang, as with a dead disk. Until the end, a process that writes can't be killed."""
+        self._require_mount()
         _run("fsfreeze", "--freeze", str(self.path))
         try:
             yield
@@ -77,6 +78,7 @@ class Disk:
     @contextmanager
     def full(self, but: int = 0) -> Iterator[None]:
         """Use all free space, ``but`` so many bytes."""
+        self._require_mount()
         filling = self.path / "filling"
         try:
             with filling.open("ab") as file:
@@ -85,6 +87,11 @@ class Disk:
             yield
         finally:
             filling.unlink()
+
+    def _require_mount(self) -> None:
+        """Without its own mount, a fault would affect the file system of this machine."""
+        if self._keeper is None or not self.path.is_mount():
+            raise DemoError(f"{self.path} is not mounted")
 
 
 @cache

@@ -6,7 +6,9 @@ import os
 import signal
 from typing import Any
 
-from tests.systems.agent import MANAGEMENT_TOKEN, AgentServer
+from msgspec.structs import asdict
+
+from tests.systems.agent import GOSSIP_KEY, MANAGEMENT_TOKEN, SHORT_LOG, AgentServer
 from tests.systems.server import Server
 
 
@@ -21,27 +23,47 @@ class NomadServer(AgentServer):
     raft_port = 4647
     token_header = "X-Nomad-Token"
     config_flag = "-config"
+    tls_name = "server.global.nomad"
+    snapshot_save = "/v1/operator/snapshot"
+    snapshot_restore = "PUT", "/v1/operator/snapshot"
 
     def settings(self) -> dict[str, Any]:
         join = {"retry_join": list(self.hosts), "retry_interval": "1s"}
-        return {
+        server = {"enabled": True, "bootstrap_expect": self.variant.voters, "server_join": join}
+        settings = {
             "name": self.id,
             "data_dir": str(self.data),
             "bind_addr": self.host,
+            "addresses": {"http": self.api_host},
             "advertise": dict.fromkeys(("http", "rpc", "serf"), self.host),
-            "server": {"enabled": True, "bootstrap_expect": len(self.hosts), "server_join": join},
+            "server": server,
             "consul": {"auto_advertise": False, "server_auto_join": False, "client_auto_join": False},
             "leave_on_interrupt": True,
             "disable_update_check": True,
             "acl": {"enabled": self.variant.acl},
         }
+        if self.tls is not None:
+            server |= SHORT_LOG | {"encrypt": GOSSIP_KEY}
+            required = ("http", "rpc", "verify_server_hostname", "verify_https_client")
+            settings["tls"] = asdict(self.tls) | dict.fromkeys(required, True)
+        return settings
 
     def bootstrap(self) -> None:
         if self.variant.acl:
             self.call("POST", "/v1/acl/bootstrap", {"BootstrapSecret": MANAGEMENT_TOKEN})
 
-    def write_request(self, value: str) -> tuple[str, str, object]:
-        return "PUT", "/v1/var/value", {"Path": "value", "Items": {"value": value}}
+    def write_request(self, value: str, key: str = "value") -> tuple[str, str, object]:
+        return "PUT", f"/v1/var/{key}", {"Path": key, "Items": {"value": value}}
+
+    def read(self, key: str) -> str | None:
+        found = self._get(f"/v1/var/{key}")
+        return found["Items"]["value"] if found else None
+
+    def applied_index(self) -> int:
+        return int(self.call("GET", "/v1/agent/self", timeout=5.0)["stats"]["raft"]["applied_index"])
+
+    def transfer_leadership(self, to: Server) -> None:
+        self.call("PUT", f"/v1/operator/raft/transfer-leadership?address={to.address}")
 
     def leave(self, leader: Server) -> None:
         os.kill(self.pid, signal.SIGINT)

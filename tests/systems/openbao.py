@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Any, ClassVar, Final, Self
 
 from raft_exporter.demo.openbao import OpenBaoNode, start_together
-from tests.systems.server import Server, host_of
+from tests.systems.server import SNAPSHOT_INTERVAL, SNAPSHOT_THRESHOLD, TRAILING_LOGS, Server, host_of
 from tests.systems.variants import ACL_WITH_TOKEN, EXAMPLE, Variant
 
 AUDIT_LOG: Final = "audit.log"
@@ -23,8 +23,13 @@ class OpenBaoServer(Server, OpenBaoNode):
     api_port = 8200
     raft_port = 8201
     has_audit_log = True
+    has_seal = True
     reports_data_dir = False
     raft_port_is_closed = True
+    requires_client_certificate = False
+    election_timeout = 5.0
+    snapshot_save = "/v1/sys/storage/raft/snapshot"
+    snapshot_restore = "POST", "/v1/sys/storage/raft/snapshot"
     variants: ClassVar[tuple[Variant, ...]] = (ACL_WITH_TOKEN, EXAMPLE)
 
     extra: ClassVar[dict[str, Any]] = {
@@ -34,9 +39,33 @@ class OpenBaoServer(Server, OpenBaoNode):
 
     @classmethod
     def start_all(cls, servers: Sequence[Self]) -> None:
-        for server in servers:
-            server.settings |= cls.extra
         start_together(servers)
+
+    def start(self) -> None:
+        self.settings |= self.extra
+        if self.tls is not None:
+            listener = {"address": f"{self.api_host}:{self.api_port}", "cluster_address": self.address}
+            files = {"tls_cert_file": self.tls.cert_file, "tls_key_file": self.tls.key_file}
+            self.settings["listener"] = [{"tcp": listener | files}]
+            others = [f"https://{host}:{self.api_port}" for host in self.hosts if host != self.host]
+            self.storage |= {
+                "retry_join": [
+                    {"leader_api_addr": url, "leader_ca_cert_file": self.tls.ca_file} for url in others
+                ],
+                "trailing_logs": TRAILING_LOGS,
+                "snapshot_threshold": SNAPSHOT_THRESHOLD,
+                "snapshot_interval": f"{SNAPSHOT_INTERVAL}s",
+            }
+            if not others:
+                del self.storage["retry_join"]
+        super().start()
+
+    def join(self, member: Self) -> None:
+        self.unseal_key, self.headers = member.unseal_key, member.headers
+        self.restart()
+
+    def forget(self, server: Self) -> None:
+        self.remove_peer(server)
 
     def command(self) -> list[str]:
         telemetry = [f"-config={file}" for file in self.telemetry()]
@@ -48,8 +77,21 @@ class OpenBaoServer(Server, OpenBaoNode):
     def members(self) -> dict[str, bool]:
         return {host_of(each["address"]): each["voter"] for each in self.servers()}
 
-    def write_request(self, value: str) -> tuple[str, str, object]:
-        return "PUT", "/v1/cubbyhole/value", {"value": value}
+    def write_request(self, value: str, key: str = "value") -> tuple[str, str, object]:
+        return "PUT", f"/v1/cubbyhole/{key}", {"value": value}
+
+    def read(self, key: str) -> str | None:
+        found = self._get(f"/v1/cubbyhole/{key}")
+        return found["data"]["value"] if found else None
+
+    def applied_index(self) -> int:
+        return int(self.call("GET", "/v1/sys/leader", timeout=5.0).get("raft_applied_index", 0))
+
+    def transfer_leadership(self, to: Server) -> None:
+        self.call("PUT", "/v1/sys/step-down")
+
+    def revoke_token(self, token: str) -> None:
+        self.call("POST", "/v1/auth/token/revoke", {"token": token})
 
     def leave(self, leader: Self) -> None:
         leader.remove_peer(self)
@@ -76,6 +118,8 @@ class VaultServer(OpenBaoServer):
         return self.program
 
     def example(self, name: str) -> str:
-        """Return the file without TLS, which these servers don't use."""
+        """Return the file, without TLS if the server does not use it."""
+        if self.tls is not None:
+            return super().example(name)
         text = super().example(name).replace("https://", "http://")
         return text.replace("    tls:\n      ca_file: /etc/vault.d/ca.pem\n", "")

@@ -2,20 +2,40 @@
 
 from __future__ import annotations
 
+import os
+import shutil
+import signal
 from abc import abstractmethod
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Any, ClassVar, Self
+from typing import Any, ClassVar, Final, Self
+
+import requests
+from msgspec import Struct
 
 from raft_exporter.demo.cluster import SUCCESS, RaftNode, SidecarProcess, until
+from raft_exporter.runtime.errors import DemoError
 from tests.harness.hosts import SIDECAR_PORT
+from tests.systems.certificates import Certificates
 from tests.systems.disk import Disk, why_no_disks
 from tests.systems.firewall import SERVERS_GROUP
 from tests.systems.variants import EXAMPLES, VARIANTS, Variant
 
+TRAILING_LOGS: Final = 300
+SNAPSHOT_THRESHOLD: Final = 200
+SNAPSHOT_INTERVAL: Final = 5
+"""A secured server keeps a short log: after a minute, a follower needs a snapshot, as in a busy cluster."""
+
+
+class Secured(Struct, frozen=True):
+    """What a server with a host of its own and with TLS needs. ``before`` runs a command on that host."""
+
+    before: Sequence[str]
+    certificates: Certificates
+
 
 class Server(RaftNode):
-    """One server with its own loopback address and the default ports of its system.
+    """One server with the default ports of its system, on a loopback address or on a ``secured`` host.
 
     ``hosts`` are the addresses of all servers of the cluster. The class attributes describe the system:
 
@@ -25,6 +45,9 @@ class Server(RaftNode):
     * ``token_file``: the name of the token file in the example
     * ``reports_data_dir``: whether the API reports the data directory
     * ``raft_port_is_closed``: whether only members can use the Raft port
+    * ``tls_name``: the name that the certificate of a server must have
+    * ``election_timeout``: the default of the system, in seconds
+    * ``snapshot_save``, ``snapshot_restore``: the path, and the method and path, of these requests
     """
 
     system: ClassVar[str]
@@ -37,21 +60,39 @@ class Server(RaftNode):
     removes_dead_servers: ClassVar[bool] = False
     tokens_expire: ClassVar[bool] = True
     has_audit_log: ClassVar[bool] = False
+    has_seal: ClassVar[bool] = False
     reports_data_dir: ClassVar[bool] = True
     raft_port_is_closed: ClassVar[bool] = False
+    tls_name: ClassVar[str] = "localhost"
+    requires_client_certificate: ClassVar[bool] = True
+    reloads_authorities: ClassVar[bool] = True
+    election_timeout: ClassVar[float] = 1.0
+    snapshot_save: ClassVar[str]
+    snapshot_restore: ClassVar[tuple[str, str]]
 
-    def __init__(self, host: str, hosts: Sequence[str], home: Path, variant: Variant) -> None:
+    def __init__(
+        self, host: str, hosts: Sequence[str], home: Path, variant: Variant, secured: Secured | None = None
+    ) -> None:
         self.host = host
         self.hosts = tuple(hosts)
         self.variant = variant
-        self.disk = Disk(home / f"disk-{host}", mebibytes=1000)
-        self.audit_disk = Disk(home / f"audit-{host}", mebibytes=64)
+        self.certificates = secured.certificates if secured else None
+        self.tls = self.certificates.issue(host, self.tls_name) if self.certificates else None
+        self.disk = Disk(home / f"disk-{host}", mebibytes=4000 if secured else 1000)
+        self.audit_disk = Disk(home / f"audit-{host}", mebibytes=4000 if secured else 64)
         self.store = home / f"store-{host}"
         group = ("--regid", SERVERS_GROUP, "--keep-groups")
         # If the tests are killed, the server ends too, and releases its disks.
         ends_with_the_tests = () if why_no_disks() else ("setpriv", "--pdeathsig", "KILL", *group)
-        address, url = f"{host}:{self.raft_port}", f"http://{host}:{self.api_port}"
-        super().__init__(name_of(host), address, url, home, ends_with_the_tests)
+        self._before = [*(secured.before if secured else ()), *ends_with_the_tests]
+        self.scheme = "https" if secured else "http"
+        self.api_host = "0.0.0.0" if secured else host
+        """The address on which the API listens."""
+        address, url = f"{host}:{self.raft_port}", f"{self.scheme}://{host}:{self.api_port}"
+        super().__init__(name_of(host), address, url, home, self._before)
+        if secured:
+            self.session = self.new_session()
+            self.request = self.session.request
 
     @classmethod
     def start_all(cls, servers: Sequence[Self]) -> None:
@@ -76,8 +117,74 @@ class Server(RaftNode):
         """Return a new token with the permissions of the system's example. It expires after some seconds."""
 
     @abstractmethod
-    def write_request(self, value: str) -> tuple[str, str, object]:
+    def write_request(self, value: str, key: str = "value") -> tuple[str, str, object]:
         """Return the method, path and body of a request that writes a value to the cluster."""
+
+    @abstractmethod
+    def read(self, key: str) -> str | None:
+        """Return the value of a key, None if it has none. DemoError if the request fails."""
+
+    @abstractmethod
+    def applied_index(self) -> int:
+        """Return the index of the last entry that this server has applied. DemoError if the request fails."""
+
+    @abstractmethod
+    def transfer_leadership(self, to: Server) -> None:
+        """Let this leader step down, in favour of ``to`` if the system allows a choice."""
+
+    def revoke_token(self, token: str) -> None:
+        """Make a token of :meth:`make_token` invalid, in a system with ``tokens_expire``."""
+        raise DemoError(f"{self.system} can't revoke a token")
+
+    def acknowledged(self, response: requests.Response) -> bool:
+        """Return whether the response to :meth:`write_request` confirms the write."""
+        return response.status_code in SUCCESS
+
+    def start(self) -> None:
+        """Start the server with its current settings."""
+        self._command = [*self._before, *self.command()]
+        super().start()
+
+    def join(self, member: Self) -> None:
+        """Start the server without data, as a new member of the cluster of ``member``."""
+        self.restart()
+
+    def forget(self, server: Self) -> None:
+        """Prepare the cluster for the return of a server without its data. Most systems do not need this."""
+
+    def wipe(self) -> None:
+        """Delete the data of the stopped server."""
+        shutil.rmtree(self.data)
+
+    def reload(self) -> None:
+        """Let the server read its certificates again."""
+        os.kill(self.pid, signal.SIGHUP)
+
+    def save_snapshot(self) -> bytes:
+        """Return a backup of the cluster; DemoError if the request fails."""
+        return self._checked("GET", self.snapshot_save).content
+
+    def restore_snapshot(self, snapshot: bytes) -> None:
+        """Replace the data of the cluster with a backup; DemoError if the request fails."""
+        self._checked(*self.snapshot_restore, data=snapshot)
+
+    def new_session(self) -> requests.Session:
+        """Return a client of a secured server that keeps its connections open."""
+        assert self.certificates is not None
+        session, client = requests.Session(), self.certificates.client
+        session.trust_env = False
+        session.verify, session.cert = client.ca_file, (client.cert_file, client.key_file)
+        return session
+
+    def _checked(self, method: str, path: str, **content: object) -> requests.Response:
+        response = self._send(method, self.url + path, 120.0, **content)
+        if not response.ok:
+            raise DemoError(f"{self.name}: {path}: {response.status_code} {response.text.strip()}")
+        return response
+
+    def _get(self, path: str) -> Any | None:
+        """Return a JSON document, None if it does not exist. DemoError if the request fails."""
+        return None if self.status("GET", path, 30.0) == 404 else self.call("GET", path)
 
     @property
     def data(self) -> Path:
@@ -104,7 +211,7 @@ class Server(RaftNode):
         return self.leader() == self.host
 
     def put(self, key: str, value: str, timeout: float = 2.0) -> bool:
-        method, path, body = self.write_request(value)
+        method, path, body = self.write_request(value, key)
         return self.status(method, path, timeout, json=body) in SUCCESS
 
     def sidecar(self, token_file: Path | None) -> SidecarProcess:
@@ -124,7 +231,7 @@ class Server(RaftNode):
 
     def telemetry(self) -> list[Path]:
         """Write the telemetry settings of the example, and return the file. Other variants have none."""
-        if not self.variant.example:
+        if not (self.variant.example and self.variant.telemetry):
             return []
         path = self.home / f"telemetry-{self.host}.hcl"
         path.write_text(self.example("telemetry.hcl"))
@@ -134,7 +241,7 @@ class Server(RaftNode):
         """Return a file of the system's example with the address and paths of this server."""
         text = (EXAMPLES / self.system / name).read_text()
         return (
-            text.replace("127.0.0.1", self.host)
+            text.replace("127.0.0.1", "127.0.0.1" if self.tls else self.host)
             .replace("/etc/raft-exporter", str(self.home))
             .replace(f"/opt/{self.system}/data", str(self.data))
             .replace("/var/lib/raft-exporter", str(self.store))

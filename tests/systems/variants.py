@@ -17,12 +17,17 @@ class Variant(Struct, frozen=True):
     * ``token``: the sidecars have a token with the permissions of the system's example.
     * ``example``: servers and sidecars use the files in ``deploy/examples``. Other variants start each
       sidecar with one command line.
+    * ``telemetry``: with ``example``, the servers send their telemetry to the sidecars.
+    * ``probe_tls``: the sidecars have the key of their server, for a Raft port with TLS.
     """
 
     name: str
     acl: bool = False
     token: bool = False
     example: bool = False
+    telemetry: bool = True
+    probe_tls: bool = False
+    voters: int = 3
 
 
 ONE_LINE: Final = Variant("one line")

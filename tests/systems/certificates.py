@@ -1,0 +1,65 @@
+"""The certificate authority of a secured cluster, and the files that it issues."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import trustme
+from msgspec import Struct
+
+
+class TlsFiles(Struct, frozen=True):
+    """The paths of one identity. Consul, Nomad and the sidecar use these names in their settings."""
+
+    ca_file: str
+    cert_file: str
+    key_file: str
+
+
+class Certificates:
+    """Writes the trusted authorities, a client certificate, and the certificates of servers to ``home``."""
+
+    def __init__(self, home: Path) -> None:
+        self._home = home
+        self._authorities: list[trustme.CA] = []
+        self._names: dict[str, tuple[str, ...]] = {"client": ("client.example",)}
+        self.add_authority()
+        self.client = self._write("client")
+
+    def issue(self, host: str, name: str) -> TlsFiles:
+        """Write the certificate of a server. It is also valid for the loopback address."""
+        self._names[host] = (name, host, "127.0.0.1")
+        return self._write(host)
+
+    def add_authority(self) -> None:
+        """Trust one more authority. It issues all further certificates."""
+        self._authorities.append(trustme.CA())
+        self._write_authorities()
+
+    def renew(self) -> None:
+        """Replace all certificates and keys."""
+        for owner in self._names:
+            self._write(owner)
+
+    def drop_old_authorities(self) -> None:
+        """Trust only the newest authority."""
+        del self._authorities[:-1]
+        self._write_authorities()
+
+    def _write_authorities(self) -> None:
+        self._replace("ca.pem", b"".join(each.cert_pem.bytes() for each in self._authorities))
+
+    def _write(self, owner: str) -> TlsFiles:
+        issued = self._authorities[-1].issue_cert(*self._names[owner])
+        return TlsFiles(
+            ca_file=str(self._home / "ca.pem"),
+            cert_file=self._replace(f"{owner}.pem", issued.cert_chain_pems[0].bytes()),
+            key_file=self._replace(f"{owner}.key", issued.private_key_pem.bytes()),
+        )
+
+    def _replace(self, name: str, content: bytes) -> str:
+        """Replace a file in one step, because running programs read it."""
+        new = self._home / f"{name}.new"
+        new.touch(mode=0o600)
+        new.write_bytes(content)
+        return str(new.replace(self._home / name))
