@@ -47,6 +47,12 @@ chaos: setup build/raftnode ## Run random faults on a real cluster and check all
 	$(PYTHON_BIN) -m tests.chaos.campaign $(if $(SECONDS),--seconds $(SECONDS)) $(if $(SEED),--seed $(SEED)) \
 		$(if $(ROUND),--round $(ROUND))
 
+.PHONY: exam
+exam: setup ## Examine routine work and faults on a secured cluster (root): SYSTEM=vault SEED=1 SECONDS=900
+	$(PYTHON_BIN) -m tests.exam $(if $(SYSTEM),--system $(SYSTEM)) $(if $(SEED),--seed $(SEED)) \
+		$(if $(SECONDS),--seconds $(SECONDS)) $(if $(VARIANT),--variant $(VARIANT)) $(if $(STEPS),--steps "$(STEPS)") \
+		$(if $(EXPORTER),--exporter "$(EXPORTER)") $(if $(LOGS),--logs "$(LOGS)")
+
 .PHONY: lint
 lint: setup ## Run all linters
 	$(VENV)/bin/ruff check

@@ -1,0 +1,206 @@
+"""Examines raft-exporter on a secured cluster. See docs/development/examination.md."""
+
+import os
+import random
+import shlex
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import traceback
+from contextlib import ExitStack, closing
+from math import inf
+from pathlib import Path
+
+import click
+
+from raft_exporter.cluster.quorum import majority
+from raft_exporter.demo.openbao import bao
+from raft_exporter.runtime.errors import DemoError
+from tests.exam import judge, steps
+from tests.exam.cluster import VARIANTS, SecuredCluster, own_mounts, variants_of
+from tests.exam.examination import Examination
+from tests.exam.history import History, Step
+from tests.exam.monitor import Monitor
+from tests.exam.recovery import UnrecoveredError
+from tests.exam.timeline import Timeline
+from tests.exam.writer import Writer
+from tests.harness.bridge import Bridge
+from tests.harness.network import enter
+from tests.systems.cluster import SYSTEMS
+from tests.systems.disk import why_no_disks
+
+_NOT_PACKAGED = {"consul", "rqlite"}
+_STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+_STEP_ERRORS = (DemoError, OSError, subprocess.SubprocessError)
+
+
+class Run:
+    """Runs steps, and reports each violation once. ``options`` are those of ``make exam`` without STEPS."""
+
+    def __init__(self, options, timeline):
+        self.options, self.timeline, self.history = options, timeline, History()
+        self.violations, self.errors = [], []
+
+    def step(self, exam, name):
+        """Run one step. Routine work begins while the tickets of the last fault end."""
+        kind, history = steps.STEPS[name], self.history
+        exam.rest(pages_only=kind.routine)
+        self.judge(time.time())
+        voters = 3 if kind.shrinks else len(exam.cluster.servers)
+        step = Step(name, time.time(), routine=kind.routine, tolerance=voters - majority(voters))
+        history.steps.append(step)
+        exam.random = random.Random(f"{self.options['SEED']} {len(history.steps)}")
+        self.timeline.say(f"STEP {len(history.steps)}: {name} (load {os.getloadavg()[0]:.0f})")
+        try:
+            kind.run(exam)
+            exam.until_healthy()
+        except _STEP_ERRORS as error:
+            step.routine = False
+            self.fail(error)
+            exam.cluster.repair()
+            exam.until_healthy()
+        exam.until_reported()
+        step.ended = time.time()
+        self.judge(step.ended)
+
+    def judge(self, now):
+        known = {(each.rule, each.began) for each in self.violations}
+        for violation in judge.violations(self.history, now):
+            if (violation.rule, violation.began) not in known:
+                self.violations.append(violation)
+                lines = self.timeline.since(self.history.step_at(violation.began).began)
+                self.timeline.say(f'VIOLATION of "{violation.rule}": {violation.text}')
+                click.echo("".join(f"    | {line}\n" for line in "\n".join(lines).splitlines()), nl=False)
+                self.timeline.say(f"repeat it with: {self.command()}")
+
+    def fail(self, error):
+        """Report that the examination could not do something. This is no verdict about raft-exporter."""
+        self.errors.append(f"{self.history.step_at(inf).name}: {error}")
+        self.timeline.note("".join(traceback.format_exception(error)))
+        self.timeline.say(f"ERROR in {self.errors[-1]}")
+
+    def command(self):
+        options = self.options | {"STEPS": ",".join(each.name for each in self.history.steps)}
+        return shlex.join(["make", "exam", *(f"{key}={value}" for key, value in options.items() if value)])
+
+    def summary(self):
+        done = [each.name for each in self.history.steps if each.ended < inf]
+        acknowledged = sum(each.acknowledged for each in self.history.writes)
+        notified = sum(each.notified < inf for each in self.history.alerts)
+        return "\n".join(
+            [
+                f"SUMMARY: {len(done)} steps, {len(self.violations)} violations, {len(self.errors)} errors",
+                f"{acknowledged} of {len(self.history.writes)} writes acknowledged, {notified} notifications",
+                *(f'violation of "{each.rule}": {each.text}' for each in self.violations),
+                *(f"error in {each}" for each in self.errors),
+                self.command(),
+            ]
+        )
+
+
+def _schedule(exam, seed, seconds):
+    """Yield the steps of a seed until the time is over."""
+    cluster, generator, end, left = exam.cluster, random.Random(seed), time.time() + seconds, []
+    while time.time() < end:
+        left = left or steps.shuffled(steps.possible(cluster.kind, cluster.variant), generator)
+        yield steps.take_next(left, exam.history, [each.name for each in cluster.servers], time.time())
+
+
+def _examine(run, home, chosen, seconds):
+    options, history, timeline = run.options, run.history, run.timeline
+    exporter = shlex.split(options["EXPORTER"]) or [sys.executable, "-m", "raft_exporter"]
+    own_mounts()
+    with ExitStack() as stack:
+        network = stack.enter_context(Bridge(shutil.which("ip"), home))
+        enter(network.outside)
+        cluster = SecuredCluster(options["SYSTEM"], VARIANTS[options["VARIANT"]], home, network, exporter)
+        stack.enter_context(cluster)
+        writer = stack.enter_context(closing(Writer(history, timeline)))
+        for server in cluster.servers:
+            writer.add(server)
+        monitor = stack.enter_context(Monitor(cluster, history, timeline))
+        stack.callback(_ignore_stop_signals)
+        exam = Examination(cluster, writer, monitor, history, timeline)
+        exam.until_reported()
+        for name in chosen or _schedule(exam, options["SEED"], seconds):
+            run.step(exam, name)
+        exam.rest()
+
+
+def _ignore_stop_signals():
+    """Let nothing interrupt the end of the processes."""
+    for number in _STOP_SIGNALS:
+        signal.signal(number, lambda *_: None)
+
+
+def _stop(number, _):
+    _ignore_stop_signals()
+    sys.exit(128 + number)
+
+
+def _why_impossible(system):
+    try:
+        server = str(bao()) if system == "openbao" else SYSTEMS[system].program
+    except DemoError as error:
+        return str(error)
+    programs = [(server,), ("prometheus",), ("prometheus-alertmanager", "alertmanager")]
+    programs += [(each,) for each in ("ip", "tc", "iptables", "setpriv")]
+    missing = [names[0] for names in programs if not any(map(shutil.which, names))]
+    return f"needs {', '.join(missing)} on PATH" if missing else why_no_disks()
+
+
+@click.command(help=__doc__)
+@click.option("--system", type=click.Choice(list(SYSTEMS)), default="openbao", show_default=True)
+@click.option("--seed", default=1, show_default=True, help="Chooses the variant, the steps and the servers.")
+@click.option("--seconds", default=900, show_default=True, help="No step begins after this time.")
+@click.option("--variant", type=click.Choice(list(VARIANTS)), help="Default: chosen by the seed.")
+@click.option("--steps", "names", default="", help=f"Run these, with commas: {', '.join(steps.STEPS)}.")
+@click.option("--exporter", default="", help="The raft-exporter command to examine. Default: this checkout.")
+@click.option("--logs", type=click.Path(path_type=Path), help="Always keep the logs, in this new directory.")
+def main(*, system, seed, seconds, variant, names, exporter, logs):
+    variants = variants_of(system)
+    variant = variant or variants[(seed - 1) % len(variants)]
+    if variant not in variants:
+        raise click.UsageError(
+            f"--variant: expected one of {', '.join(variants)} for {system}, got {variant}"
+        )
+    chosen, possible = names.replace(",", " ").split(), steps.possible(SYSTEMS[system], VARIANTS[variant])
+    if unknown := [each for each in chosen if each not in possible]:
+        raise click.UsageError(f"--steps: expected some of {', '.join(possible)}, got {', '.join(unknown)}")
+    if logs is not None and logs.exists():
+        raise click.UsageError(f"--logs: expected a new directory, but {logs} exists")
+    os.environ["PATH"] += ":/usr/sbin:/sbin"
+    if reason := _why_impossible(system):
+        required = os.environ.get("CI", "").lower() in {"1", "true"} and system not in _NOT_PACKAGED
+        click.echo(f"{'failed' if required else 'skipped'}: the examination of {system} {reason}", err=True)
+        sys.exit(2 if required else 0)
+    home = (logs or Path(tempfile.mkdtemp(prefix=f"exam-{system}-"))).resolve()
+    home.mkdir(parents=True, exist_ok=True)
+    options = {"SYSTEM": system, "SEED": seed, "VARIANT": variant, "EXPORTER": exporter}
+    run = Run(options, Timeline(home / "timeline.log"))
+    run.timeline.say(f"examination of {system} ({variant}), seed {seed}, logs in {home}")
+    for number in _STOP_SIGNALS:
+        signal.signal(number, _stop)
+    try:
+        _examine(run, home, chosen, seconds)
+    except UnrecoveredError:
+        run.timeline.say("the cluster has not recovered, so the examination ends")
+    except _STEP_ERRORS as error:
+        run.fail(error)
+    finally:
+        run.judge(time.time())
+        run.timeline.say(run.summary())
+        for image in home.glob("*.img"):
+            image.unlink()
+    if run.violations or run.errors or logs:
+        click.echo(f"logs are in {home}")
+    else:
+        shutil.rmtree(home)
+    sys.exit(1 if run.violations else 2 if run.errors else 0)
+
+
+if __name__ == "__main__":
+    main()

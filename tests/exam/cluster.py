@@ -1,0 +1,185 @@
+"""A secured cluster: each server and its sidecar have a host of their own."""
+
+import ctypes
+import os
+import subprocess
+from pathlib import Path
+
+import requests
+import yaml
+from msgspec.structs import asdict, replace
+
+from raft_exporter.demo.cluster import Process
+from raft_exporter.runtime.errors import DemoError
+from raft_exporter.runtime.unix_socket import SOCKET
+from tests.exam.waiting import PATIENCE, require
+from tests.harness.hosts import SIDECAR_PORT
+from tests.systems.certificates import Certificates
+from tests.systems.cluster import SystemCluster
+from tests.systems.server import Secured
+from tests.systems.variants import EXAMPLE
+
+ENDS_WITH_PARENT = ("setpriv", "--pdeathsig", "KILL")
+_RUN = Path(SOCKET).parent
+_CLONE_NEWNS = 0x20000
+
+VARIANTS = {
+    "example": EXAMPLE,
+    "no-token": replace(EXAMPLE, token=False),
+    "no-telemetry": replace(EXAMPLE, telemetry=False),
+    "probe.tls": replace(EXAMPLE, probe_tls=True),
+    "five-voters": replace(EXAMPLE, voters=5),
+}
+_UNSUPPORTED = {
+    "vault": {"no-token", "probe.tls"},
+    "openbao": {"no-token", "probe.tls"},
+    "rqlite": {"no-token", "no-telemetry"},
+}
+"""Without a token, these systems do not report their members. See docs/systems.md."""
+
+
+def variants_of(system):
+    """Return the names of the variants that a system supports."""
+    return [name for name in VARIANTS if name not in _UNSUPPORTED.get(system, ())]
+
+
+def own_mounts():
+    """Give this process its own mounts and /run, so that no namespace or disk outlasts its processes."""
+    if ctypes.CDLL(None, use_errno=True).unshare(_CLONE_NEWNS):
+        raise OSError(ctypes.get_errno(), f"unshare: {os.strerror(ctypes.get_errno())}")
+    # Private separates the mounts from those of the machine. Shared then passes changes on to the hosts.
+    for arguments in ("--make-rprivate /", "--make-rshared /", "-t tmpfs none /run"):
+        subprocess.run(["mount", *arguments.split()], check=True)
+    _RUN.mkdir()
+
+
+def number_of(server):
+    """Return the number of the host of a server."""
+    return int(server.host.rpartition(".")[2])
+
+
+class Sidecar(Process):
+    """A sidecar of any release, so its API is read as plain JSON."""
+
+    def __init__(self, server, command):
+        super().__init__(f"sidecar of {server.name}", command, server.home / f"{server.name}.sidecar.log")
+        self.url = f"http://{server.host}:{SIDECAR_PORT}"
+        self._session = requests.Session()
+        self._session.trust_env = False
+
+    def view(self):
+        """Return the cluster state, None if the sidecar does not answer."""
+        try:
+            return self._session.get(f"{self.url}/api/v1/cluster", timeout=3).json() if self.running else None
+        except requests.RequestException:
+            return None
+
+
+class SecuredCluster(SystemCluster):
+    """``servers`` are the members, ``nodes`` also has former ones. ``exporter`` is the examined command."""
+
+    def __init__(self, system, variant, home, network, exporter):
+        self.network, self.exporter = network, exporter
+        self.certificates = Certificates(home)
+        super().__init__(system, variant, home)
+
+    def on_host(self, number):
+        """Return the start of a command line that runs a program on a host, with its own sockets."""
+        sockets = self.home / f"run-{number}"
+        sockets.mkdir(exist_ok=True)
+        script = f'mount --bind "$0" {_RUN} && exec "$@"'
+        return self.network.command(number, [*ENDS_WITH_PARENT, "sh", "-c", script, str(sockets)])
+
+    def leader(self, within=PATIENCE):
+        return super().leader(within)
+
+    def until_healthy(self):
+        """Wait until all servers are voters, and have applied what the leader has. DemoError if not."""
+        require("a healthy cluster", self._healthy)
+        index = require("the index of the leader", lambda: self.leader().applied_index())
+        for server in self.servers:
+            require(f"{server.name} catches up", lambda server=server: server.applied_index() >= index)
+
+    def add(self):
+        """Start a server and its sidecar on a new host. It is not a voter yet."""
+        member, server = self.leader(), self._new_server()
+        self.nodes[server.id] = server
+        self._set_members([*self.servers, server])
+        for disk in server.disks:
+            disk.mount()
+        self.sidecars[server.id] = self._sidecar(server)
+        self.sidecars[server.id].start()
+        server.join(member)
+        return server
+
+    def drop(self, server):
+        """Stop to expect a server as a member."""
+        self._set_members([each for each in self.servers if each is not server])
+
+    def power_off(self, server):
+        """End all that runs on a host. The other hosts get no answer, not even a reset."""
+        self.network.set_connected(number_of(server), connected=False)
+        for process in (server, self.sidecars[server.id]):
+            if process.running:
+                process.kill()
+
+    def repair(self):
+        """Start the members and their sidecars that do not run, and return their names."""
+        stopped = [each for each in self.servers if not each.running]
+        sidecars = [self.sidecars[each.id] for each in self.servers if not self.sidecars[each.id].running]
+        for server in self.servers:
+            self.network.set_connected(number_of(server), connected=True)
+        for process in (*sidecars, *stopped):
+            process.start()
+        self.unseal(self.servers)
+        return [each.name for each in (*stopped, *sidecars)]
+
+    def unseal(self, servers):
+        """Unseal those of the servers that are sealed, if the system has a seal."""
+        for server in servers:
+            if self.kind.has_seal:
+                require(f"{server.name} is unsealed", lambda server=server: server.unseal() is None)
+
+    def token(self):
+        """Return the token of the sidecars."""
+        return self._token_file.read_text()
+
+    def by_address(self, address):
+        """Return the server with this host or HOST:PORT; DemoError if there is none."""
+        for server in list(self.nodes.values()):
+            if address in {server.host, server.address}:
+                return server
+        raise DemoError(f"expected the address of a server, got {address}")
+
+    def _first_servers(self):
+        self._set_members([self._new_server() for _ in range(self.variant.voters)])
+        return self.servers
+
+    def _new_server(self):
+        number = self.network.add_host()
+        secured = Secured(self.on_host(number), self.certificates)
+        return self.kind(self.network.address(number), (), self.home, self.variant, secured)
+
+    def _set_members(self, servers):
+        self.servers = servers
+        for server in servers:
+            server.hosts = tuple(each.host for each in servers)
+
+    def _sidecar(self, server):
+        """Return a sidecar with the example configuration, and with what the docs add for TLS."""
+        config = yaml.safe_load(server.example("raft-exporter.yml"))
+        api, client = config["node"]["api"], self.certificates.client
+        api["url"] = api["url"].replace("http://", "https://")
+        api["tls"] = asdict(client) if server.requires_client_certificate else {"ca_file": client.ca_file}
+        if not self.variant.token:
+            del api["token_file"]
+        if not self.variant.telemetry:
+            del config["telemetry"]
+        if self.variant.probe_tls:
+            config["probe"] = {"tls": asdict(server.tls) | {"server_name": server.tls_name}}
+        server.store.mkdir()
+        path = self.home / f"{server.name}.sidecar.yml"
+        path.write_text(yaml.safe_dump(config))
+        return Sidecar(
+            server, [*self.on_host(number_of(server)), *self.exporter, "run", "--config", str(path)]
+        )

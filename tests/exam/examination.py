@@ -1,0 +1,191 @@
+"""What all steps use: the cluster, its clients and its monitoring, and the actions of an operator."""
+
+import shlex
+import subprocess
+import time
+from contextlib import contextmanager
+
+from tests.exam import judge
+from tests.exam.cluster import number_of
+from tests.exam.history import Promise, Readback, Rule, Span
+from tests.exam.waiting import PATIENCE, require, within
+
+_LAST_WRITES = 40
+_ALERT_LATENCY = 12.0
+"""Seconds from a report of a sidecar to its alert: a scrape, and the evaluation of the rules."""
+
+
+class Examination:
+    """Records each action in the history, so that the judge knows what was promised."""
+
+    def __init__(self, cluster, writer, monitor, history, timeline):
+        self.cluster, self.writer, self.monitor = cluster, writer, monitor
+        self.history, self.timeline = history, timeline
+        self.random = None
+        """Set for each step."""
+        self.election_limit = 6 * cluster.kind.election_timeout + 15
+        """Seconds: two timeouts to notice the loss, four for split votes, and the start of the new leader."""
+        self._endless = []
+
+    def say(self, text):
+        self.timeline.say(f"  {text}")
+
+    def follower(self):
+        """Return a random follower."""
+        return self.random.choice(self.cluster.followers())
+
+    def working(self):
+        """Return the members that run, and that no step impairs."""
+        impaired = {each.name for each in self.history.absences if each.ended > time.time()}
+        return [each for each in self.cluster.servers if each.running and each.name not in impaired]
+
+    def command(self, server, *arguments):
+        """Run a command of raft-exporter on the host of a server."""
+        words = [*self.cluster.on_host(number_of(server)), *self.cluster.exporter, *arguments]
+        result = subprocess.run(words, capture_output=True, text=True, timeout=PATIENCE, check=False)
+        self.say(f"{server.name}$ raft-exporter {shlex.join(arguments)}: exit code {result.returncode}")
+        self.timeline.note(f"{result.stderr}{result.stdout}")
+        return result
+
+    @contextmanager
+    def away(self, *servers):
+        """Record that the examination stops or impairs these servers."""
+        spans = [Span(each.name, time.time()) for each in servers]
+        self.history.absences += spans
+        try:
+            yield
+        finally:
+            for span in spans:
+                span.ended = time.time()
+
+    def expect_writes(self, rule, what, limit=None):
+        """Wait until writes resume, by default for one election. Return whether they do."""
+        limit = limit or self.election_limit
+        promise = Promise(what, time.time(), rule=rule, limit=limit)
+        self.history.promises.append(promise)
+
+        def decided():
+            resumed, failing = self.history.wait_for_write(promise.began)
+            return resumed or failing > limit
+
+        require("the writer continues", decided, interval=0.2)
+        return self.history.wait_for_write(promise.began)[0]
+
+    def is_safe(self, server, seconds=judge.YES_WITHIN):
+        """Ask ``safe-to-restart`` on a random host, and record a refusal."""
+        asked = self.random.choice(
+            [each for each in self.working() if self.cluster.sidecars[each.id].running]
+        )
+        result = self.command(asked, "safe-to-restart", server.host, "--wait", f"{seconds:g}s")
+        reasons = " ".join((result.stdout or result.stderr).split())
+        # Without a token, no source reports the logs. Then "no" is right, if it gives this reason.
+        if result.returncode and (self.cluster.variant.token or "can't see the log" not in reasons):
+            self.history.refusals.append(Span(reasons, time.time() - seconds, time.time()))
+        return result.returncode == 0
+
+    def until_safe(self, server):
+        """Wait for a yes. After a minute without one, the work continues, so that the step is completed."""
+        return self.is_safe(server, 60 if self.cluster.variant.token else judge.YES_WITHIN)
+
+    def stop(self, server, *, allowed):
+        """Stop a server. If ``safe-to-restart`` has allowed it, wait for writes without the server."""
+        self.say(f"stop {server.name}")
+        server.stop(patience=30)
+        if allowed:
+            self.expect_writes(Rule.SAFE_IS_SAFE, f"safe-to-restart allowed to stop {server.name}")
+
+    def restart_as_allowed(self, server):
+        with self.away(server):
+            self.stop(server, allowed=True)
+            self.start(server)
+
+    def start(self, *servers):
+        """Start servers, and unseal them."""
+        self.say(f"start {names(servers)}")
+        for server in servers:
+            server.start()
+        self.cluster.unseal(servers)
+
+    def use_tolerance(self):
+        """Kill as many voters as any sidecar allows: those that work, the leader first. Then start them."""
+        working = self.working()
+        views = [self.cluster.sidecars[each.id].view() for each in working]
+        tolerance = max((each["quorum"]["failure_tolerance"] or 0 for each in views if each), default=0)
+        self.say(f"the failure tolerance is {tolerance}")
+        if tolerance <= 0:
+            return
+        victims = sorted(working, key=lambda each: (not each.leads(), self.random.random()))[:tolerance]
+        with self.away(*victims):
+            self.say(f"kill {names(victims)}")
+            for server in victims:
+                server.kill()
+            what = f"the failure tolerance was {tolerance}, the examination killed {names(victims)}"
+            self.expect_writes(Rule.TOLERANCE_IS_TRUE, what)
+            self.start(*victims)
+
+    def expect_data(self, before, announced=0):
+        """Read the last writes that were acknowledged before that time."""
+        acknowledged = [each for each in self.history.writes if each.acknowledged and each.ended < before]
+        writes = acknowledged[-_LAST_WRITES:]
+        leader = self.cluster.leader()
+        values = {}
+        for write in writes:
+            (found,) = require(f"a read of {write.key}", lambda key=write.key: [leader.read(key)])
+            values[write.key] = int(found or 0)
+        self.history.readbacks.append(Readback(time.time(), writes, values, announced))
+        self.say(
+            f"{sum(values[each.key] >= each.value for each in writes)} of the last {len(writes)} writes exist"
+        )
+
+    def add_servers(self, count):
+        """Add servers on new hosts, and wait until they are voters."""
+        added = [self.cluster.add() for _ in range(count)]
+        self.say(f"add {names(added)}")
+        self.cluster.until_healthy()
+        for server in added:
+            self.writer.add(server)
+        return added
+
+    def drop(self, server):
+        """Stop to expect a server as a member, and to write through it."""
+        self.writer.remove(server)
+        self.cluster.drop(server)
+
+    def until_healthy(self):
+        """Wait until all members are voters, have caught up, and accept writes."""
+        self.cluster.until_healthy()
+        since, wanted = time.time(), {each.name for each in self.cluster.servers}
+
+        def accepting():
+            return {each.name for each in self.history.writes_since(since) if each.acknowledged}
+
+        require("writes through every server", lambda: accepting() >= wanted, interval=0.5)
+
+    def until_reported(self):
+        """Wait until the sidecars have seen the end of a step, and their last reports have become alerts."""
+        within(30, lambda: self.monitor.problems() <= {"leader_unstable", "peer_flapping"})
+        time.sleep(_ALERT_LATENCY)
+
+    def rest(self, *, pages_only=False):
+        """Wait until the alerts end, or until they violate the rule. Those of earlier violations may stay."""
+        rest = Span("rest", time.time())
+        self.history.rests.append(rest)
+
+        def over():
+            now = time.time()
+            self._endless += judge.endless_alerts(self.history, rest, now)
+            waiting = [each for each in self.monitor.active() if each not in self._endless]
+            if pages_only:
+                waiting = [each for each in waiting if each.severity == "critical"]
+            elif now - rest.began < judge.ENDED_WITHIN and self.monitor.pending():
+                return False
+            return all(judge.is_about_the_past(self.history, each, now) for each in waiting)
+
+        if not over():
+            self.say("wait for the end of the alerts")
+            within(3 * judge.ENDED_WITHIN, over, interval=3)
+        rest.ended = time.time()
+
+
+def names(servers):
+    return ", ".join(each.name for each in servers)

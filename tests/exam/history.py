@@ -1,0 +1,149 @@
+"""What happened in an examination. All times are Unix times, and a span that continues ends at infinity."""
+
+from collections import defaultdict
+from dataclasses import dataclass, field
+from enum import StrEnum
+from math import inf
+
+WRITE_INTERVAL = 0.4
+WRITE_TIMEOUT = 3.0
+
+
+class Rule(StrEnum):
+    NO_FALSE_PAGE = "No false page"
+    NO_SILENT_OUTAGE = "No silent outage"
+    TOLERANCE_IS_TRUE = "The failure tolerance is true"
+    SAFE_IS_SAFE = "Safe is safe"
+    ADVICE_WORKS = "The advice works"
+    EVERYTHING_ENDS = "Everything ends"
+
+
+@dataclass
+class Span:
+    """A time with a name, such as that of a server or of a fault."""
+
+    name: str
+    began: float
+    ended: float = inf
+
+    def overlaps(self, began, ended):
+        return self.began <= ended and began <= self.ended
+
+
+@dataclass
+class Write(Span):
+    """One attempt to write through the server ``name``. The values of a key increase."""
+
+    acknowledged: bool = False
+    key: str = ""
+    value: int = 0
+
+
+@dataclass
+class Step(Span):
+    """A step. ``tolerance`` is the smallest failure tolerance that its cluster has without a fault."""
+
+    routine: bool = True
+    tolerance: int = 1
+
+
+@dataclass
+class Alert(Span):
+    """An alert in Alertmanager, and the time at which it was ``notified``."""
+
+    severity: str = "warning"
+    peer: str = ""
+    summary: str = ""
+    description: str = ""
+    notified: float = inf
+
+
+@dataclass
+class Promise(Span):
+    """The operator did what raft-exporter allowed or advised. Writes must resume within ``limit`` seconds."""
+
+    rule: Rule = Rule.SAFE_IS_SAFE
+    limit: float = 0.0
+
+
+@dataclass
+class Readback:
+    """The ``values`` of keys after an advice, and the ``writes`` that were acknowledged before the fault."""
+
+    at: float
+    writes: list[Write]
+    values: dict[str, int]
+    announced: float = 0
+    """The number of writes that the advice said can be lost."""
+
+
+@dataclass
+class History:
+    writes: list[Write] = field(default_factory=list)
+    """In the order of their ends."""
+    steps: list[Step] = field(default_factory=list)
+    alerts: list[Alert] = field(default_factory=list)
+    promises: list[Promise] = field(default_factory=list)
+    readbacks: list[Readback] = field(default_factory=list)
+    absences: list[Span] = field(default_factory=list)
+    """The times in which the examination stopped or impaired a server."""
+    faults: list[Span] = field(default_factory=list)
+    """The faults that must cause a notification."""
+    refusals: list[Span] = field(default_factory=list)
+    """The times in which ``safe-to-restart`` gave no yes."""
+    bad_advice: list[Span] = field(default_factory=list)
+    """The advice that could not be followed."""
+    rests: list[Span] = field(default_factory=list)
+    """The times in which the cluster was healthy, and the examination waited for the end of the alerts."""
+    opinions: list[tuple[float, frozenset[str]]] = field(default_factory=list)
+    """The servers that most sidecars reported as online, every few seconds."""
+
+    def step_at(self, time):
+        """Return the last step that began before this time. It includes the wait after it."""
+        return next((each for each in reversed(self.steps) if each.began <= time), Step("start", -inf))
+
+    def writes_since(self, time):
+        """Return the writes that began after this time."""
+        writes = self.writes
+        first = len(writes)
+        while first and writes[first - 1].ended >= time:
+            first -= 1
+        return [each for each in writes[first:] if each.began >= time]
+
+    def blocked(self):
+        """Return the times between acknowledged writes in which a write failed."""
+        return _gaps("", self.writes)
+
+    def failures(self):
+        """Return the same as :meth:`blocked` for each server by itself."""
+        by_server = defaultdict(list)
+        for write in self.writes:
+            by_server[write.name].append(write)
+        return [gap for name, writes in by_server.items() for gap in _gaps(name, writes)]
+
+    def wait_for_write(self, since):
+        """Return whether a write was acknowledged since that time, and for how long writes failed before.
+
+        Only the time of the writer's attempts counts, so a machine that pauses adds nothing.
+        """
+        failing = defaultdict(float)
+        for write in self.writes_since(since):
+            if write.acknowledged:
+                return True, max(failing.values(), default=0.0)
+            failing[write.name] += min(write.ended - write.began, WRITE_TIMEOUT) + WRITE_INTERVAL
+        return False, max(failing.values(), default=0.0)
+
+
+def _gaps(name, writes):
+    """A write that is slow, but acknowledged, also ends a gap."""
+    gaps, last, failed = [], None, False
+    for write in writes:
+        last = write.began if last is None else last
+        if write.acknowledged:
+            if failed or write.ended - max(write.began, last) > WRITE_TIMEOUT / 2:
+                gaps.append(Span(name, last, write.ended))
+            last = write.ended
+        failed = not write.acknowledged
+    if failed:
+        gaps.append(Span(name, last, writes[-1].ended))
+    return gaps

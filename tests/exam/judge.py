@@ -1,0 +1,194 @@
+"""The six rules of docs/development/examination.md. Each is a pure function of the history."""
+
+import re
+from dataclasses import dataclass
+from itertools import groupby
+from math import inf
+
+from tests.exam.history import Rule, Span
+
+BLOCKED = 2.0
+"""Seconds without an acknowledged write after which writes are blocked."""
+GRACE = 15.0
+"""Seconds for which a server can be away without a page (docs/operations.md)."""
+ALERT_DELAY = 45.0
+"""Seconds from the end of a problem to the start of its alert, at most."""
+OUTAGE = 30.0
+NOTIFIED_WITHIN = 60.0
+"""Seconds after the first 30 s of an outage."""
+YES_WITHIN = 15.0
+CATCH_UP = 20.0
+"""Seconds after its return in which a follower can still be behind: the leader retries after up to 10 s."""
+ENDED_WITHIN = 270.0
+"""Seconds: the longest ``keep_firing_for``, a refresh of the targets, and one more minute."""
+MEMORY = 15 * 60.0
+"""Seconds for which the sidecars count elections, and how often a member went offline."""
+FLAPS = 4
+
+_AT_RISK, _CHURN, _FLAPPING = "RaftQuorumAtRisk", "RaftLeaderChurn", "RaftPeerFlapping"
+_NO_WRITES = re.compile(r"no writes|writes get no answer", re.IGNORECASE)
+
+
+@dataclass(frozen=True)
+class Violation:
+    rule: Rule
+    began: float
+    """The time from which the timeline explains it."""
+    text: str
+
+
+def violations(history, now):
+    """Return all violations that are certain at the time ``now``."""
+    return [
+        *_false_pages(history, now),
+        *_silent_outages(history, now),
+        *_broken_promises(history),
+        *_refusals(history),
+        *(Violation(Rule.ADVICE_WORKS, each.began, each.name) for each in history.bad_advice),
+        *_lost_writes(history),
+        *_endless_alerts(history, now),
+        *_unnotified_faults(history),
+    ]
+
+
+def is_about_the_past(history, alert, now):
+    """Return whether an alert that counts the events of the last 15 minutes still has a reason."""
+    since = now - MEMORY - ENDED_WITHIN
+    if alert.name == _CHURN:
+        return any(each.ended > since for each in history.steps)
+    if alert.name in {_FLAPPING, _AT_RISK}:
+        names = [each.name for each in _away(history, now) if each.overlaps(since, now)]
+        flaps = any(names.count(name) >= FLAPS for name in names)
+        return flaps and any(each.name == _FLAPPING and each.ended > alert.began for each in history.alerts)
+    return False
+
+
+def new_notifications(history, since, until=inf):
+    """Return the alerts that began after ``since``, and were notified before ``until``."""
+    return [
+        each
+        for each in history.alerts
+        if since <= each.began and each.notified < until and each.name not in {_CHURN, _FLAPPING}
+    ]
+
+
+def _away(history, now):
+    """Return the times in which a server was stopped or impaired, or in which writes through it failed."""
+    merged = []
+    for span in sorted([*history.absences, *history.failures()], key=lambda each: (each.name, each.began)):
+        ended = min(span.ended, now)
+        if merged and merged[-1].name == span.name and span.began <= merged[-1].ended:
+            merged[-1].ended = max(merged[-1].ended, ended)
+        else:
+            merged.append(Span(span.name, span.began, ended))
+    return merged
+
+
+def _seconds_before(span, alert):
+    """Return for how long a problem had lasted when the alert began, 0 if it can't be its cause."""
+    recent = span.overlaps(alert.began - ALERT_DELAY, alert.began)
+    return min(span.ended, alert.began) - span.began if recent else 0.0
+
+
+def _false_pages(history, now):
+    blocked, away = history.blocked(), _away(history, now)
+    for alert in history.alerts:
+        says_blocked = _NO_WRITES.search(alert.summary)
+        if alert.notified == inf or not (says_blocked or alert.severity == "critical"):
+            continue
+        step = history.step_at(alert.began)
+        longest = max((_seconds_before(each, alert) for each in blocked), default=0.0)
+        if alert.name == _AT_RISK:
+            missing = {each.name for each in away if _seconds_before(each, alert) >= GRACE}
+            if len(missing) >= step.tolerance or is_about_the_past(history, alert, alert.began):
+                continue
+            why = f"{len(missing)} servers were away for {GRACE:g} s, and {step.tolerance} may fail"
+        elif alert.name == "RaftSplitBrain":
+            why = "the examination runs one cluster"
+        elif longest < BLOCKED:
+            why = "writes were not blocked"
+        elif step.routine and alert.severity == "critical" and longest < GRACE:
+            why = f"this is routine work, and writes paused for only {longest:.1f} s"
+        else:
+            continue
+        yield Violation(Rule.NO_FALSE_PAGE, alert.began, f"{alert.name} in {step.name}, but {why}")
+
+
+def _silent_outages(history, now):
+    for failure in history.failures():
+        if failure.ended - failure.began < OUTAGE:
+            continue
+        opinions = [each for each in history.opinions if failure.began <= each[0] <= failure.ended]
+        for healthy, group in groupby(opinions, lambda each, name=failure.name: name in each[1]):
+            times = [time for time, _ in group]
+            due = times[0] + OUTAGE + NOTIFIED_WITHIN
+            if not healthy or times[-1] - times[0] < OUTAGE or now < due:
+                continue
+            if not new_notifications(history, history.step_at(failure.began).began, due):
+                text = f"writes through {failure.name} failed for {OUTAGE:g} s while it was online"
+                yield Violation(Rule.NO_SILENT_OUTAGE, failure.began, f"{text}, and no notification followed")
+
+
+def _broken_promises(history):
+    for promise in history.promises:
+        _, failing = history.wait_for_write(promise.began)
+        if failing > promise.limit:
+            text = f"{promise.name}, and writes did not resume within {promise.limit:g} s"
+            yield Violation(promise.rule, promise.began, text)
+
+
+def _undisturbed(history, span, after):
+    """Return the longest part of a span in which every server had worked for ``after`` seconds."""
+    longest, began = Span(span.name, span.began, span.began), span.began
+    disturbances = [each for each in _away(history, span.ended) if each.began < span.ended]
+    for each in [*sorted(disturbances, key=lambda each: each.began), Span("", span.ended)]:
+        if each.began - began > longest.ended - longest.began:
+            longest = Span(span.name, began, each.began)
+        began = max(began, each.ended + after)
+    return longest
+
+
+def _refusals(history):
+    for refusal in history.refusals:
+        healthy = _undisturbed(history, refusal, CATCH_UP)
+        if healthy.ended - healthy.began >= YES_WITHIN:
+            text = f"a healthy cluster got no yes within {YES_WITHIN:g} s: {refusal.name}"
+            yield Violation(Rule.SAFE_IS_SAFE, refusal.began, text)
+
+
+def _lost_writes(history):
+    for readback in history.readbacks:
+        lost = sum(readback.values.get(each.key, 0) < each.value for each in readback.writes)
+        if lost > readback.announced:
+            text = f"{lost} acknowledged writes are lost, and the advice announced {readback.announced:g}"
+            yield Violation(Rule.ADVICE_WORKS, readback.at, text)
+
+
+def endless_alerts(history, rest, now):
+    """Return the alerts that outlast the time limit in a rest."""
+    if min(rest.ended, now) - rest.began < ENDED_WITHIN:
+        return []
+    # An alert needs a server that is away for some time. A single failed write does not excuse it.
+    failures = [each for each in history.failures() if each.ended - each.began >= GRACE / 3]
+    ends = [each.ended for each in failures if each.overlaps(rest.began, min(rest.ended, now))]
+    due = max([rest.began, *ends]) + ENDED_WITHIN
+    if due > min(rest.ended, now):
+        return []
+    active = [each for each in history.alerts if each.overlaps(due, due)]
+    return [each for each in active if not is_about_the_past(history, each, due)]
+
+
+def _endless_alerts(history, now):
+    for rest in history.rests:
+        for alert in endless_alerts(history, rest, now):
+            text = (
+                f"{alert.name} still fires {ENDED_WITHIN:g} s after the cluster is healthy: {alert.summary}"
+            )
+            yield Violation(Rule.EVERYTHING_ENDS, alert.began, text)
+
+
+def _unnotified_faults(history):
+    for fault in history.faults:
+        if fault.ended < inf and not new_notifications(history, fault.began, fault.ended):
+            text = f"no notification within {fault.ended - fault.began:.0f} s after this fault: {fault.name}"
+            yield Violation(Rule.EVERYTHING_ENDS, fault.began, text)

@@ -1,0 +1,186 @@
+"""Prometheus and Alertmanager with the shipped files, and the record of what they and the sidecars report."""
+
+import os
+import signal
+import subprocess
+import threading
+import time
+from collections import Counter
+from contextlib import ExitStack, suppress
+from datetime import datetime
+from math import inf
+
+import requests
+import yaml
+
+from raft_exporter.demo.monitoring import Monitoring, Watch, alertmanager_example
+from raft_exporter.demo.receiver import Receiver
+from raft_exporter.runtime.errors import DemoError
+from tests.exam.cluster import ENDS_WITH_PARENT
+from tests.exam.history import Alert
+from tests.exam.waiting import require
+from tests.systems.variants import EXAMPLES
+
+_INTERVAL = 2.0
+
+
+class Monitor:
+    """Adds alerts and opinions to the history while the context is open."""
+
+    def __init__(self, cluster, history, timeline):
+        self._cluster, self._history, self._timeline = cluster, history, timeline
+        self._stack, self._stopped = ExitStack(), threading.Event()
+        self._active, self._checks, self._seeds = {}, {}, []
+        self._open, self._read = set(), 0
+        """The alerts that the receiver knows as firing, after so many notifications."""
+        self.names = {}
+        """The server for each id of a member."""
+
+    def __enter__(self):
+        home = self._cluster.home
+        with ExitStack() as stack:
+            self._receiver = stack.enter_context(Receiver())
+            rules = [*self._cluster.exporter, "rules", "--to", str(home / "rules")]
+            subprocess.run(rules, check=True, stdout=subprocess.DEVNULL)
+            watch = Watch({}, alertmanager=alertmanager_example(self._receiver.url))
+            self._programs = Monitoring(home, watch, lambda command: [*ENDS_WITH_PARENT, *command])
+            self._write_job(self._cluster.servers)
+            stack.enter_context(self._programs)
+            self._session = stack.enter_context(requests.Session())
+            self._session.trust_env = False
+            for read in (self._read_alerts, self._read_sidecars):
+                thread = threading.Thread(target=self._repeat, args=(read,), daemon=True)
+                thread.start()
+                stack.callback(thread.join)
+            stack.callback(self._stopped.set)
+            self.until_scraped()
+            self._stack = stack.pop_all()
+        return self
+
+    def __exit__(self, *_):
+        self._stack.close()
+
+    def until_scraped(self):
+        """Wait until Prometheus scrapes the sidecars of all members."""
+        wanted = {f"{self._cluster.sidecars[each.id].url}/metrics" for each in self._cluster.servers}
+
+        def scraped():
+            return {each["scrapeUrl"] for each in self._programs.targets() if each["health"] == "up"}
+
+        require("Prometheus scrapes all sidecars", lambda: wanted <= scraped())
+
+    def keep_a_seed(self, members):
+        """Edit the /sd job only if it names none of these servers. Seeds that are gone stay until then."""
+        if not set(members) & set(self._seeds):
+            self._timeline.say(f"  the seeds of Prometheus become {', '.join(each.name for each in members)}")
+            self._write_job(members)
+            os.kill(self._programs.prometheus.pid, signal.SIGHUP)
+
+    def active(self):
+        """Return the alerts that fire now."""
+        return list(self._active.values())
+
+    def problems(self):
+        """Return the checks that the sidecars of the members report now, also those not yet confirmed."""
+        return {key[0] for each in self._cluster.servers for key in self._checks.get(each.name, ())}
+
+    def pending(self):
+        """Return whether an alert with a receiver waits for its ``for``."""
+        with suppress(requests.RequestException):
+            return bool(self._programs.query('ALERTS{alertstate="pending", severity!="info"}'))
+        return True
+
+    def next_decisive_scrape(self, server, alert):
+        """Return the time of the last scrape of a sidecar before the next evaluation of ``alert``."""
+        groups = self._session.get(f"{self._programs.url}/api/v1/rules", timeout=30).json()["data"]["groups"]
+        group = next(each for each in groups if any(rule["name"] == alert for rule in each["rules"]))
+        for target in self._programs.targets():
+            if target["scrapeUrl"].startswith(self._cluster.sidecars[server.id].url):
+                interval = float(target["scrapeInterval"].removesuffix("s"))
+                evaluated = _time(group["lastEvaluation"])
+                scraped = evaluated - (evaluated - _time(target["lastScrape"])) % interval
+                return time.time() + 1 + (scraped - time.time() - 1) % group["interval"]
+        raise DemoError(f"Prometheus does not scrape the sidecar of {server.name}")
+
+    def _write_job(self, seeds):
+        self._seeds = list(seeds)
+        home, config = self._cluster.home, yaml.safe_load((EXAMPLES / "prometheus.yml").read_text())
+        (job,) = config["scrape_configs"]
+        seed = job["http_sd_configs"][0]
+        job["http_sd_configs"] = [
+            seed | {"url": f"{self._cluster.sidecars[each.id].url}/sd"} for each in seeds
+        ]
+        config["rule_files"] = [f"{home}/rules/*.yml"]
+        alertmanager = self._programs.alertmanager_url.removeprefix("http://")
+        config["alerting"] = {"alertmanagers": [{"static_configs": [{"targets": [alertmanager]}]}]}
+        (home / "prometheus.yml").write_text(yaml.safe_dump(config))
+
+    def _repeat(self, read):
+        while not self._stopped.wait(_INTERVAL):
+            with suppress(requests.RequestException):
+                read()
+
+    def _read_alerts(self):
+        found = self._session.get(f"{self._programs.alertmanager_url}/api/v2/alerts", timeout=10).json()
+        found = {frozenset(each["labels"].items()): each for each in found}
+        self._read_notifications()
+        active = {key: self._active.get(key) or self._begin(each) for key, each in found.items()}
+        for key, alert in active.items():
+            receivers = {each["name"] for each in found[key]["receivers"]}
+            # Alertmanager holds a ticket back for up to five minutes. It counts when it is in that queue.
+            sent = key in self._open or "ticket" in receivers
+            if alert.notified == inf and sent and found[key]["status"]["state"] == "active":
+                alert.description = found[key]["annotations"].get("description", "")
+                alert.notified = time.time()
+                kind = "TICKET" if "ticket" in receivers else "PAGE"
+                self._timeline.say(f"  {kind} {alert.name}: {alert.summary}")
+                self._timeline.note(f"  {alert.description}")
+        for key in self._active.keys() - active.keys():
+            self._active[key].ended = time.time()
+            self._timeline.say(f"  alert ends: {self._active[key].name}")
+        self._active = active
+
+    def _read_notifications(self):
+        for notification in self._receiver.notifications[self._read :]:
+            self._read += 1
+            for alert in notification.alerts:
+                key = frozenset(alert.labels.items())
+                self._open.add(key) if alert.status == "firing" else self._open.discard(key)
+                self._timeline.note(f"{notification.receiver} receives: {alert.name} is {alert.status}")
+
+    def _begin(self, found):
+        labels = found["labels"]
+        alert = Alert(labels["alertname"], _time(found["startsAt"]), severity=labels["severity"])
+        alert.peer, alert.summary = labels.get("peer", ""), found["annotations"].get("summary", "")
+        self._history.alerts.append(alert)
+        self._timeline.note(f"alert begins: {alert.name} {alert.peer}")
+        return alert
+
+    def _read_sidecars(self):
+        online, answers = Counter(), 0
+        for server in self._cluster.servers:
+            sidecar = self._cluster.sidecars.get(server.id)
+            view = sidecar and sidecar.view()
+            if not view or "members" not in view:
+                continue
+            answers += 1
+            for member in view["members"]:
+                with suppress(DemoError):
+                    self.names[member["id"]] = self._cluster.by_address(member["address"])
+                    online[self.names[member["id"]].name] += member["state"] == "online"
+            self._note_checks(server.name, view["health"])
+        healthy = frozenset(name for name, count in online.items() if count > answers / 2)
+        self._history.opinions.append((time.time(), healthy))
+
+    def _note_checks(self, name, health):
+        checks = {(each["check"], each["peer"], "reports"): each for each in health["checks"]}
+        checks |= {(each["check"], each["peer"], "confirms"): each for each in health["confirming"]}
+        before, self._checks[name] = self._checks.get(name, {}), checks
+        for key in checks.keys() - before.keys():
+            self._timeline.note(f"sidecar of {name} {key[2]} {key[0]}: {checks[key]['summary']}")
+        for check, _ in {key[:2] for key in before} - {key[:2] for key in checks}:
+            self._timeline.note(f"sidecar of {name} ends {check}")
+
+
+def _time(text):
+    return datetime.fromisoformat(text).timestamp()

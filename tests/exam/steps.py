@@ -1,0 +1,114 @@
+"""The list of the steps, and their order for a seed."""
+
+from collections import Counter
+from collections.abc import Callable
+from dataclasses import dataclass
+from itertools import zip_longest
+
+from tests.exam import faults, judge, recovery, routine
+from tests.exam.rolling_restart import rolling_restart
+
+
+@dataclass(frozen=True)
+class Kind:
+    """A step, and what the judge and the schedule must know about it."""
+
+    run: Callable
+    routine: bool = False
+    """It must cause no page."""
+    stops: int = 1
+    """How often it can stop the same server."""
+    shrinks: bool = False
+    """The cluster has fewer than five voters for a while."""
+    needs: str = ""
+    """An attribute of the system or of the variant that must be true."""
+
+
+def _leader(fault):
+    return lambda exam: fault(exam, exam.cluster.leader())
+
+
+def _follower(fault):
+    return lambda exam: fault(exam, exam.follower())
+
+
+def _any(fault):
+    return lambda exam: fault(exam, exam.random.choice(exam.cluster.servers))
+
+
+STEPS = {
+    "rolling-restart": Kind(rolling_restart, routine=True, needs="token"),
+    "restart-by-hand": Kind(routine.restart_by_hand, routine=True),
+    "transfer": Kind(routine.transfer, routine=True, stops=0),
+    "grow-and-shrink": Kind(routine.grow_and_shrink, routine=True, stops=0, shrinks=True),
+    "replace-hosts": Kind(routine.replace_hosts, routine=True, stops=0),
+    "wipe-and-rejoin": Kind(routine.wipe_and_rejoin, routine=True),
+    "snapshot-restore": Kind(routine.snapshot_restore, routine=True, stops=0),
+    "snapshot-install": Kind(routine.snapshot_install, routine=True),
+    "new-certificates": Kind(routine.new_certificates, routine=True, stops=0),
+    "new-token": Kind(routine.new_token, routine=True, stops=0, needs="token tokens_expire"),
+    "slow-import": Kind(routine.slow_import, routine=True, stops=0),
+    # Writes are blocked, so a page is right.
+    "cold-start": Kind(routine.cold_start),
+    "tolerance": Kind(lambda exam: exam.use_tolerance()),
+    "follower-killed": Kind(_follower(faults.kill)),
+    "leader-killed": Kind(_leader(faults.kill)),
+    "majority-killed": Kind(faults.kill_majority),
+    "follower-frozen": Kind(_follower(faults.freeze)),
+    "leader-frozen": Kind(_leader(faults.freeze)),
+    "power-off": Kind(_any(faults.power_off)),
+    "link-cut": Kind(faults.cut_link),
+    "follower-isolated": Kind(_follower(faults.isolate)),
+    "leader-isolated": Kind(_leader(faults.isolate)),
+    "raft-ports-cut": Kind(faults.cut_raft),
+    "entries-lost": Kind(_follower(faults.lose_entries)),
+    "api-hangs": Kind(_leader(faults.hang_api)),
+    "follower-disk-hangs": Kind(_follower(faults.hang_disk)),
+    "leader-disk-hangs": Kind(_leader(faults.hang_disk)),
+    "disk-full": Kind(_any(faults.fill_disk)),
+    "audit-log-hangs": Kind(_leader(faults.hang_audit_log), needs="has_audit_log"),
+    "audit-log-full": Kind(_leader(faults.fill_audit_log), needs="has_audit_log"),
+    "leader-sealed": Kind(_leader(faults.seal), needs="has_seal"),
+    "majority-sealed": Kind(recovery.majority_sealed, needs="has_seal"),
+    "sidecar-killed": Kind(_any(faults.kill_sidecar), stops=0),
+    "sidecar-frozen": Kind(_any(faults.freeze_sidecar), stops=0),
+    "token-revoked": Kind(faults.revoke_token, stops=0, needs="token tokens_expire"),
+    "hosts-destroyed": Kind(recovery.hosts_destroyed, shrinks=True),
+    "data-destroyed": Kind(recovery.data_destroyed, shrinks=True),
+    "old-sidecars-stay": Kind(recovery.old_sidecars_stay, stops=2, shrinks=True),
+}
+_RECOVERIES = ("hosts-destroyed", "data-destroyed", "old-sidecars-stay")
+
+
+def possible(system, variant):
+    """Return the names of the steps that a class of servers and a variant allow."""
+    return [
+        name
+        for name, kind in STEPS.items()
+        if all(getattr(system, each, False) or getattr(variant, each, False) for each in kind.needs.split())
+    ]
+
+
+def shuffled(names, random):
+    """Return the steps in a random order. Routine work alternates with faults, and a recovery comes early."""
+    names = random.sample(names, len(names))
+    work = [each for each in names if STEPS[each].routine]
+    others = [each for each in names if not STEPS[each].routine]
+    first_recovery = next(each for each in others if each in _RECOVERIES)
+    others.remove(first_recovery)
+    others.insert(random.randrange(4), first_recovery)
+    return [name for pair in zip_longest(work, others) for name in pair if name]
+
+
+def take_next(names, history, members, now):
+    """Remove and return the first step that lets no member flap. New hosts have not been stopped yet.
+
+    A member that flaps causes a true page for minutes, which would hide the false ones.
+    """
+    recent = Counter(each.name for each in history.absences if each.ended > now - judge.MEMORY)
+    stops = max(recent[member] for member in members)
+    for name in names:
+        if stops + STEPS[name].stops < judge.FLAPS or not STEPS[name].stops:
+            names.remove(name)
+            return name
+    return "replace-hosts"

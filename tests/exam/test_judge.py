@@ -1,0 +1,200 @@
+"""Each rule of the examination passes on a right history, and fails on a wrong one."""
+
+from math import inf
+
+import pytest
+
+from tests.exam.history import Alert, History, Promise, Readback, Rule, Span, Step, Write
+from tests.exam.judge import violations
+
+SERVERS = ("n1", "n2", "n3")
+END = 1500
+NO_WRITES = "The cluster has lost its quorum. No writes are possible."
+
+
+def history(*failures, routine=False, tolerance=1, **records):
+    """Return two writes per second through each server. ``failures`` are (servers, began, ended)."""
+
+    def works(server, time):
+        return not any(server in servers and began <= time < ended for servers, began, ended in failures)
+
+    writes = [
+        Write(server, tick / 2, tick / 2 + 0.1, acknowledged=works(server, tick / 2))
+        for tick in range(2 * END)
+        for server in SERVERS
+    ]
+    step = Step("step", 50, 200, routine=routine, tolerance=tolerance)
+    return History(writes=writes, steps=[step], **records)
+
+
+def page(name, began, ended=inf, summary=""):
+    return Alert(name, began, ended, severity="critical", summary=summary, notified=began + 1)
+
+
+def ticket(name, began, ended=inf, summary=""):
+    return Alert(name, began, ended, summary=summary, notified=began + 1)
+
+
+def broken(history, now=END):
+    return [each.rule for each in violations(history, now)]
+
+
+def test_a_quiet_history_breaks_no_rule():
+    assert broken(history()) == []
+
+
+@pytest.mark.parametrize(
+    ("failures", "routine", "right"),
+    [
+        pytest.param([(SERVERS, 100, 130)], False, True, id="writes are blocked"),
+        pytest.param([(SERVERS, 100, 105)], False, True, id="writes were blocked just before"),
+        pytest.param([], False, False, id="writes work"),
+        pytest.param([(("n1", "n2"), 100, 130)], False, False, id="one server accepts writes"),
+        pytest.param([(SERVERS, 10, 40)], False, False, id="writes were blocked long before"),
+        pytest.param([(SERVERS, 125, 160)], False, False, id="writes are blocked only later"),
+        pytest.param([(SERVERS, 100, 105)], True, False, id="an election in routine work"),
+        pytest.param([(SERVERS, 100, 130)], True, True, id="an outage in routine work"),
+    ],
+)
+def test_a_page_about_writes_needs_blocked_writes(failures, routine, right):
+    alerts = [page("RaftQuorumLost", 120, summary=NO_WRITES)]
+    assert broken(history(*failures, routine=routine, alerts=alerts)) == (
+        [] if right else [Rule.NO_FALSE_PAGE]
+    )
+
+
+def test_a_ticket_about_writes_needs_blocked_writes_too():
+    assert broken(history(alerts=[ticket("RaftCommitStalled", 120, summary=NO_WRITES)])) == [
+        Rule.NO_FALSE_PAGE
+    ]
+    assert broken(history(alerts=[ticket("RaftCommitSlow", 120)])) == []
+
+
+def test_an_inhibited_alert_is_no_page():
+    assert broken(history(alerts=[Alert("RaftNoLeader", 120, severity="critical")])) == []
+
+
+def test_a_split_brain_is_false_also_while_writes_are_blocked():
+    assert broken(history((SERVERS, 100, 130), alerts=[page("RaftSplitBrain", 120)])) == [Rule.NO_FALSE_PAGE]
+
+
+@pytest.mark.parametrize(
+    ("failures", "absences", "tolerance", "right"),
+    [
+        pytest.param([], [Span("n2", 100, 116)], 1, True, id="away for 16 s"),
+        pytest.param([], [Span("n2", 100, 110)], 1, False, id="away for 10 s"),
+        pytest.param([(("n2",), 105, 117)], [Span("n2", 100, 110)], 1, True, id="slow to serve"),
+        pytest.param([], [Span("n2", 90, 100), Span("n3", 101, 111)], 1, False, id="one after the other"),
+        pytest.param([], [Span("n2", 100, 140)], 2, False, id="one of five"),
+        pytest.param([], [Span("n2", 100, 140), Span("n3", 100, 140)], 2, True, id="two of five"),
+    ],
+)
+def test_quorum_at_risk_needs_voters_that_are_away_for_long(failures, absences, tolerance, right):
+    found = history(*failures, absences=absences, tolerance=tolerance, alerts=[page("RaftQuorumAtRisk", 120)])
+    assert broken(found) == ([] if right else [Rule.NO_FALSE_PAGE])
+
+
+@pytest.mark.parametrize(("stops", "right"), [(4, True), (3, False)])
+def test_quorum_at_risk_is_right_for_a_member_that_flaps(stops, right):
+    absences = [Span("n2", 100 * number, 100 * number + 5) for number in range(1, stops + 1)]
+    alerts = [ticket("RaftPeerFlapping", 410), page("RaftQuorumAtRisk", 410)]
+    assert broken(history(absences=absences, alerts=alerts)) == ([] if right else [Rule.NO_FALSE_PAGE])
+
+
+@pytest.mark.parametrize(
+    ("ended", "online", "alerts", "right"),
+    [
+        pytest.param(140, SERVERS, [], False, id="no notification"),
+        pytest.param(140, SERVERS, [ticket("RaftDiskFull", 135)], True, id="a notification"),
+        pytest.param(140, SERVERS, [ticket("RaftDiskFull", 195)], False, id="too late"),
+        pytest.param(140, SERVERS, [ticket("RaftDiskFull", 10)], False, id="of an earlier fault"),
+        pytest.param(140, SERVERS, [ticket("RaftLeaderChurn", 135)], False, id="about the past"),
+        pytest.param(140, ("n1", "n3"), [], True, id="the server is not called healthy"),
+        pytest.param(125, SERVERS, [], True, id="shorter than 30 s"),
+    ],
+)
+def test_failing_writes_through_a_healthy_server_need_a_notification(ended, online, alerts, right):
+    opinions = [(time, frozenset(online)) for time in range(0, END, 2)]
+    found = history((("n2",), 100, ended), opinions=opinions, alerts=alerts)
+    assert broken(found) == ([] if right else [Rule.NO_SILENT_OUTAGE])
+    assert broken(found, now=150) == []
+
+
+@pytest.mark.parametrize("rule", [Rule.TOLERANCE_IS_TRUE, Rule.SAFE_IS_SAFE, Rule.ADVICE_WORKS])
+def test_writes_must_resume_after_a_promise(rule):
+    promises = [Promise("stop n2", 100, rule=rule, limit=20)]
+    assert broken(history((SERVERS, 100, 110), promises=promises)) == []
+    assert broken(history((SERVERS, 100, 130), promises=promises)) == [rule]
+
+
+def test_a_pause_of_the_machine_breaks_no_promise():
+    writes = [Write("n1", 100, 160), Write("n1", 161, 162, acknowledged=True)]
+    assert broken(History(writes=writes, promises=[Promise("stop n2", 100, limit=20)])) == []
+
+
+@pytest.mark.parametrize(
+    ("refusal", "failures", "absences", "right"),
+    [
+        pytest.param((100, 115), [], [], False, id="healthy"),
+        pytest.param((100, 110), [], [], True, id="a yes after 10 s"),
+        pytest.param((100, 115), [(("n2",), 105, 106)], [], True, id="a write fails"),
+        pytest.param((100, 115), [], [Span("n2", 60)], True, id="a server is impaired"),
+        pytest.param((100, 125), [], [Span("n2", 90, 99)], True, id="a server catches up"),
+        pytest.param((100, 140), [], [Span("n2", 90, 99)], False, id="a server has long caught up"),
+    ],
+)
+def test_a_healthy_cluster_must_get_a_yes(refusal, failures, absences, right):
+    found = history(*failures, refusals=[Span("no", *refusal)], absences=absences)
+    assert broken(found) == ([] if right else [Rule.SAFE_IS_SAFE])
+
+
+@pytest.mark.parametrize(
+    ("values", "announced", "right"),
+    [
+        ({"a": 1, "b": 2}, 0, True),
+        ({"a": 9, "b": 2}, 0, True),
+        ({"a": 1, "b": 1}, 0, False),
+        ({"a": 1}, 1, True),
+        ({}, 1, False),
+        ({}, inf, True),
+    ],
+)
+def test_only_announced_writes_may_be_lost(values, announced, right):
+    writes = [Write("n1", 1, 2, True, "a", 1), Write("n1", 2, 3, True, "b", 2)]
+    found = history(readbacks=[Readback(100, writes, values, announced)])
+    assert broken(found) == ([] if right else [Rule.ADVICE_WORKS])
+
+
+def test_an_advice_must_be_possible_to_follow():
+    assert broken(history(bad_advice=[Span("no file", 100)])) == [Rule.ADVICE_WORKS]
+
+
+@pytest.mark.parametrize(
+    ("alert", "rest", "failures", "right"),
+    [
+        pytest.param(ticket("RaftPeerOffline", 120, 400), (200, 600), [], True, id="it ends"),
+        pytest.param(ticket("RaftPeerOffline", 120), (200, 600), [], False, id="it stays"),
+        pytest.param(ticket("RaftPeerOffline", 120), (200, 300), [], True, id="the next step begins"),
+        pytest.param(
+            ticket("RaftPeerOffline", 120), (200, 600), [(("n2",), 390, 420)], True, id="new trouble"
+        ),
+        pytest.param(ticket("RaftLeaderChurn", 120), (200, 600), [], True, id="recent elections"),
+        pytest.param(ticket("RaftLeaderChurn", 120), (1200, END), [], False, id="old elections"),
+    ],
+)
+def test_alerts_must_end_in_a_healthy_cluster(alert, rest, failures, right):
+    found = history(*failures, alerts=[alert], rests=[Span("rest", *rest)])
+    assert broken(found) == ([] if right else [Rule.EVERYTHING_ENDS])
+
+
+@pytest.mark.parametrize(
+    ("alert", "right"),
+    [
+        pytest.param(ticket("RaftPeerOffline", 120), True, id="notified"),
+        pytest.param(Alert("RaftPeerOffline", 120), False, id="inhibited"),
+        pytest.param(ticket("RaftPeerOffline", 20), False, id="of an earlier fault"),
+    ],
+)
+def test_each_fault_must_notify_again(alert, right):
+    found = history(alerts=[alert], faults=[Span("kill n2", 100, 250)])
+    assert broken(found) == ([] if right else [Rule.EVERYTHING_ENDS])

@@ -1,0 +1,47 @@
+"""The order of the steps, and the script that the examination takes from the docs."""
+
+import random
+import re
+from pathlib import Path
+
+from tests.exam.cluster import VARIANTS
+from tests.exam.history import History, Span
+from tests.exam.rolling_restart import script
+from tests.exam.steps import STEPS, possible, shuffled, take_next
+from tests.systems.cluster import SYSTEMS
+
+
+def order(seed):
+    return shuffled(list(STEPS), random.Random(seed))
+
+
+def test_a_seed_orders_all_steps_in_its_own_way():
+    assert sorted(order(1)) == sorted(STEPS)
+    assert order(1) == order(1) != order(2)
+
+
+def test_a_step_needs_its_system_and_variant():
+    vault, nomad = SYSTEMS["vault"], SYSTEMS["nomad"]
+    assert possible(vault, VARIANTS["example"]) == list(STEPS)
+    assert "new-token" in possible(nomad, VARIANTS["example"])
+    assert not {"new-token", "leader-sealed"} & set(possible(nomad, VARIANTS["no-token"]))
+
+
+def test_no_member_is_stopped_four_times_in_15_minutes():
+    history = History(absences=[Span("n1", time, time + 10) for time in (100, 200, 300)])
+    left = ["power-off", "transfer"]
+    assert take_next(left, history, ["n1", "n2"], now=400) == "transfer"
+    assert take_next(left, history, ["n1", "n2"], now=400) == "replace-hosts"
+    assert take_next(left, history, ["n1", "n2"], now=1100) == "power-off"
+
+
+def test_the_script_of_the_docs_gets_the_hosts():
+    text = script(["10.0.0.1", "10.0.0.2"])
+    assert 'remaining="10.0.0.1 10.0.0.2"\n' in text
+    assert "safe-to-restart --next" in text
+    assert "```" not in text
+
+
+def test_the_docs_name_every_step():
+    page = (Path(__file__).parents[2] / "docs" / "development" / "examination.md").read_text()
+    assert set(STEPS) - set(re.findall(r"`([a-z-]+)`", page)) == set()
