@@ -60,6 +60,8 @@ class Entry(Struct, frozen=True, omit_defaults=True):
     """The member is the new leader. The kind is ``state``, because released clients refuse unknown kinds."""
     leaderless_for: float | None = None
     """For how many seconds before that this node had no leader that worked."""
+    replaced_by: str | None = None
+    """The health check that replaced a cleared one. The problem is not solved then."""
 
 
 class EventLog:

@@ -175,6 +175,7 @@ async def test_an_override_is_set_listed_and_cleared(client):
         "expires_at": WALL + 60,
         "expires_in_seconds": 60.0,
         "node": "n1",
+        "until_online": False,
     }
     assert await client.set(for_seconds=60, reason=" disk swap ") == (
         200,
