@@ -67,14 +67,15 @@ class Run:
         self.judge(step.ended)
 
     def judge(self, now):
-        known = {(each.rule, each.began) for each in self.violations}
-        for violation in judge.violations(self.history, now):
-            if (violation.rule, violation.began) not in known:
-                self.violations.append(violation)
-                lines = self.timeline.since(self.history.step_at(violation.began).began)
-                self.timeline.say(f'VIOLATION of "{violation.rule}": {violation.text}')
-                click.echo("".join(f"    | {line}\n" for line in "\n".join(lines).splitlines()), nl=False)
-                self.timeline.say(f"repeat it with: {self.command()}")
+        new = [each for each in judge.violations(self.history, now) if each not in self.violations]
+        if not new:
+            return
+        self.violations += new
+        lines = self.timeline.since(self.history.step_at(min(each.began for each in new)).began)
+        for violation in new:
+            self.timeline.say(f'VIOLATION of "{violation.rule}": {violation.text}')
+        click.echo("".join(f"    | {line}\n" for line in "\n".join(lines).splitlines()), nl=False)
+        self.timeline.say(f"repeat it with: {self.command()}")
 
     def fail(self, error):
         """Report that the examination could not do something. This is no verdict about raft-exporter."""
@@ -116,7 +117,8 @@ def _examine(run, home, chosen, seconds):
     with ExitStack() as stack:
         network = stack.enter_context(Bridge(shutil.which("ip"), home))
         enter(network.outside)
-        cluster = SecuredCluster(options["SYSTEM"], VARIANTS[options["VARIANT"]], home, network, exporter)
+        system, variant = options["SYSTEM"], VARIANTS[options["VARIANT"]]
+        cluster = SecuredCluster(system, variant, home, network=network, exporter=exporter, timeline=timeline)
         stack.enter_context(cluster)
         writer = stack.enter_context(closing(Writer(history, timeline)))
         for server in cluster.servers:

@@ -3,6 +3,8 @@
 import ctypes
 import os
 import subprocess
+import time
+from functools import partial
 from pathlib import Path
 
 import requests
@@ -78,8 +80,8 @@ class Sidecar(Process):
 class SecuredCluster(SystemCluster):
     """``servers`` are the members, ``nodes`` also has former ones. ``exporter`` is the examined command."""
 
-    def __init__(self, system, variant, home, network, exporter):
-        self.network, self.exporter = network, exporter
+    def __init__(self, system, variant, home, *, network, exporter, timeline):
+        self.network, self.exporter, self._timeline = network, exporter, timeline
         self.certificates = Certificates(home)
         super().__init__(system, variant, home)
 
@@ -95,10 +97,18 @@ class SecuredCluster(SystemCluster):
 
     def until_healthy(self):
         """Wait until all servers are voters, and have applied what the leader has. DemoError if not."""
-        require("a healthy cluster", self._healthy)
+        require("a healthy cluster", lambda: self.supervise() or self._healthy())
         index = require("the index of the leader", lambda: self.leader().applied_index())
         for server in self.servers:
             require(f"{server.name} catches up", lambda server=server: server.applied_index() >= index)
+
+    def supervise(self):
+        """Start the members that have ended by themselves, as a service manager does."""
+        for server in self.servers:
+            if not server.running:
+                self._timeline.say(f"  {server.name} has ended by itself, and starts again")
+                time.sleep(1)
+                server.restart()
 
     def add(self):
         """Start a server and its sidecar on a new host. It is not a voter yet."""
@@ -136,9 +146,14 @@ class SecuredCluster(SystemCluster):
 
     def unseal(self, servers):
         """Unseal those of the servers that are sealed, if the system has a seal."""
-        for server in servers:
-            if self.kind.has_seal:
-                require(f"{server.name} is unsealed", lambda server=server: server.unseal() is None)
+
+        def unsealed(server):
+            if not server.running:  # a killed process ends only when its disk works again
+                server.start()
+            return server.call("PUT", "/v1/sys/unseal", {"key": server.unseal_key})["sealed"] is False
+
+        for server in servers if self.kind.has_seal else ():
+            require(f"{server.name} is unsealed", partial(unsealed, server), interval=0.3)
 
     def token(self):
         """Return the token of the sidecars."""

@@ -58,13 +58,14 @@ class Examination:
             for span in spans:
                 span.ended = time.time()
 
-    def expect_writes(self, rule, what, limit=None):
+    def expect_writes(self, rule, what, limit=None, meanwhile=lambda: None):
         """Wait until writes resume, by default for one election. Return whether they do."""
         limit = limit or self.election_limit
         promise = Promise(what, time.time(), rule=rule, limit=limit)
         self.history.promises.append(promise)
 
         def decided():
+            meanwhile()
             resumed, failing = self.history.wait_for_write(promise.began)
             return resumed or failing > limit
 
@@ -72,11 +73,15 @@ class Examination:
         return self.history.wait_for_write(promise.began)[0]
 
     def is_safe(self, server, seconds=judge.YES_WITHIN):
-        """Ask ``safe-to-restart`` on a random host, and record a refusal."""
+        """Ask ``safe-to-restart`` on a random host."""
         asked = self.random.choice(
             [each for each in self.working() if self.cluster.sidecars[each.id].running]
         )
-        result = self.command(asked, "safe-to-restart", server.host, "--wait", f"{seconds:g}s")
+        return self.asks(asked, "safe-to-restart", server.host, "--wait", f"{seconds:g}s", seconds=seconds)
+
+    def asks(self, server, *arguments, seconds):
+        """Run a command that waits so many seconds for a safe restart, and record a refusal."""
+        result = self.command(server, *arguments)
         reasons = " ".join((result.stdout or result.stderr).split())
         # Without a token, no source reports the logs. Then "no" is right, if it gives this reason.
         if result.returncode and (self.cluster.variant.token or "can't see the log" not in reasons):

@@ -87,6 +87,8 @@ class History:
     readbacks: list[Readback] = field(default_factory=list)
     absences: list[Span] = field(default_factory=list)
     """The times in which the examination stopped or impaired a server."""
+    maintenances: list[Span] = field(default_factory=list)
+    """The times in which a server may be away without a page."""
     faults: list[Span] = field(default_factory=list)
     """The faults that must cause a notification."""
     refusals: list[Span] = field(default_factory=list)

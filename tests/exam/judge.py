@@ -100,9 +100,10 @@ def _false_pages(history, now):
         longest = max((_seconds_before(each, alert) for each in blocked), default=0.0)
         if alert.name == _AT_RISK:
             missing = {each.name for each in away if _seconds_before(each, alert) >= GRACE}
+            missing -= {each.name for each in history.maintenances if each.overlaps(alert.began, alert.began)}
             if len(missing) >= step.tolerance or is_about_the_past(history, alert, alert.began):
                 continue
-            why = f"{len(missing)} servers were away for {GRACE:g} s, and {step.tolerance} may fail"
+            why = f"only {len(missing)} servers were away for {GRACE:g} s without a maintenance"
         elif alert.name == "RaftSplitBrain":
             why = "the examination runs one cluster"
         elif longest < BLOCKED:

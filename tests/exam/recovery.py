@@ -117,7 +117,8 @@ def _execute_plan(exam, survivors):
         server.start()
     if plan.unseals:
         exam.cluster.unseal(survivors)
-    if not exam.expect_writes(Rule.ADVICE_WORKS, "the operator followed recovery-plan", faults.ADVICE_WITHIN):
+    what = "the operator followed recovery-plan"
+    if not exam.expect_writes(Rule.ADVICE_WORKS, what, faults.ADVICE_WITHIN, exam.cluster.supervise):
         raise UnrecoveredError
     return plan
 

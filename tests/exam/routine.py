@@ -9,8 +9,8 @@ from contextlib import ExitStack, contextmanager, suppress
 from raft_exporter.runtime.errors import DemoError
 from tests.exam.cluster import number_of
 from tests.exam.examination import names
-from tests.exam.history import Rule
-from tests.exam.judge import CATCH_UP
+from tests.exam.history import Rule, Span
+from tests.exam.judge import ALERT_DELAY, CATCH_UP, GRACE
 from tests.exam.waiting import require, within
 from tests.exam.writer import fill, importing
 from tests.systems.openbao import AUDIT_LOG
@@ -19,6 +19,10 @@ from tests.systems.server import SNAPSHOT_INTERVAL, SNAPSHOT_THRESHOLD, TRAILING
 _LARGE = 50_000
 """Bytes of a large value. Nomad allows 64 KiB."""
 _IMPORT_SECONDS = 40
+_CACHED_LOGS = 512
+"""A leader still sends so many entries from its memory after it has deleted them."""
+_INSTALL_GRACE = 90.0
+"""Seconds for which a server that is back can catch up without a page."""
 
 
 def restart_by_hand(exam):
@@ -120,8 +124,7 @@ def snapshot_install(exam):
         with cluster.network.slow(number_of(server), server.raft_port, 240):
             exam.say(f"the link to {server.name} is slow, and it falls behind the log of the leader")
             fill(leader, "large", 20, _LARGE)
-            fill(leader, "small", TRAILING_LOGS + SNAPSHOT_THRESHOLD, 10)
-            time.sleep(2 * SNAPSHOT_INTERVAL)
+            _outrun_log(leader)
             server.kill()
             exam.start(server)
             time.sleep(20)
@@ -132,8 +135,43 @@ def snapshot_install(exam):
                 exam.use_tolerance()
         exam.say("the link is fast again")
         cluster.until_healthy()
-    if b"installed remote snapshot" not in server.log.read_bytes()[logged:].lower():
-        exam.say(f"{server.name} has caught up without a snapshot")
+    _say_if_installed(exam, server, logged)
+
+
+def maintenance(exam):
+    """Stop a follower for long, with ``maintenance start``. It then installs a snapshot for half a minute."""
+    cluster, leader, server = exam.cluster, exam.cluster.leader(), exam.follower()
+    fill(leader, "large", 80, _LARGE)
+    logged = server.log.stat().st_size
+    arguments = "maintenance", "start", "--wait", "60s", "--for", "10m", "--author", "examination"
+    if not exam.asks(server, *arguments, seconds=60):
+        return
+    announced = Span(server.name, time.time())
+    exam.history.maintenances.append(announced)
+    try:
+        with exam.away(server):
+            exam.stop(server, allowed=True)
+            _outrun_log(leader)
+            time.sleep(GRACE)
+            with cluster.network.slow(number_of(server), server.raft_port, 1000):
+                announced.ended = time.time() + _INSTALL_GRACE
+                exam.start(server)
+                time.sleep(35)
+            cluster.until_healthy()
+    finally:
+        announced.ended = min(announced.ended, time.time() + ALERT_DELAY)
+    _say_if_installed(exam, server, logged)
+
+
+def _outrun_log(leader):
+    """Write more entries than the leader keeps, and wait until it has deleted the first ones."""
+    fill(leader, "small", max(TRAILING_LOGS, _CACHED_LOGS) + SNAPSHOT_THRESHOLD, 10)
+    time.sleep(2 * SNAPSHOT_INTERVAL)
+
+
+def _say_if_installed(exam, server, logged):
+    installed = b"installed remote snapshot" in server.log.read_bytes()[logged:].lower()
+    exam.say(f"{server.name} has caught up {'with' if installed else 'without'} a snapshot")
 
 
 def new_certificates(exam):

@@ -45,6 +45,7 @@ STEPS = {
     "wipe-and-rejoin": Kind(routine.wipe_and_rejoin, routine=True),
     "snapshot-restore": Kind(routine.snapshot_restore, routine=True, stops=0),
     "snapshot-install": Kind(routine.snapshot_install, routine=True),
+    "maintenance": Kind(routine.maintenance, routine=True, needs="token"),
     "new-certificates": Kind(routine.new_certificates, routine=True, stops=0),
     "new-token": Kind(routine.new_token, routine=True, stops=0, needs="token tokens_expire"),
     "slow-import": Kind(routine.slow_import, routine=True, stops=0),

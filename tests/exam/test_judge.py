@@ -94,6 +94,13 @@ def test_quorum_at_risk_needs_voters_that_are_away_for_long(failures, absences, 
     assert broken(found) == ([] if right else [Rule.NO_FALSE_PAGE])
 
 
+@pytest.mark.parametrize(("ended", "right"), [(110, True), (140, False)])
+def test_quorum_at_risk_is_false_during_a_maintenance(ended, right):
+    found = history(absences=[Span("n2", 60, 140)], maintenances=[Span("n2", 60, ended)])
+    found.alerts.append(page("RaftQuorumAtRisk", 120))
+    assert broken(found) == ([] if right else [Rule.NO_FALSE_PAGE])
+
+
 @pytest.mark.parametrize(("stops", "right"), [(4, True), (3, False)])
 def test_quorum_at_risk_is_right_for_a_member_that_flaps(stops, right):
     absences = [Span("n2", 100 * number, 100 * number + 5) for number in range(1, stops + 1)]
