@@ -141,7 +141,8 @@ def _broken_promises(history):
 def _undisturbed(history, span, after):
     """Return the longest part of a span in which every server had worked for ``after`` seconds."""
     longest, began = Span(span.name, span.began, span.began), span.began
-    disturbances = [each for each in _away(history, span.ended) if each.began < span.ended]
+    # A failure begins with the last acknowledged write, so one that follows the span seems to begin in it.
+    disturbances = [each for each in _away(history, span.ended) if each.began < span.ended - 1]
     for each in [*sorted(disturbances, key=lambda each: each.began), Span("", span.ended)]:
         if each.began - began > longest.ended - longest.began:
             longest = Span(span.name, began, each.began)
@@ -169,10 +170,11 @@ def endless_alerts(history, rest, now):
     """Return the alerts that outlast the time limit in a rest."""
     if min(rest.ended, now) - rest.began < ENDED_WITHIN:
         return []
-    # An alert needs a server that is away for some time. A single failed write does not excuse it.
-    failures = [each for each in history.failures() if each.ended - each.began >= GRACE / 3]
-    ends = [each.ended for each in failures if each.overlaps(rest.began, min(rest.ended, now))]
-    due = max([rest.began, *ends]) + ENDED_WITHIN
+    due = rest.began + ENDED_WITHIN
+    for failure in sorted(history.failures(), key=lambda each: each.began):
+        # A server that fails for some seconds can renew an alert. A single failed write does not.
+        if min(failure.ended, due) - failure.began >= GRACE / 3:
+            due = max(due, failure.ended + ENDED_WITHIN)
     if due > min(rest.ended, now):
         return []
     active = [each for each in history.alerts if each.overlaps(due, due)]

@@ -143,6 +143,7 @@ def test_a_pause_of_the_machine_breaks_no_promise():
     ("refusal", "failures", "absences", "right"),
     [
         pytest.param((100, 115), [], [], False, id="healthy"),
+        pytest.param((100, 115), [(("n2",), 115, 125)], [], False, id="a server stops afterwards"),
         pytest.param((100, 110), [], [], True, id="a yes after 10 s"),
         pytest.param((100, 115), [(("n2",), 105, 106)], [], True, id="a write fails"),
         pytest.param((100, 115), [], [Span("n2", 60)], True, id="a server is impaired"),
@@ -184,6 +185,9 @@ def test_an_advice_must_be_possible_to_follow():
         pytest.param(ticket("RaftPeerOffline", 120), (200, 300), [], True, id="the next step begins"),
         pytest.param(
             ticket("RaftPeerOffline", 120), (200, 600), [(("n2",), 390, 420)], True, id="new trouble"
+        ),
+        pytest.param(
+            ticket("RaftQuorumLost", 120), (200, 470), [(("n2",), 470, 500)], False, id="next fault"
         ),
         pytest.param(ticket("RaftLeaderChurn", 120), (200, 600), [], True, id="recent elections"),
         pytest.param(ticket("RaftLeaderChurn", 120), (1200, END), [], False, id="old elections"),
