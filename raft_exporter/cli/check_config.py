@@ -5,13 +5,18 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from typing import TypeVar
 
 import click
+from msgspec import Struct
+from msgspec.structs import replace
 
 from raft_exporter import config as configuration
 from raft_exporter.cli.flags import TOKEN, variables_without_effect
 from raft_exporter.config import Config, web_file
-from raft_exporter.config.schema import TlsConfig
+from raft_exporter.config.schema import FILE, TlsConfig
+from raft_exporter.config.strict_yaml import fields_of, unwrap
+from raft_exporter.config.types import one_line
 from raft_exporter.runtime.errors import ConfigError, RaftExporterError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.node_api.client import TokenFile
@@ -20,28 +25,56 @@ from raft_exporter.sources.sidecars.trust import ReportTrust
 from raft_exporter.sources.tls import tls_context
 from raft_exporter.web.access import token_from
 
+_S = TypeVar("_S", bound=Struct)
+
 
 @click.command("check-config", epilog="Example: raft-exporter check-config raft-exporter.yml")
 @click.argument("path", type=click.Path(path_type=Path))
-def check_config(path: Path) -> None:
+@click.option("--syntax-only", is_flag=True, help="Do not check the files that it names.")
+def check_config(path: Path, *, syntax_only: bool) -> None:
     """Check a configuration file.
 
-    Also checks the files that it names: the web configuration file, tokens, certificates and keys. Run it on
-    the host of the sidecar. Prints one line per error. The exit code is 2 if there are errors.
+    Also checks the files that it names: the web configuration file, tokens, certificates and keys. If the
+    folder of such a file does not exist, as on a build host, that is only a warning. Prints one line per
+    error. The exit code is 2 if there are errors.
     """
     for warning in variables_without_effect(os.environ):
         _warn(warning)
     config = configuration.load(path, _warn)
-    folder = Path(config.store.path or "/").parent
-    if not folder.is_dir():
-        _warn(f"{path}: store.path: the folder {folder} does not exist")
-    if faults := list(_faults(config, str(path))):
+    if not syntax_only and (faults := list(_faults(_on_this_host(config, f"{path}: "), str(path)))):
         raise ConfigError(faults)
     click.echo(f"{path}: ok")
 
 
 def _warn(text: str) -> None:
     click.echo(f"warning: {text}", err=True)
+
+
+def _on_this_host(section: _S, place: str) -> _S:
+    """Return a section without the files whose folder does not exist, and warn about each."""
+    changes: dict[str, object] = {}
+    for field in fields_of(type(section)):
+        value = getattr(section, field.name)
+        if isinstance(value, Struct):
+            changes[field.name] = _on_this_host(value, f"{place}{field.name}.")
+        elif isinstance(value, str) and value != field.default and FILE in unwrap(field.type)[1]:
+            folder = Path(value).parent
+            # A relative path can be a secret in the place of its file.
+            if folder.is_absolute() and _is_missing(folder):
+                _warn(one_line(f"{place}{field.name}: the folder {folder} does not exist"))
+                changes[field.name] = None
+    if changes.keys() & {"cert_file", "key_file"}:
+        changes |= {"cert_file": None, "key_file": None}  # one can't be checked without the other
+    return replace(section, **changes)
+
+
+def _is_missing(folder: Path) -> bool:
+    """Return whether a folder does not exist. One that this user may not open is not missing."""
+    try:
+        folder.stat()
+    except OSError as error:
+        return isinstance(error, FileNotFoundError)
+    return False
 
 
 def _faults(config: Config, source: str) -> Iterator[str]:

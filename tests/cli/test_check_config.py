@@ -15,16 +15,16 @@ def path(tmp_path):
 @pytest.mark.parametrize(
     ("text", "fault"),
     [
-        ("web: {token_file: /no/token}", "web.token_file: /no/token: "),
-        ("reports: {token_file: /no/secret}", "reports.token_file: /no/secret: "),
-        ("reports: {tls: {ca_file: /no/ca}}", "reports.tls: TLS files: No such file or directory: /no/ca"),
-        ("probe: {tls: {cert_file: /no/cert}}", "probe.tls: TLS files: No such file or directory: /no/cert"),
+        ("web: {token_file: /no-token}", "web.token_file: /no-token: "),
+        ("reports: {token_file: /no-secret}", "reports.token_file: /no-secret: "),
+        ("reports: {tls: {ca_file: /no-ca}}", "reports.tls: TLS files: No such file or directory: /no-ca"),
+        ("probe: {tls: {cert_file: /no-cert}}", "probe.tls: TLS files: No such file or directory: /no-cert"),
         (
-            "node: {api: {url: 'https://a:1', tls: {cert_file: ca.pem, key_file: /no/key}}}",
-            "node.api.tls: TLS files: No such file or directory: /no/key",
+            "node: {api: {url: 'https://a:1', tls: {cert_file: ca.pem, key_file: /no-key}}}",
+            "node.api.tls: TLS files: No such file or directory: /no-key",
         ),
-        ("node: {api: {token_file: /no/token}}", "node.api.token_file: /no/token: "),
-        ("alertmanager: {token_file: /no/token}", "alertmanager.token_file: /no/token: "),
+        ("node: {api: {token_file: /no-token}}", "node.api.token_file: /no-token: "),
+        ("alertmanager: {token_file: /no-token}", "alertmanager.token_file: /no-token: "),
         (
             "alertmanager: {tls: {cert_file: empty}}",
             "alertmanager.tls: TLS files: expected a certificate and its key as PEM: ",
@@ -71,7 +71,7 @@ def test_the_web_configuration_file_is_checked(tmp_path, path):
 
 
 def test_a_valid_file_is_accepted_and_a_token_in_the_environment_replaces_its_file(path):
-    path.write_text("{node: {raft: 127.0.0.1:7000}, web: {token_file: /no/token}}")
+    path.write_text("{node: {raft: 127.0.0.1:7000}, web: {token_file: /no-token}}")
     assert printed("check-config", path, RAFT_EXPORTER_TOKEN="a-token-of-16-cs") == f"{path}: ok\n"
 
 
@@ -84,3 +84,35 @@ def test_settings_without_effect_are_warnings(path):
         f"warning: {path}: store.evidence_age has no effect: evidence stays in memory for 15 minutes",
         f"warning: {path}: store.path: the folder /no does not exist",
     ]
+
+
+@pytest.mark.parametrize(
+    ("text", "key"),
+    [
+        ("node: {api: {token_file: /no/token}}", "node.api.token_file"),
+        ("web: {config_file: /no/web.yml}", "web.config_file"),
+        ("reports: {tls: {ca_file: /no/ca}}", "reports.tls.ca_file"),
+        ("probe: {tls: {cert_file: c.yml, key_file: /no/key}}", "probe.tls.key_file"),
+    ],
+)
+def test_a_file_whose_folder_is_missing_is_a_warning(path, text, key):
+    path.write_text(text)
+    result = run("check-config", path)
+    assert (result.exit_code, result.stderr) == (
+        0,
+        f"warning: {path}: {key}: the folder /no does not exist\n",
+    )
+
+
+def test_a_missing_folder_does_not_hide_the_error_of_another_file(path):
+    path.write_text("probe: {tls: {ca_file: /no-ca, cert_file: /no/cert}}")
+    result = run("check-config", path)
+    assert result.exit_code == 2
+    assert result.stderr.endswith("No such file or directory: /no-ca\n")
+
+
+def test_syntax_only_reads_no_other_file(path):
+    path.write_text("{web: {token_file: /no-token}, store: {path: /no/db}}")
+    assert printed("check-config", "--syntax-only", path) == f"{path}: ok\n"
+    path.write_text("web: {token: x}")
+    assert "web.token" in failure("check-config", "--syntax-only", path, code=2)
