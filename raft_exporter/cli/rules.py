@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import re
 import textwrap
+from contextlib import suppress
 from pathlib import Path
 from typing import Final, Literal, TypeAlias, get_args
 
 import click
 
 from raft_exporter.cli.kubernetes import check_format, metadata_options, resource_head
-from raft_exporter.runtime.packaged_files import rule_texts, write_out
+from raft_exporter.runtime.packaged_files import EARLIER_RULE_FILE, RULE_FILES, rule_texts, write_out
 
 Format: TypeAlias = Literal["prometheus", "kubernetes"]
 Target: TypeAlias = Literal["prometheus", "victoriametrics"]
@@ -45,16 +46,27 @@ _KEEP_FIRING_FOR: Final = re.compile(r"^ +keep_firing_for: .*\n", re.MULTILINE)
     show_default=True,
     help='Use "victoriametrics" for vmalert before 1.92, which does not support keep_firing_for.',
 )
+@click.option(
+    "--earlier-series",
+    is_flag=True,
+    help="Add the recorded series of the first release. It is the default if the rules in DIR record them.",
+)
 @metadata_options
 def rules(
-    to: Path | None, *, format_: Format, target: Target, namespace: str | None, label: dict[str, str]
+    to: Path | None,
+    *,
+    format_: Format,
+    target: Target,
+    earlier_series: bool,
+    namespace: str | None,
+    label: dict[str, str],
 ) -> None:
     """Write the Prometheus recording and alert rules.
 
     See docs/alerts.md.
     """
     check_format(format_, namespace, label)
-    texts = rule_texts()
+    texts = rule_texts(earlier=earlier_series or (to is not None and _records_earlier_series(to)))
     if target == "victoriametrics":
         texts = {name: _KEEP_FIRING_FOR.sub("", text) for name, text in texts.items()}
     if format_ == "kubernetes":
@@ -64,6 +76,15 @@ def rules(
     else:
         for path in write_out(to, texts):
             click.echo(f"wrote {path}")
+
+
+def _records_earlier_series(folder: Path) -> bool:
+    """Return whether files that this command replaces record the series of the first release."""
+    for name in (RULE_FILES[0], EARLIER_RULE_FILE, _KUBERNETES_FILE):
+        with suppress(OSError):
+            if b"record: cluster:raft_voters:sum\n" in (folder / name).read_bytes():
+                return True
+    return False
 
 
 def _merge(texts: dict[str, str]) -> str:

@@ -12,14 +12,18 @@ from raft_exporter.runtime.errors import RaftExporterError, system_reason
 RULE_FILES: Final = ("raft.rules.yml", "raft.alerts.yml")
 """The alerts use the recording rules of the first file."""
 
+EARLIER_RULE_FILE: Final = "raft.earlier.yml"
+"""The recorded series of the first release."""
+
 DASHBOARD_FILES: Final = ("raft-fleet.json", "raft-cluster.json", "raft-node.json", "raft-exporter.json")
 PROVISIONING_FILES: Final = ("datasources/raft.yml", "dashboards/raft.yml")
 """Files for Grafana's folder ``provisioning``."""
 
 
-def rule_texts() -> dict[str, str]:
-    """Return the text of each rule file by its name."""
-    return {name: _text("rules", name) for name in RULE_FILES}
+def rule_texts(*, earlier: bool = False) -> dict[str, str]:
+    """Return the text of each rule file by its name. ``earlier`` adds the optional one."""
+    optional = {EARLIER_RULE_FILE: _text("rules/optional", EARLIER_RULE_FILE)} if earlier else {}
+    return {name: _text("rules", name) for name in RULE_FILES} | optional
 
 
 def dashboard_texts() -> dict[str, str]:
