@@ -46,7 +46,8 @@ _NAME: Final = re.compile(r"(?:# (?:HELP|TYPE) )?(\w+?)(?:_bucket|_sum|_count)?\
 class SyntheticCluster:
     """Five sidecars of one leader and four followers. If ``faulty``, one follower is down."""
 
-    def __init__(self, *, faulty: bool) -> None:
+    def __init__(self, *, faulty: bool, small: bool = False) -> None:
+        self._small = small
         self._turns = 0
         self._down = False
         self._tables = {node: ClusterState(Thresholds.of(1.0), static=(), now=0.0) for node in NODES}
@@ -83,7 +84,7 @@ class SyntheticCluster:
 
     def text(self, node: str) -> str:
         """Return the metrics of a node's sidecar."""
-        return self._expositions[node].text()
+        return self._expositions[node].text(small=self._small)
 
     def _exposition(self, table: ClusterState, health: HealthChecks) -> Exposition:
         return Exposition(

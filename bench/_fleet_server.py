@@ -50,9 +50,11 @@ def configuration(size: int, server: str, scrape: float, rules: Sequence[Path]) 
 class Fleet:
     """Serves the metrics of the sidecars on loopback. Healthy clusters differ only in their members."""
 
-    def __init__(self, names: frozenset[str]) -> None:
+    def __init__(self, names: frozenset[str], *, small: bool = True) -> None:
         self._names = names
-        self._clusters = {"healthy": SyntheticCluster(faulty=False), "faulty": SyntheticCluster(faulty=True)}
+        self._clusters = {
+            kind: SyntheticCluster(faulty=kind == "faulty", small=small) for kind in ("healthy", "faulty")
+        }
         self._parts: dict[str, list[str]] = {}
         self._render()
 

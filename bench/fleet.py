@@ -34,6 +34,7 @@ from bench._run import run
 from bench._summary import finish, table
 from raft_exporter.demo.cluster import Process, free_ports
 from raft_exporter.runtime.errors import DemoError
+from raft_exporter.web.app import SERIES
 
 RULES: Final = tuple(sorted((Path(__file__).resolve().parents[1] / "rules").glob("*.yml")))
 _HOST: Final = "127.0.0.1"
@@ -73,6 +74,7 @@ class Cost(Struct, frozen=True):
 async def measure(
     size: int,
     *,
+    small: bool = True,
     scrape: float = 15.0,
     interval: float | None = None,
     settle: float = _SETTLE,
@@ -86,7 +88,7 @@ async def measure(
     asked = [each for panel in queries().values() for each in panel]
     shown = [f"- {{rules: [expr: {json.dumps(each.expression)}]}}" for each in asked]
     read = (*shipped.values(), "groups:\n" + "\n".join(shown))
-    fleet = Fleet(frozenset[str]().union(*map(read_by, read)))
+    fleet = Fleet(frozenset[str]().union(*map(read_by, read)), small=small)
     (port,) = free_ports(1)
     with tempfile.TemporaryDirectory(prefix="raft-fleet-") as home:
         rules = []
@@ -249,12 +251,15 @@ def _times(
     help="Number of clusters. Repeatable.",
 )
 @click.option("--against", metavar="COMMIT", help="Also measure the rules and metrics of this commit.")
-def main(sizes: tuple[int, ...], against: str | None) -> None:
+@click.option(
+    "--series", type=click.Choice(SERIES), default="small", show_default=True, help="The set of series."
+)
+def main(sizes: tuple[int, ...], series: str, against: str | None) -> None:
     """Run the benchmark and print the results."""
     try:
         costs = []
         for size in sorted(set(sizes)):
-            costs.append(run(measure(size)))
+            costs.append(run(measure(size, small=series == "small")))
             print(f"{size} clusters: {costs[-1].load:.3f} s of evaluation per second", file=sys.stderr)
         if against:
             print(compared(costs, against), end="\n\n")

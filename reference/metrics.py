@@ -22,7 +22,7 @@ def markdown() -> str:
         "- The label `peer` is the server id of a member.",
         "- The series of a member end when it leaves the configuration.",
         "- An unknown value is NaN, not 0.",
-        "- Some series exist only while there is something to report.",
+        "- `/metrics?series=small` returns [fewer series](fleet.md#the-small-set).",
         "- Prometheus adds the labels `cluster`, `instance` and `job`.",
         "",
         *_HEAD,

@@ -29,6 +29,7 @@ from raft_exporter.views.api_responses import (
 from raft_exporter.views.cluster_view import ClusterView
 from raft_exporter.views.discovery import TargetGroup
 from raft_exporter.web.api import DEFAULT_EVENTS, LAST_NUMBER, WantedOverride
+from raft_exporter.web.app import SERIES
 from raft_exporter.web.stream import Hello
 
 _Json = dict[str, Any]
@@ -148,13 +149,20 @@ def _paths() -> _Json:
             "get": _get(
                 "The metrics for Prometheus.",
                 _content({"type": "string"}, "text/plain", "application/openmetrics-text"),
+                400,
                 parameters=[
                     _parameter(
                         "name[]",
                         "query",
                         {"type": "array", "items": {"type": "string"}},
                         "Return only the metrics with these names.",
-                    )
+                    ),
+                    _parameter(
+                        "series",
+                        "query",
+                        {"type": "string", "enum": list(SERIES), "default": "all"},
+                        "The small set has fewer buckets, and omits series that have nothing to report.",
+                    ),
                 ],
             )
         },
@@ -205,10 +213,12 @@ def _paths() -> _Json:
                 "The event log, oldest event first.",
                 _json(_ref("Events")),
                 400,
+                503,
                 parameters=[
                     _number("after", 0, 0, LAST_NUMBER, "Return only events with a greater number."),
                     _number("limit", DEFAULT_EVENTS, 1, MAX_EVENTS, "Return at most this many events."),
                     _parameter("peer", "query", {"type": "string"}, "Return only events of this member."),
+                    _number("before", LAST_NUMBER, 0, LAST_NUMBER, "Return only events with a lower number."),
                 ],
             )
         },

@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 import time
+from http import HTTPStatus
 from pathlib import Path
+from typing import Any
 
 import click
+import msgspec
+from msgspec import Struct
 
-from raft_exporter.cli.bundle_file import DOCUMENTS, write
+from raft_exporter.cli.bundle_file import DOCUMENTS, ERROR, EVENTS, MAX_FILE, write
 from raft_exporter.cli.output import show
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.runtime.errors import ClientError
+from raft_exporter.views.api_responses import MAX_EVENTS
 from raft_exporter.web.client import SidecarClient
 
 
@@ -25,9 +30,9 @@ from raft_exporter.web.client import SidecarClient
 def bundle(client: SidecarClient, path: Path | None) -> None:
     """Collect the data of all sidecars in one file.
 
-    The file has the state, events, metrics, diagnostics and configuration of each sidecar, and its evidence
-    of the last 15 minutes. It has addresses and names, but no passwords, tokens or keys. "report" and
-    "rehearse --file" read it.
+    The file has the state, all events, metrics, diagnostics and configuration of each sidecar, and its
+    evidence of the last 15 minutes. It has addresses and names, but no passwords, tokens or keys. "report"
+    and "rehearse --file" read it.
     """
     now = time.time()
     path = path or Path(f"raft-exporter-{time.strftime('%Y%m%d-%H%M%S', time.localtime(now))}.tar.gz")
@@ -38,11 +43,64 @@ def bundle(client: SidecarClient, path: Path | None) -> None:
         show(f"raft-exporter: only this sidecar: {error}", err=True)
     files = {}
     for member, each in clients.items():
-        try:
-            files[member] = {name: each.document(source) for name, source in DOCUMENTS.items()}
+        files[member], errors = _documents(each)
+        if files[member]:
             show(f"{member}: {sum(map(len, files[member].values()))} bytes")
-        except ClientError as error:
-            files[member] = {"error.txt": f"{error}\n".encode()}
-            show(f"{member}: {error}", err=True)
+        for text in errors:
+            show(f"{member}: {text}", err=True)
+        if errors:
+            files[member][ERROR] = "".join(f"{text}\n" for text in errors).encode()
     write(path, files, now)
     show(str(path))
+
+
+def _documents(client: SidecarClient) -> tuple[dict[str, bytes], list[str]]:
+    """Return the files of one sidecar, and why some are missing. An older sidecar lacks some routes."""
+    documents: dict[str, bytes] = {}
+    errors: list[str] = []
+    for name, source in DOCUMENTS.items():
+        try:
+            documents[name] = _events(client, errors) if name == EVENTS else client.document(source)
+        except ClientError as error:
+            errors.append(str(error))
+            if error.status != HTTPStatus.NOT_FOUND:
+                break
+    return documents, errors
+
+
+class _Page(Struct, frozen=True):
+    """Some events. They stay as the sidecar has sent them."""
+
+    entries: list[dict[str, Any]]
+    latest: int
+
+
+def _events(client: SidecarClient, errors: list[str]) -> bytes:
+    """Return all events of a sidecar, as far as they fit into one file. Add an error if some are missing."""
+    page, size = _page(client, "")
+    entries, older = page.entries, page.entries
+    try:
+        while older and entries[0]["id"] > 1:
+            first = entries[0]["id"]
+            more, length = _page(client, f"&before={first}")
+            older = [
+                each for each in more.entries if each["id"] < first
+            ]  # an older sidecar ignores ``before``
+            size += length
+            if size > MAX_FILE:
+                errors.append(f"only the latest {len(entries)} events fit into the file")
+                break
+            entries[:0] = older
+    except ClientError as error:
+        errors.append(f"only the latest {len(entries)} events: {error}")
+    return msgspec.json.encode(page)
+
+
+def _page(client: SidecarClient, query: str) -> tuple[_Page, int]:
+    body = client.document(f"{DOCUMENTS[EVENTS]}?limit={MAX_EVENTS}{query}")
+    try:
+        page = msgspec.json.decode(body, type=_Page)
+        msgspec.convert([each.get("id") for each in page.entries], list[int])
+    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
+        raise ClientError(f"{client.url}: expected events, got something else: {error}") from error
+    return page, len(body)

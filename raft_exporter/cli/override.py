@@ -25,7 +25,6 @@ _EXCHANGE_SECONDS: Final = 3.0
 _INTERVAL: Final = 0.5
 
 _SHARE: Final = "set the same web.token_file, of 16 characters or more, at all sidecars to share it"
-_NOT_STORED = "raft-exporter: warning: this sidecar has no database and loses the change when it restarts"
 
 
 def _author(_: click.Context, __: click.Parameter, text: str | None) -> str:
@@ -81,9 +80,17 @@ def set_override(
     until = local_time(override.expires_at)
     show(f"{override.peer} is {state} until {until} by {override.author}: {override.reason}")
     if not answer.stored:
-        show(_NOT_STORED, err=True)
+        _warn_not_stored(answer.store_error)
     with suppress(ClientError):  # the override is set, also if the other sidecars are not known
         show(_describe_sharing(client, override))
+
+
+def _warn_not_stored(error: str) -> None:
+    if error:
+        text = f"this sidecar loses the change if it restarts before it can write its database: {error}"
+    else:
+        text = "this sidecar has no database and loses the change when it restarts"
+    show(f"raft-exporter: warning: {text}", err=True)
 
 
 def _describe_sharing(client: SidecarClient, override: ActiveOverride) -> str:
@@ -103,7 +110,20 @@ def _describe_sharing(client: SidecarClient, override: ActiveOverride) -> str:
     sidecars = f"the sidecar{'s' if len(having) > 1 else ''} of {listed}"
     if not asked:
         return f"It is active at {sidecars}."
-    return f"It is active only at {sidecars}: {_SHARE}"
+    clocks = _wrong_clocks(client, [names.get(peer) or peer for peer in asked])
+    return f"It is active only at {sidecars}: {clocks or _SHARE}"
+
+
+def _wrong_clocks(client: SidecarClient, names: list[str]) -> str:
+    """Return how the clocks of these members differ from that of the sidecar, or an empty text."""
+    wanted, found = {f"clock of {name}" for name in names}, []
+    with suppress(ClientError):
+        found = [f"the {each.name} is {each.text}" for each in client.checkup().checks if each.name in wanted]
+    return (
+        f"{', '.join(found)}. Synchronize the clocks, and check that web.token_file is the same"
+        if found
+        else ""
+    )
 
 
 def _has(client: SidecarClient, override: ActiveOverride) -> bool | None:
@@ -125,7 +145,7 @@ def clear_override(client: SidecarClient, peer: str, reason: str | None, author:
     answer = client.clear_override(peer, author, reason)
     show(f"the override of {answer.peer} is cleared")
     if not answer.stored:
-        show(_NOT_STORED, err=True)
+        _warn_not_stored(answer.store_error)
 
 
 @override.command("list", epilog="Example: raft-exporter override list")

@@ -2,30 +2,34 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import asdict
 from datetime import UTC, datetime
+from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
 import click
+import msgspec
 from rich.console import Console
 from rich.table import Table
 from rich.text import Text
 
 from raft_exporter.cli.bundle_file import DOCUMENTS, EVIDENCE, read_evidence
 from raft_exporter.cli.duration import Duration
-from raft_exporter.cli.earlier_options import EarlierOptions
 from raft_exporter.cli.output import json_option, show, show_json
 from raft_exporter.cli.replay import Replay, Settings, Summary, VerdictChange, replay, side_by_side, summaries
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.cli.terminal import Terminal, plain_table
 from raft_exporter.cluster.states import State
+from raft_exporter.cluster.thresholds import WITHOUT_EFFECT as POLICY_WITHOUT_EFFECT
 from raft_exporter.cluster.thresholds import Policy, Thresholds
 from raft_exporter.config import Config, NodeConfig, check
 from raft_exporter.config.schema import WITHOUT_EFFECT
 from raft_exporter.config.types import format_duration, shown
 from raft_exporter.runtime.errors import StoreError
-from raft_exporter.storage.evidence_log import read_records, write_file
+from raft_exporter.storage.evidence_log import Record, read_records, write_file
+from raft_exporter.storage.stored_evidence import StoredEvidence, has_evidence
 from raft_exporter.views.terminal import COLOURS
 from raft_exporter.views.wording import UNKNOWN, duration, local_time
 from raft_exporter.web.client import SidecarClient
@@ -51,22 +55,16 @@ def _thresholds(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -
     return found
 
 
+_PRESENT: Final = "The running sidecar has the present evidence: use --url to select it"
 _FILE: Final = click.Path(path_type=Path)
 
-_WITHOUT_EFFECT: Final = {
-    "--store": "the running sidecar has the evidence. Use --url to select it, or --file to read a file",
-    "--since": "the command shows all evidence that it reads",
-}
 
-
-@click.command(
-    cls=EarlierOptions,
-    without_effect=_WITHOUT_EFFECT,
-    epilog="Example: raft-exporter rehearse --set gone_after=8",
-)
+@click.command(epilog="Example: raft-exporter rehearse --set gone_after=8")
 @click.option(
     "--file", type=_FILE, help="Read a file that --export has written, or a bundle. The sidecar is not asked."
 )
+@click.option("--store", type=_FILE, help="Read the evidence that version 0.1.0 has left in this database.")
+@click.option("--since", type=Duration(minimum=0), help="Show only the end of the evidence, such as 5m.")
 @click.option(
     "--set",
     "thresholds",
@@ -88,6 +86,8 @@ def rehearse(
     client: SidecarClient,
     *,
     file: Path | None,
+    store: Path | None,
+    since: float | None,
     thresholds: dict[str, float],
     heartbeat_timeout: float | None,
     peers: tuple[str, ...],
@@ -99,25 +99,48 @@ def rehearse(
     The sidecar keeps this evidence in memory. The command replays it with the recorded and with the changed
     thresholds, and shows both results side by side.
     """
-    if file is None:
-        content, source = client.document(DOCUMENTS[EVIDENCE]), client.url
+    stored = StoredEvidence(store) if store is not None and file is None and has_evidence(store) else None
+    records: Callable[[], Iterator[Record]]
+    if stored is not None:
+        source, records = str(store), stored.records
+        show(f"raft-exporter: {store} has the evidence from before the upgrade. {_PRESENT}", err=True)
     else:
-        content, source = read_evidence(file), str(file)
+        if store is not None:
+            show(
+                f"raft-exporter: --store has no effect: no evidence is read from {store}. {_PRESENT}",
+                err=True,
+            )
+        source = client.url if file is None else str(file)
+        content = client.document(DOCUMENTS[EVIDENCE]) if file is None else read_evidence(file)
+        records = partial(read_records, content, source)
     if export is not None:
-        click.echo(f"{export}: {write_file(export, read_records(content, source))} records")
+        click.echo(f"{export}: {write_file(export, records())} records")
+        _unused_blocks(stored)
         return
-    recorded, other = replay(read_records(content, source)), None
+    recorded, other = replay(records()), None
     if recorded.thresholds is None:
         raise StoreError(f"{source}: expected evidence, got none")
     settings = Settings(thresholds, heartbeat_timeout)
     if settings != Settings():
         _check(settings.apply(recorded.thresholds.heartbeat_timeout, recorded.thresholds.policy))
-        other = replay(read_records(content, source), settings)
+        other = replay(records(), settings)
+    if since is not None:
+        for each in filter(None, (recorded, other)):
+            each.keep_last(since)
+    unused = _unused_blocks(stored)
     result = _Result(recorded, other, settings, peers)
     if as_json:
-        show_json(result.as_json())
+        show_json(result.as_json(unused))
     else:
         result.show(Terminal())
+
+
+def _unused_blocks(stored: StoredEvidence | None) -> dict[str, int]:
+    """Return the blocks of a database that can't be used, and warn about them."""
+    damaged, cut_off = (0, 0) if stored is None else (stored.damaged, stored.cut_off)
+    if damaged or cut_off:
+        show(f"raft-exporter: warning: not used: {damaged} damaged blocks, {cut_off} after a gap", err=True)
+    return {"damaged_blocks": damaged, "cut_off_blocks": cut_off}
 
 
 def _check(thresholds: Thresholds) -> None:
@@ -148,15 +171,17 @@ class _Result:
             if not peers or peer in peers
         }
 
-    def as_json(self) -> Mapping[str, Any]:
+    def as_json(self, unused_blocks: Mapping[str, int]) -> Mapping[str, Any]:
         """Return built-in types with Unix times, and durations in seconds."""
         return {
             "evidence": {
                 "from": self._recorded.began,
                 "to": self._recorded.ended,
                 "records": self._recorded.records,
+                "beginnings": len(self._recorded.ends) + 1,
+                **unused_blocks,
             },
-            "recorded_policies": [self._recorded.thresholds],
+            "recorded_policies": [_thresholds_as_json(each) for each in self._recorded.policies],
             "change": self._settings,
             "timeline": [
                 {
@@ -168,7 +193,11 @@ class _Result:
                 for each in self._timeline
             ],
             "members": [
-                {"peer": peer, "recorded": recorded, "other": other if self._other else None}
+                {
+                    "peer": peer,
+                    "recorded": _summary_as_json(recorded),
+                    "other": self._other and _summary_as_json(other),
+                }
                 for peer, (recorded, other) in self._members.items()
             ],
         }
@@ -208,6 +237,16 @@ class _Result:
             if self._other:
                 _add_summary(table, "", "changed", other)
         return table
+
+
+def _thresholds_as_json(thresholds: Thresholds) -> dict[str, Any]:
+    found: dict[str, Any] = msgspec.to_builtins(thresholds)
+    found["multiples"] |= POLICY_WITHOUT_EFFECT
+    return POLICY_WITHOUT_EFFECT | thresholds.thresholds() | found
+
+
+def _summary_as_json(summary: Summary) -> dict[str, Any]:
+    return asdict(summary) | {"said_after": summary.detected_after}
 
 
 def _as_json(change: VerdictChange | None) -> dict[str, Any] | None:

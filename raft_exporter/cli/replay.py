@@ -62,7 +62,12 @@ class Replay:
         """The thresholds at the beginning; None without any records."""
         self.records = 0
         self.at = 0.0
-        """Observed time of the latest record."""
+        """Observed time of the latest record. It continues from one recording to the next."""
+        self.ends: list[float] = []
+        """The observed time at which each recording but the last has ended."""
+        self.policies: list[Thresholds] = []
+        """The different thresholds at the beginning of a recording."""
+        self._offset = 0.0
         self.changes: list[VerdictChange] = []
         self.began = self.ended = 0.0
         """Unix times of the first record and of the last judgement."""
@@ -79,16 +84,31 @@ class Replay:
 
     def _feed(self, record: Record) -> None:
         state = self._state
-        if isinstance(record, Began) and state is None:
-            self.thresholds = self._settings.apply(record.heartbeat_timeout, record.policy)
-            self._state = ClusterState(self.thresholds, record.static, record.at)
-            self.began = self.ended = record.wall
-        elif state is None or record.at < self.at:
+        if isinstance(record, Began):
+            self._begin(record)
+        elif state is None or record.at + self._offset < self.at:
             raise StoreError("expected evidence in the order of time, from the start of a recording")
         else:
             self._apply(record, state)
-        self.at = record.at
+        self.at = record.at + self._offset
         self.records += 1
+
+    def _begin(self, record: Began) -> None:
+        thresholds = self._settings.apply(record.heartbeat_timeout, record.policy)
+        if self._state is None:
+            self.thresholds, self.began = thresholds, record.wall
+        else:
+            self.ends.append(self.at)
+            self._offset = self.at + 1 - record.at
+        if thresholds not in self.policies:
+            self.policies.append(thresholds)
+        self._state, self._restored = ClusterState(thresholds, record.static, record.at), set()
+        self.ended = record.wall
+
+    def keep_last(self, seconds: float) -> None:
+        """Keep only the changes of the last seconds."""
+        self.began = max(self.began, self.ended - seconds)
+        self.changes = [each for each in self.changes if each.wall >= self.began]
 
     def _apply(self, record: Record, state: ClusterState) -> None:
         match record:
@@ -102,8 +122,6 @@ class Replay:
                 state.restore(memory, age, at)
             case Adopted(at, heartbeat_timeout, policy, static):
                 state.adopt(self._settings.apply(heartbeat_timeout, policy), static, at)
-            case Began():
-                raise StoreError("expected one recording, got several")
 
     def _judge(self, state: ClusterState, at: float, wall: float) -> None:
         self.ended = wall
@@ -111,13 +129,15 @@ class Replay:
             if member.detected.restored and peer not in self._restored:
                 self._restored.add(peer)
                 age = member.contact_age(at)
-                self.changes.append(VerdictChange(at, wall, peer, None, member.detected, age))
+                self.changes.append(VerdictChange(at + self._offset, wall, peer, None, member.detected, age))
         for each in state.detect(at):
             if each.before is None and each.after is not None and each.after.restored:
                 continue  # added above
             known = state.members.get(each.peer)
             age = None if known is None else known.contact_age(at)
-            self.changes.append(VerdictChange(at, wall, each.peer, each.before, each.after, age))
+            self.changes.append(
+                VerdictChange(at + self._offset, wall, each.peer, each.before, each.after, age)
+            )
 
 
 def replay(records: Iterable[Record], settings: Settings = AS_RECORDED) -> Replay:
@@ -143,18 +163,22 @@ def summaries(replayed: Replay) -> dict[str, Summary]:
     """Return a summary for each member."""
     found: dict[str, Summary] = {}
     offline_since: dict[str, float] = {}
+
+    def offline_for(began: float, until: float) -> float:
+        return min([until, *(end for end in replayed.ends if end >= began)]) - began
+
     for each in replayed.changes:
         summary = found.setdefault(each.peer, Summary())
         before, after = (detected and detected.state for detected in (each.before, each.after))
         if each.peer in offline_since:
-            summary.offline_seconds += each.at - offline_since.pop(each.peer)
+            summary.offline_seconds += offline_for(offline_since.pop(each.peer), each.at)
         if after is State.OFFLINE:
             offline_since[each.peer] = each.at
             if before is not None:
                 summary.detected_after.append(each.silent_for)
         summary.flips += before in _KNOWN and after in _KNOWN
     for peer, began in offline_since.items():
-        found[peer].offline_seconds += replayed.at - began
+        found[peer].offline_seconds += offline_for(began, replayed.at)
     return found
 
 

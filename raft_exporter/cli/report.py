@@ -2,15 +2,37 @@
 
 from __future__ import annotations
 
-from pathlib import Path
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path, PurePosixPath
 
 import click
+from msgspec import Struct
+from msgspec.structs import replace
 
-from raft_exporter.cli.bundle_file import decoded, load, written_at
+from raft_exporter.cli.bundle_file import CLUSTER, ERROR, EVENTS, INDEX, Index, read
 from raft_exporter.cli.duration import Duration
+from raft_exporter.config.types import one_line
+from raft_exporter.runtime.errors import StoreError
 from raft_exporter.views import incident
-from raft_exporter.views.api_responses import Events
+from raft_exporter.views.api_responses import Event, Events
 from raft_exporter.views.cluster_view import ClusterView
+from raft_exporter.views.wording import local_time
+
+
+@dataclass
+class _Sidecar:
+    """What a bundle has of one sidecar."""
+
+    name: str
+    events: tuple[Event, ...] | None = None
+    view: ClusterView | None = None
+
+
+class _Bundle(Struct, frozen=True):
+    sidecars: list[_Sidecar]
+    written_at: float
 
 
 @click.command(epilog="Example: raft-exporter report incident.tar.gz > incident.md")
@@ -23,9 +45,70 @@ def report(file: Path, seconds: float) -> None:
 
     FILE is a bundle. The report shows what failed when, which sidecars detected it, which problems were
     critical, for how long writes were blocked, and what to do about the problems that are still active.
+
+    Limits: the files events.json and cluster.json can have 64 MiB each and 256 MiB together. The whole bundle
+    can have 10,000 files and 4 GiB after unpacking.
     """
-    content, source = load(file), str(file)
-    events = {peer: each.entries for peer, each in decoded(content, source, "events.json", Events).items()}
-    health = [each.health for each in decoded(content, source, "cluster.json", ClusterView).values()]
-    until = max([written_at(content) or 0.0, *(each[-1].at for each in events.values() if each)])
-    click.echo(incident.report(events, health, until - seconds, until), nl=False)
+    try:
+        bundle = _load(file)
+        events = {each.name: each.events for each in bundle.sidecars if each.events is not None}
+        health = [each.view.health for each in bundle.sidecars if each.view is not None]
+        until = max([bundle.written_at, *(each[-1].at for each in events.values() if each)])
+        text = incident.report(events, health, until - seconds, until)
+        if gaps := [f"- {incident._text(each)}\n" for each in _gaps(bundle, until - seconds)]:
+            text += f"\n## Not in this report\n\n{''.join(gaps)}"
+    except MemoryError as error:
+        raise StoreError(f"{file}: not enough memory to read it") from error
+    click.echo(text, nl=False)
+
+
+def _load(file: Path) -> _Bundle:
+    """Read a bundle, also if somebody has packed its files again."""
+    found: dict[PurePosixPath, _Sidecar] = {}
+    index, changed_at, fault = None, 0.0, None
+    for each in read(file, {CLUSTER, EVENTS, ERROR, INDEX}):
+        try:
+            if each.path.name == INDEX:
+                index = each.decoded(Index, file)
+                continue
+            sidecar = found.setdefault(each.path.parent, _Sidecar(each.path.parent.name or "this-node"))
+            if each.path.name == EVENTS:
+                # The evidence is most of the size, and the report does not show it.
+                entries = each.decoded(Events, file).entries
+                sidecar.events = tuple(replace(event, evidence={}) for event in entries)
+                changed_at = max(changed_at, each.changed_at)
+            elif each.path.name == CLUSTER:
+                sidecar.view = replace(each.decoded(ClusterView, file), members=(), reporters=())
+                sidecar.name = sidecar.view.node.id or sidecar.name
+        except StoreError as error:
+            fault = fault or error  # the checksum at the end can show a better cause
+    if fault is not None:
+        raise fault
+    if not (places := {folder.parent for folder, each in found.items() if each.events is not None}):
+        raise StoreError(f"{file}: expected a bundle written by raft-exporter, got a file without {EVENTS}")
+    if len(places) > 1:
+        raise StoreError(
+            one_line(f"{file}: expected one bundle, got several: {', '.join(sorted(map(str, places)))}")
+        )
+    order = {folder: position for position, folder in enumerate(index.folders if index else ())}
+    folders = sorted(
+        (each for each in found if each.parent in places), key=lambda each: order.get(each.name, len(order))
+    )
+    names = Counter(found[folder].name for folder in folders)
+    for folder in folders:
+        if names[found[folder].name] > 1:
+            found[folder].name += f" ({folder.name})"
+    return _Bundle([found[folder] for folder in folders], index.written_at if index else changed_at)
+
+
+def _gaps(bundle: _Bundle, since: float) -> Iterator[str]:
+    """Yield a sentence for each part of the period that the file lacks."""
+    for each in bundle.sidecars:
+        if each.events is None:
+            yield f"The file has no events of the sidecar of {each.name}."
+        elif each.events and each.events[0].id > 1 and each.events[0].at > since:
+            first = local_time(each.events[0].at)
+            yield f"The file has no events of the sidecar of {each.name} before {first}."
+    times = [event.at for each in bundle.sidecars for event in each.events or ()]
+    if times and max(times) < since:
+        yield f"The latest event is of {local_time(max(times))}. To see it, use a longer --last."

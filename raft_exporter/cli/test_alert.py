@@ -153,7 +153,7 @@ def _follow(
     journey.arrives("the sidecar raised it", is_raised, lambda: "the sidecar does not raise it")
     journey.arrives(
         "Prometheus scraped it",
-        lambda: monitoring.finds(f'raft_health_check{{check="{TEST_ALERT.name}"}}'),
+        lambda: monitoring.finds(f'raft_health_check{{check="{TEST_ALERT.name}"}} == 1'),
         lambda: f"Prometheus does not scrape this sidecar. See {monitoring.url}/targets",
     )
     journey.arrives(

@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raft_exporter.cluster.states import State
 
@@ -39,6 +40,18 @@ class Override(Struct, frozen=True, order=True, omit_defaults=True):
     peer: str
     until_online: bool = False
     """It ends when the member was down and is online again."""
+    ends_at: float | None = None
+    """An end before ``expires_at``, because a clock was wrong. 0 if it has ended. It is never sent."""
+
+    @property
+    def shared(self) -> Override:
+        """The override as all sidecars have it."""
+        return self if self.ends_at is None else replace(self, ends_at=None)
+
+    @property
+    def end(self) -> float:
+        """When it ends, by the clock of this sidecar."""
+        return self.expires_at if self.ends_at is None else min(self.expires_at, self.ends_at)
 
     @property
     def cleared(self) -> bool:
@@ -47,4 +60,4 @@ class Override(Struct, frozen=True, order=True, omit_defaults=True):
 
     def is_active(self, wall: float) -> bool:
         """Return whether it is active at the Unix time ``wall``."""
-        return bool(self.state) and wall < self.expires_at
+        return bool(self.state) and wall < self.end

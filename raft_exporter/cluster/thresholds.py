@@ -77,6 +77,16 @@ class Policy(Struct, frozen=True):
 
 DEFAULTS: Final = Policy()
 
+_TIMES_WITHOUT_EFFECT: Final = {"dwell": 1.0, "penalty_half_life": 300.0, "rise_span_max": 60.0}
+WITHOUT_EFFECT: Final = _TIMES_WITHOUT_EFFECT | {
+    "refusals": 2,
+    "probe_failures": 3,
+    "rise": 4,
+    "flapping_above": 3.0,
+    "flapping_below": 1.0,
+}
+"""Released keys of the policy with their defaults. Metrics and JSON keep them for programs that read them."""
+
 _DEFAULT_HEARTBEAT_TIMEOUT: Final = 1.0
 """Seconds: the default of hashicorp/raft."""
 
@@ -130,7 +140,8 @@ class Thresholds(Struct, frozen=True, kw_only=True):
         )
 
     def thresholds(self) -> dict[str, float]:
-        """Return all thresholds in seconds, by name."""
-        return {
+        """Return all thresholds in seconds, by name, also those without effect."""
+        used = {
             name: getattr(self, name) for name in self.__struct_fields__ if name not in {"unit", "policy"}
         }
+        return used | {name: multiple * self.unit for name, multiple in _TIMES_WITHOUT_EFFECT.items()}

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import glob
+import math
 import os
 import sqlite3
 from collections.abc import Iterator
@@ -28,7 +29,7 @@ APPLICATION_ID: Final = 0x72616674
 """``PRAGMA application_id`` of the database: "raft" in ASCII."""
 
 SCHEMA_VERSION: Final = 2
-"""``PRAGMA user_version``. Version 1 had another table, for evidence."""
+"""``PRAGMA user_version``. Version 1 has another table, for evidence. That table stays as it is."""
 
 _SCHEMA: Final = f"""
 BEGIN IMMEDIATE;
@@ -41,11 +42,9 @@ CREATE TABLE IF NOT EXISTS journal (
     row INTEGER PRIMARY KEY, id INTEGER NOT NULL, at REAL NOT NULL, kind TEXT NOT NULL, peer TEXT,
     value TEXT NOT NULL
 );
-DROP TABLE IF EXISTS evidence;
 PRAGMA application_id = {APPLICATION_ID};
 PRAGMA user_version = {SCHEMA_VERSION};
 COMMIT;
-VACUUM;
 """
 
 _BUSY_SECONDS: Final = 1.0
@@ -56,6 +55,14 @@ _MAX_MOVED: Final = 8
 
 _UNUSABLE: Final = {sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB, sqlite3.SQLITE_ERROR}
 """SQLite result codes that no retry can resolve. SQLITE_ERROR means that a table or column is missing."""
+
+_CANNOT_WRITE: Final = {
+    sqlite3.SQLITE_FULL,
+    sqlite3.SQLITE_READONLY,
+    sqlite3.SQLITE_CANTOPEN,
+    sqlite3.SQLITE_IOERR,
+}
+"""SQLite result codes of a full or read-only disk."""
 
 _T = TypeVar("_T")
 
@@ -77,22 +84,42 @@ class Stored(Struct, frozen=True):
 
 def load(path: Path, events: int) -> tuple[Stored, int]:
     """Return the content of the database with its latest events, and the number of unreadable rows."""
-    with _opened(path) as connection:
-        (result,) = connection.execute("PRAGMA quick_check(1)").fetchone()
-        if result != "ok":
-            raise UnusableDatabaseError(f"damaged: {' '.join(result.split())}")
-        memory = connection.execute("SELECT CAST(at AS REAL), CAST(node AS TEXT) FROM memory").fetchone()
-        at, node = memory or (0.0, None)
-        members, bad_members = _values(connection, _MEMBER, "members ORDER BY rowid")
-        overrides, bad_overrides = _values(connection, _OVERRIDE, "overrides")
-        entries, bad_entries = _values(connection, _ENTRY, f"journal ORDER BY row DESC LIMIT {events}")
+    try:
+        with _opened(path) as connection:
+            return _load(connection, events)
+    except StoreError as error:
+        if _code(error.__cause__) not in _CANNOT_WRITE or not path.stat().st_size:
+            raise
+    with read_only(path) as connection:
+        return _load(connection, events)
+
+
+def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
+    (result,) = connection.execute("PRAGMA quick_check(1)").fetchone()
+    if result != "ok":
+        raise UnusableDatabaseError(f"damaged: {' '.join(result.split())}")
+    memory = connection.execute("SELECT CAST(at AS REAL), CAST(node AS TEXT) FROM memory").fetchone()
+    at, node = memory or (0.0, None)
+    members, bad_members = _values(connection, _MEMBER, "members ORDER BY rowid")
+    overrides, bad_overrides = _values(connection, _OVERRIDE, "overrides")
+    entries, bad_entries = _values(connection, _ENTRY, f"journal ORDER BY row DESC LIMIT {events}")
     known = tuple(each for each in overrides if each.cleared or each.state in FORCED)
     stored = Stored(Memory(node, tuple(members)) if members else None, at, known, tuple(reversed(entries)))
     return stored, bad_members + bad_overrides + bad_entries + len(overrides) - len(known)
 
 
-def write(path: Path, stored: Stored, limits: StoreConfig) -> None:
-    """Replace the members and overrides, add the events, and remove events that exceed ``limits``."""
+def events(path: Path, after: int, before: int, limit: int, peer: str | None) -> list[Entry]:
+    """Return the latest ``limit`` events between two numbers, of all members or of one, oldest first."""
+    wanted = "journal WHERE id > ?1 AND id < ?2 AND (?3 IS NULL OR peer = ?3) ORDER BY row DESC LIMIT ?4"
+    with read_only(path) as connection:
+        return _values(connection, _ENTRY, wanted, after, before, peer, limit)[0][::-1]
+
+
+def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf) -> int:
+    """Replace the members and overrides, add the events, and remove events that exceed ``limits``.
+
+    Ages count up to the latest event, but not beyond the Unix time ``now``. Return how many were too old.
+    """
     with _opened(path) as connection, connection:
         connection.execute("BEGIN IMMEDIATE")
         if stored.memory is not None:
@@ -109,16 +136,19 @@ def write(path: Path, stored: Stored, limits: StoreConfig) -> None:
             "INSERT INTO overrides VALUES (?, ?, ?, ?)",
             [(each.peer, each.state, each.expires_at, _json(each)) for each in stored.overrides],
         )
-        if stored.events:
-            connection.executemany(
-                "INSERT INTO journal (id, at, kind, peer, value) VALUES (?, ?, ?, ?, ?)",
-                [(each.id, each.at, each.kind, each.peer, _json(each)) for each in stored.events],
-            )
-            connection.execute(
-                "DELETE FROM journal WHERE row <= (SELECT max(row) FROM journal) - ?"
-                " OR row < (SELECT row FROM journal WHERE at >= ? ORDER BY row LIMIT 1)",
-                (limits.journal_rows, stored.events[-1].at - limits.journal_age),
-            )
+        if not stored.events:
+            return 0
+        connection.executemany(
+            "INSERT INTO journal (id, at, kind, peer, value) VALUES (?, ?, ?, ?, ?)",
+            [(each.id, each.at, each.kind, each.peer, _json(each)) for each in stored.events],
+        )
+        connection.execute(
+            "DELETE FROM journal WHERE row <= (SELECT max(row) FROM journal) - ?", (limits.journal_rows,)
+        )
+        return connection.execute(
+            "DELETE FROM journal WHERE row < (SELECT row FROM journal WHERE at >= ? ORDER BY row LIMIT 1)",
+            (min(stored.events[-1].at, now) - limits.journal_age,),
+        ).rowcount
 
 
 def move_aside(path: Path, wall: float) -> Path:
@@ -140,19 +170,58 @@ def move_aside(path: Path, wall: float) -> Path:
 @contextlib.contextmanager
 def _opened(path: Path) -> Iterator[sqlite3.Connection]:
     """Open the database, and create it if it does not exist. Raise only StoreError."""
-    try:
+    with _store_errors(path):
         _check_file(path)
-        connection = sqlite3.connect(path, timeout=_BUSY_SECONDS, isolation_level=None)
-        with contextlib.closing(connection):
-            connection.text_factory = lambda text: text.decode("utf-8", "replace")
-            _check_schema(connection)
+        with _connect(str(path)) as connection:
+            if _version(connection) < SCHEMA_VERSION:
+                connection.execute("PRAGMA journal_mode = WAL")
+                connection.executescript(_SCHEMA)
             connection.execute("PRAGMA synchronous = FULL")  # a commit survives a power failure
             yield connection
+
+
+@contextlib.contextmanager
+def read_only(path: Path) -> Iterator[sqlite3.Connection]:
+    """Open an existing database without a change, also on a full or read-only disk. Raise only StoreError."""
+    uri = f"{path.absolute().as_uri()}?mode=ro"
+    with _store_errors(path), contextlib.ExitStack() as stack:
+        try:
+            connection = stack.enter_context(_connect(uri, uri=True))
+            version = _version(connection)
+        except sqlite3.Error as error:
+            if _code(error) not in _CANNOT_WRITE:
+                raise
+            # SQLite can't create its files for locks. Then no other process can write either.
+            stack.close()
+            has_log = Path(f"{path.resolve()}-wal").exists()
+            uri += "&vfs=unix-none" if has_log else "&immutable=1"
+            connection = stack.enter_context(_connect(uri, uri=True))
+            connection.execute("PRAGMA locking_mode = EXCLUSIVE")
+            version = _version(connection)
+        if not version:
+            raise StoreError(f"{path}: expected a database, got an empty file")
+        yield connection
+
+
+def _connect(name: str, *, uri: bool = False) -> contextlib.closing[sqlite3.Connection]:
+    connection = sqlite3.connect(name, timeout=_BUSY_SECONDS, isolation_level=None, uri=uri)
+    connection.text_factory = lambda text: text.decode("utf-8", "replace")
+    return contextlib.closing(connection)
+
+
+def _code(error: BaseException | None) -> int:
+    return int(getattr(error, "sqlite_errorcode", sqlite3.SQLITE_MISUSE)) & 0xFF
+
+
+@contextlib.contextmanager
+def _store_errors(path: Path) -> Iterator[None]:
+    try:
+        yield
     except UnusableDatabaseError as error:
         raise UnusableDatabaseError(f"{path}: {error}") from error
     except sqlite3.Error as error:
-        code = getattr(error, "sqlite_errorcode", sqlite3.SQLITE_MISUSE) & 0xFF
-        raise (UnusableDatabaseError if code in _UNUSABLE else StoreError)(f"{path}: {error}") from error
+        kind = UnusableDatabaseError if _code(error) in _UNUSABLE else StoreError
+        raise kind(f"{path}: {error}") from error
     except OSError as error:
         raise StoreError(f"{path}: {system_reason(error)}") from error
 
@@ -171,8 +240,8 @@ def _check_file(path: Path) -> None:
                 raise UnusableDatabaseError("not an SQLite database")
 
 
-def _check_schema(connection: sqlite3.Connection) -> None:
-    """Create the tables in a new database. Reject the database of another program or a later version."""
+def _version(connection: sqlite3.Connection) -> int:
+    """Return the version of the schema. Reject the database of another program or a later version."""
     (application,) = connection.execute("PRAGMA application_id").fetchone()
     (version,) = connection.execute("PRAGMA user_version").fetchone()
     (tables,) = connection.execute("SELECT count(*) FROM sqlite_schema").fetchone()
@@ -180,15 +249,15 @@ def _check_schema(connection: sqlite3.Connection) -> None:
         raise UnusableDatabaseError("the database of another program")
     if version > SCHEMA_VERSION:
         raise UnusableDatabaseError(f"schema version {version} of a later raft-exporter")
-    if version < SCHEMA_VERSION:
-        connection.execute("PRAGMA journal_mode = WAL")
-        connection.executescript(_SCHEMA)
+    return int(version)
 
 
-def _values(connection: sqlite3.Connection, decoder: Decoder[_T], table: str) -> tuple[list[_T], int]:
+def _values(
+    connection: sqlite3.Connection, decoder: Decoder[_T], table: str, *parameters: object
+) -> tuple[list[_T], int]:
     """Return the values of a table, and the number of values that this version can't decode."""
     found, bad = [], 0
-    for (value,) in connection.execute(f"SELECT value FROM {table}"):  # noqa: S608 - no user input
+    for (value,) in connection.execute(f"SELECT value FROM {table}", parameters):  # noqa: S608 - no user input
         try:
             found.append(decoder.decode(value))
         except (TypeError, ValueError):

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import math
 from collections import deque
 from collections.abc import Iterable
 from enum import StrEnum
+from typing import Final
 
 import msgspec
 from msgspec import Struct
@@ -12,6 +14,19 @@ from msgspec import Struct
 from raft_exporter.cluster.facts import MemberEvidence
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.states import NEVER, Reason, State
+
+_RENAMED: Final = {
+    "witness_at": "reported_at",
+    "witness_since": "reported_since",
+    "witness_main_loop_at": "reported_main_loop_at",
+    "witness_host_at": "reported_host_at",
+    "host_since": "sidecar_host_since",
+    "gone_at": "reported_closed_at",
+}
+"""Released fields of the evidence, and the field that has the value of each."""
+
+_CONSTANT: Final = {"connected": False, "run_count": 0, "heartbeat_lag": 0.0, "witness_unanswered": False}
+"""Released fields of the evidence that have no value. Released clients refuse null."""
 
 
 class EntryKind(StrEnum):
@@ -71,6 +86,11 @@ class EventLog:
         self._entries: deque[Entry] = deque(maxlen=limit)
         self._next = 1
 
+    @property
+    def first_id(self) -> int:
+        """The number of the oldest event in memory, or else of the next one."""
+        return self._entries[0].id if self._entries else self._next
+
     def restore(self, entries: Iterable[Entry]) -> None:
         """Add stored events, oldest first. If there are events already, only continue the numbers."""
         late = bool(self._entries)
@@ -86,13 +106,15 @@ class EventLog:
         self._entries.append(entry)
         return entry
 
-    def after(self, last_id: int, limit: int, peer: str | None = None) -> list[Entry]:
-        """Return the latest ``limit`` events with a number above ``last_id``, oldest first."""
+    def after(
+        self, last_id: int, limit: int, peer: str | None = None, before: float = math.inf
+    ) -> list[Entry]:
+        """Return the latest ``limit`` events after ``last_id`` and below ``before``, oldest first."""
         found: list[Entry] = []
         for entry in reversed(self._entries):
             if entry.id <= last_id or len(found) == limit:
                 break
-            if peer is None or entry.peer == peer:
+            if entry.id < before and peer in {None, entry.peer}:
                 found.append(entry)
         found.reverse()
         return found
@@ -107,4 +129,5 @@ def evidence_ages(evidence: MemberEvidence, now: float) -> dict[str, bool | int 
             fields[name] = value
         elif value != NEVER:
             fields[name] = round(now - value, 6)
-    return fields
+    renamed = {released: fields[name] for released, name in _RENAMED.items() if name in fields}
+    return fields | renamed | _CONSTANT

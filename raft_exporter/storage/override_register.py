@@ -6,13 +6,22 @@ overrides in any order. A cleared override stays as a tombstone. Times are Unix 
 
 from __future__ import annotations
 
+import math
 from collections.abc import Collection, Iterable
 from typing import Final
+
+from msgspec.structs import replace
 
 from raft_exporter.cluster.override import MAX_SECONDS, Override
 
 _TOMBSTONE_SECONDS: Final = MAX_SECONDS + 86400.0
 """How long an override is kept. After that, all overrides that it replaced have expired too."""
+
+_MAX_AHEAD: Final = 86400.0
+"""Sidecars refuse an override that was set more than this after their own time."""
+_STEP: Final = 1.0
+"""Smaller errors of a clock are ignored."""
+_JUST_SET: Final = 60.0
 
 
 class Overrides:
@@ -20,27 +29,50 @@ class Overrides:
 
     def __init__(self, entries: Iterable[Override] = ()) -> None:
         self._entries: dict[str, Override] = {}
+        self._offset: float | None = None
+        """The Unix time minus the monotonic time."""
         self.merge(entries)
 
-    def merge(self, entries: Iterable[Override]) -> list[Override]:
-        """Add overrides from another sidecar or from the database. Return those that were new."""
+    def merge(self, entries: Iterable[Override], wall: float = math.inf) -> list[Override]:
+        """Add overrides from another sidecar or from the database. Return those that were new.
+
+        An override that was set after the present time ``wall`` lasts only for its duration.
+        """
         new: dict[str, Override] = {}
         for each in entries:
-            if each.peer not in self._entries or each > self._entries[each.peer]:
-                self._entries[each.peer] = new[each.peer] = each
+            if each.peer not in self._entries or _replaces(each, self._entries[each.peer], wall):
+                seconds = each.expires_at - each.set_at
+                too_long = seconds > 0 and each.end > wall + seconds + _STEP
+                entry = replace(each, ends_at=wall + seconds) if too_long else each
+                self._entries[each.peer] = new[each.peer] = entry
         return list(new.values())
+
+    def advance(self, wall: float, monotonic: float) -> None:
+        """Mark the overrides that have ended. A step of the clock ``wall`` does not extend the others."""
+        offset = wall - monotonic
+        step = 0.0 if self._offset is None else offset - self._offset
+        if self._offset is None or abs(step) > _STEP:
+            self._offset = offset
+        for peer, each in self._entries.items():
+            if each.cleared or each.ends_at == 0:
+                continue
+            moves = step < -_STEP or (step > _STEP and each.ends_at is not None)
+            entry = replace(each, ends_at=each.end + step) if moves else each
+            self._entries[peer] = entry if entry.is_active(wall) else replace(each, ends_at=0.0)
 
     def next_time(self, peer: str, wall: float) -> float:
         """Return ``set_at`` for a new override: later than the current one, even if that clock is ahead."""
         present = self._entries.get(peer)
-        return wall if present is None else max(wall, present.set_at + 0.001)
+        if present is None or present.set_at > wall + _MAX_AHEAD:
+            return wall
+        return max(wall, present.set_at + 0.001)
 
     def active(self, wall: float) -> dict[str, Override]:
-        """Return the active overrides at the Unix time ``wall``, by member."""
-        return {peer: each for peer, each in self._entries.items() if each.is_active(wall)}
+        """Return the active overrides at the Unix time ``wall`` by member, as they apply here."""
+        return {peer: as_it_applies(each) for peer, each in self._entries.items() if each.is_active(wall)}
 
     def entries(self) -> tuple[Override, ...]:
-        """Return all overrides for the other sidecars, tombstones included."""
+        """Return all overrides, tombstones included."""
         return tuple(self._entries[peer] for peer in sorted(self._entries))
 
     def drop(self, wall: float, members: Collection[str] | None) -> bool:
@@ -56,3 +88,15 @@ class Overrides:
         for peer in dropped:
             del self._entries[peer]
         return bool(dropped)
+
+
+def as_it_applies(override: Override) -> Override:
+    """Return an override whose ``expires_at`` is its end by the clock of this sidecar."""
+    return replace(override, expires_at=override.end, ends_at=None) if override.ends_at else override.shared
+
+
+def _replaces(new: Override, present: Override, wall: float) -> bool:
+    if present.set_at > wall + _MAX_AHEAD >= new.set_at:
+        # The other sidecars refuse the present one. It must not block the member until its time has come.
+        return not present.is_active(wall) or new.set_at > wall - _JUST_SET
+    return new.shared != present.shared and new.shared > present.shared  # None has no order

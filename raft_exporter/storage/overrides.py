@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterable
 from typing import Final
 
@@ -10,7 +11,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import DOWN, Reason, State
 from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import EntryKind
-from raft_exporter.storage.override_register import Overrides
+from raft_exporter.storage.override_register import Overrides, as_it_applies
 
 _AUTHOR: Final = "raft-exporter"
 
@@ -21,13 +22,20 @@ _SETTLED: Final = 10.0
 class OverrideService:
     """The overrides of the cluster. ``state.overrides`` has those that are active.
 
-    ``wall`` returns the Unix time.
+    ``wall`` returns the Unix time, ``monotonic`` that of a clock without steps.
     """
 
-    def __init__(self, state: ClusterState, events: EventRecorder, wall: Callable[[], float]) -> None:
+    def __init__(
+        self,
+        state: ClusterState,
+        events: EventRecorder,
+        wall: Callable[[], float],
+        monotonic: Callable[[], float] = time.monotonic,
+    ) -> None:
         self._state = state
         self._events = events
         self._wall = wall
+        self._monotonic = monotonic
         self._overrides = Overrides()
         self._complete_since = wall()
         """The Unix time since which no cleared override is missing here."""
@@ -44,8 +52,9 @@ class OverrideService:
 
     def restore(self, entries: Iterable[Override]) -> None:
         """Merge stored overrides, without events."""
-        self._overrides.merge(entries)
-        self._state.overrides = self._overrides.active(self._wall())
+        self._end_expired()
+        self._overrides.merge(entries, self._wall())
+        self._state.overrides = self._active()
 
     def forget(self) -> None:
         """Remove all overrides, because they belong to another node."""
@@ -59,23 +68,23 @@ class OverrideService:
 
         With ``until_online``, the override ends earlier if the member was down and is online again.
         """
-        wall = self._wall()
+        set_at = self._overrides.next_time(peer, self._wall())
         override = Override(
-            set_at=self._overrides.next_time(peer, wall),
+            set_at=set_at,
             node=self._state.node.id or "",
             state=state,
-            expires_at=wall + seconds,
+            expires_at=set_at + seconds,
             author=author,
             reason=reason,
             peer=peer,
             until_online=until_online,
         )
         self.take([override])
-        return override
+        return self._state.overrides.get(peer, override)
 
     def clear(self, peer: str, author: str, reason: str) -> Override | None:
         """Clear the override of a member. Return None if it has no active override."""
-        if peer not in self._overrides.active(self._wall()):
+        if peer not in self._active():
             return None
         return self.set(peer, "", 0.0, author, reason)
 
@@ -87,15 +96,16 @@ class OverrideService:
         """
         self._end_expired()
         wall = self._wall()
-        changed = self._overrides.merge(
-            each
+        accepted = (
+            each.shared
             for each in entries
             if each.peer in self._state.members
-            and (fresh or each.set_at > self._complete_since or not each.is_active(wall))
+            and (fresh or each.set_at > self._complete_since or not each.shared.is_active(wall))
         )
+        changed = self._overrides.merge(accepted, wall)
         before, names = self._state.overrides, self._state.names()
-        self._state.overrides = self._overrides.active(self._wall())
-        for each in changed:
+        self._state.overrides = self._active()
+        for each in map(as_it_applies, changed):
             if each.peer in self._state.overrides:
                 self._events.record_override(EntryKind.OVERRIDE_SET, each, names[each.peer])
             elif each.peer in before:
@@ -109,9 +119,14 @@ class OverrideService:
         if self._overrides.drop(self._wall(), self._state.members if members_known else None):
             self._complete_since = self._wall()
 
+    def _active(self) -> dict[str, Override]:
+        wall = self._wall()
+        self._overrides.advance(wall, self._monotonic())
+        return self._overrides.active(wall)
+
     def _end_expired(self) -> None:
         before = self._state.overrides
-        active = self._state.overrides = self._overrides.active(self._wall())
+        active = self._state.overrides = self._active()
         for peer, each in before.items():
             if peer not in active and peer in self._state.members:
                 self._events.record_override(EntryKind.OVERRIDE_EXPIRED, each, self._state.names()[peer])

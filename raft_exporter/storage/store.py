@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+import math
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
@@ -58,7 +59,10 @@ class Store:
         self._wall = wall
         self._events: list[Entry] = []
         self._loaded = False
-        self._failing = False
+        self.error = ""
+        """Why the latest write failed, or an empty text."""
+        self._offset = math.inf
+        """The Unix time minus the time of the event loop, for the age of events."""
         self._changed = asyncio.Event()
         self._waiting: list[asyncio.Future[bool]] = []
         self._tasks = Tasks()
@@ -96,7 +100,7 @@ class Store:
     async def _run(self, path: Path) -> None:
         while True:
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(_RETRY_SECONDS if self._failing else _SAVE_SECONDS):
+                async with asyncio.timeout(_RETRY_SECONDS if self.error else _SAVE_SECONDS):
                     await self._changed.wait()
             self._changed.clear()
             waiting, self._waiting = self._waiting, []
@@ -115,27 +119,34 @@ class Store:
                 await self._load_and_write(path)
         except Exception as error:  # after any error, the next attempt may succeed
             self.errors += 1
-            if not self._failing:
+            if not self.error:
                 bug = None if isinstance(error, StoreError) else error
                 event(_log, logging.ERROR, "state not saved, retrying", error=error, exc_info=bug)
-            self._failing = True
+            self.error = str(error) or repr(error)
             return False
-        if self._failing:
+        if self.error:
             event(_log, logging.INFO, "state saved again", path=path)
-        self._failing = False
+        self.error = ""
         return True
 
     async def _load_and_write(self, path: Path) -> None:
+        loop = asyncio.get_running_loop()
         if not self._loaded:
             # Without the stored overrides, the first write would delete them.
             stored, unreadable = await asyncio.to_thread(database.load, path, MAX_EVENTS)
             self._loaded = True
+            # Events age only while the sidecar runs, so that a clock that jumps ahead deletes none.
+            stopped_at = max([stored.memory_at, *(each.at for each in stored.events[-1:])]) or math.inf
+            self._offset = min(self._wall(), stopped_at) - loop.time()
             if unreadable:
                 self.errors += 1
                 event(_log, logging.ERROR, "unreadable rows skipped", path=path, rows=unreadable)
             self._restore(stored)
         events = tuple(self._events)
         current = msgspec.structs.replace(self._current(), events=events)
-        await asyncio.to_thread(database.write, path, current, self._config)
+        if old := await asyncio.to_thread(
+            database.write, path, current, self._config, loop.time() + self._offset
+        ):
+            event(_log, logging.INFO, "events older than store.journal_age deleted", events=old)
         if events:  # by number, because ``append`` can remove the oldest events during the write
             self._events = [each for each in self._events if each.id > events[-1].id]

@@ -75,18 +75,21 @@ class ActiveOverrides(Struct, frozen=True):
     overrides: tuple[ActiveOverride, ...]
 
 
-class OverrideSet(Struct, frozen=True):
+class OverrideSet(Struct, frozen=True, omit_defaults=True):
     """The override is active. If it is not ``stored``, it is lost when this sidecar restarts."""
 
     override: ActiveOverride
     stored: bool
+    store_error: str = ""
+    """Why the database can't be written. Empty if it is stored, or if the sidecar has no database."""
 
 
-class OverrideCleared(Struct, frozen=True):
+class OverrideCleared(Struct, frozen=True, omit_defaults=True):
     """The override of ``peer`` is cleared. If this is not ``stored``, it can return after a restart."""
 
     peer: str
     stored: bool
+    store_error: str = ""
 
 
 class Check(Struct, frozen=True):

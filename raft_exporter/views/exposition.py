@@ -12,10 +12,14 @@ from msgspec.structs import asdict
 
 from raft_exporter import __version__
 from raft_exporter.cluster.evidence import ObservationKind, Outcome, ProbeKind, Role, Suffrage, Timer
-from raft_exporter.cluster.override import IGNORE
+from raft_exporter.cluster.histogram import BOUNDS
+from raft_exporter.cluster.override import FORCED, IGNORE
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.cluster.thresholds import WITHOUT_EFFECT
 from raft_exporter.config.reloader import Reloads
+from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.runtime.logs import OUTPUT
@@ -34,14 +38,28 @@ REMOVED: Final = "removed"
 _OF_PEERS: Final = [metric for metric in metrics.METRICS if metric.name.startswith("raft_peer_")]
 _STATES: Final = tuple(State)
 _FAILURES: Final = [each for each in Outcome if each is not Outcome.OK]
-_HEARTBEAT_BOUNDS: Final = (0.001, 0.005, 0.025, 0.1, 0.5, 2.5)
-_PROBE_BOUNDS: Final = dict.fromkeys(ProbeKind, _HEARTBEAT_BOUNDS[1:]) | {ProbeKind.SIDECAR: ()}
+_FEW_HEARTBEAT_BOUNDS: Final = (0.001, 0.005, 0.025, 0.1, 0.5, 2.5)
+_FEW_PROBE_BOUNDS: Final = dict.fromkeys(ProbeKind, _FEW_HEARTBEAT_BOUNDS[1:]) | {ProbeKind.SIDECAR: ()}
 _WHILE_ACTIVE: Final = {
+    metrics.HEALTH_CHECK_ACTIVE.name,
+    metrics.PEER_OVERRIDE_ACTIVE.name,
+    metrics.PEER_OVERRIDE_END.name,
+}
+"""The metrics whose series exist only while there is something to report."""
+_WHILE_ACTIVE_IF_SMALL: Final = _WHILE_ACTIVE | {
     metrics.HEALTH_CHECK.name,
     metrics.PEER_OVERRIDE.name,
-    metrics.PEER_OVERRIDE_ACTIVE.name,
     metrics.PEER_OVERRIDE_EXPIRY.name,
 }
+_UNUSED_REASONS: Final = {
+    "http": "address failed_logins handshake header malformed not_local shed unread",
+    "report": "url",
+    "telemetry": "dropped_by_kernel not_text",
+}
+_NEVER_REJECTED: Final = {
+    (source, each): 0 for source, text in _UNUSED_REASONS.items() for each in text.split()
+}
+"""Released series that are always 0."""
 _LOOKBACK: Final = 300.0
 """Seconds for which Prometheus uses the last value of a series that ended while it restarted."""
 
@@ -69,7 +87,9 @@ class Exposition:
         p99: Callable[[Timer, float], float | None] = lambda *_: None,
     ) -> None:
         self._p99 = p99
-        self._active_at: dict[str, dict[tuple[str, ...], float]] = {name: {} for name in _WHILE_ACTIVE}
+        self._active_at: dict[str, dict[tuple[str, ...], float]] = {
+            name: {} for name in _WHILE_ACTIVE_IF_SMALL
+        }
         self._heartbeats, self._heartbeats_at = 0, NEVER
         self._state = state
         self._now = now
@@ -82,21 +102,25 @@ class Exposition:
         self._reloads = reloads or (lambda: started)
         self._health = health or HealthChecks()
 
-    def text(self, *, openmetrics: bool = False, names: Set[str] = frozenset()) -> str:
+    def text(self, *, openmetrics: bool = False, names: Set[str] = frozenset(), small: bool = False) -> str:
         """Return the text of a scrape: all metrics, or those with one of these ``names``."""
-        families: Iterable[Family] = chain(self.collect(), process_metrics())
+        families: Iterable[Family] = chain(self.collect(small=small), process_metrics())
         if names:
             families = ((metric, samples) for metric, samples in families if metric.names & names)
         return render(families, openmetrics=openmetrics)
 
-    def collect(self) -> Iterator[Family]:
-        """Yield every metric family of :mod:`raft_exporter.views.metrics`."""
+    def collect(self, *, small: bool = False) -> Iterator[Family]:
+        """Yield every metric family of :mod:`raft_exporter.views.metrics`.
+
+        The ``small`` set has fewer buckets, and omits series that have nothing to report.
+        """
         started = self._perf()
         now = self._now()
         yield from self._node(now)
-        for metric, samples in chain(self._cluster(now), self._peers(now)):
-            yield metric, self._with_ended(metric, samples, now) if metric.name in _WHILE_ACTIVE else samples
-        yield from self._exporter()
+        sparse = _WHILE_ACTIVE_IF_SMALL if small else _WHILE_ACTIVE
+        for metric, samples in chain(self._cluster(now, small), self._peers(now, small)):
+            yield metric, self._with_ended(metric, samples, now) if metric.name in sparse else samples
+        yield from self._exporter(small)
         yield metrics.SCRAPE_DURATION, _one(self._perf() - started)
 
     def _with_ended(self, metric: Metric, samples: Iterable[Sample], now: float) -> list[Sample]:
@@ -146,7 +170,7 @@ class Exposition:
         threads = (Timer.MAIN_THREAD, Timer.FSM_THREAD)
         yield metrics.NODE_THREAD_SATURATION, [((each,), node.latest.get(each)) for each in threads]
 
-    def _cluster(self, now: float) -> Iterator[Family]:
+    def _cluster(self, now: float, small: bool) -> Iterator[Family]:
         state = self._state
         suffrages = [member.server.suffrage for member in state.members.values() if not member.removed]
         yield (
@@ -164,9 +188,11 @@ class Exposition:
             for problem in self._health.active
             if not problem.reported and problem.peer not in state.overrides
         }
-        isolated = (NODE_ISOLATED.name, state.node.id or "")
-        quiet = [] if isolated in active else [(isolated, 0)]  # the rule for a lost quorum reads the 0
-        yield metrics.HEALTH_CHECK, [*((each, 1) for each in sorted(active)), *quiet]
+        own, ones = state.node.id or "", dict.fromkeys(sorted(active), 1)
+        # Released rules for a lost quorum read the 0 of node_isolated.
+        zeros = {(NODE_ISOLATED.name, own): 0} if small else _inactive_checks(own, tuple(state.members))
+        yield metrics.HEALTH_CHECK, (zeros | ones).items()
+        yield metrics.HEALTH_CHECK_ACTIVE, ones.items()
         yield metrics.HEALTH_CHECK_SINCE, sorted(active.items())
         yield metrics.WRITES, _one(self._health.writes(state, now))
 
@@ -180,7 +206,7 @@ class Exposition:
             self._heartbeats, self._heartbeats_at = total, now
         return now - self._heartbeats_at < _LOOKBACK
 
-    def _peers(self, now: float) -> Iterator[Family]:
+    def _peers(self, now: float, small: bool) -> Iterator[Family]:
         rows: dict[Metric, list[Sample]] = {metric: [] for metric in _OF_PEERS}
         wall, led_lately = self._wall(), self._led_lately(now)
         named = {problem.peer for problem in self._health.active}
@@ -199,15 +225,16 @@ class Exposition:
             rows[metrics.PEER_SILENCE] += [
                 ((peer, source), seconds)
                 for source, seconds in asdict(view.silence_seconds).items()
-                if seconds is not None
+                if seconds is not None or not small
             ]
-            # Released alert rules need the 0: they count the lost voters that have no override.
-            rows[metrics.PEER_OVERRIDE].append(
-                ((peer, override.state), 1) if override else ((peer, IGNORE), 0)
-            )
+            forced = override.state if override else ""
+            # Released alert rules need one 0: they count the lost voters that have no override.
+            rows[metrics.PEER_OVERRIDE] += _one_of((forced or IGNORE,) if small else FORCED, forced, peer)
             if override:
-                rows[metrics.PEER_OVERRIDE_ACTIVE].append(((peer, override.state), 1))
-                rows[metrics.PEER_OVERRIDE_EXPIRY].append(((peer,), override.expires_at))
+                rows[metrics.PEER_OVERRIDE_ACTIVE].append(((peer, forced), 1))
+                rows[metrics.PEER_OVERRIDE_END].append(((peer,), override.expires_at))
+            if override or not small:
+                rows[metrics.PEER_OVERRIDE_EXPIRY].append(((peer,), override.expires_at if override else 0))
             rows[metrics.PEER_FLAPPING].append(((peer,), view.flapping))
             contact_age = member.contact_age(now)
             last_contact = 0 if contact_age is None else wall - contact_age
@@ -217,25 +244,26 @@ class Exposition:
             rows[metrics.PEER_TERM].append(((peer,), view.term))
             rows[metrics.PEER_LAST_LOG_INDEX].append(((peer,), view.last_log_index))
             rows[metrics.PEER_TRANSITIONS] += [((peer, to), member.transitions.get(to, 0)) for to in _STATES]
-            if led_lately and member.heartbeats_total:
-                durations = Buckets(member.heartbeats, _HEARTBEAT_BOUNDS)
+            if not small or (led_lately and member.heartbeats_total):
+                durations = Buckets(member.heartbeats, _FEW_HEARTBEAT_BOUNDS if small else BOUNDS)
                 rows[metrics.PEER_HEARTBEAT_DURATION].append(((peer,), durations))
             for kind, record in member.probes.items():
-                if not record.total:
+                if small and not record.total:
                     continue
                 rows[metrics.PEER_PROBES].append(((peer, kind), record.total))
                 rows[metrics.PEER_PROBE_FAILURES] += [
                     ((peer, kind, reason), record.failures.get(reason, 0)) for reason in _FAILURES
                 ]
-                durations = Buckets(record.durations, _PROBE_BOUNDS[kind])
+                durations = Buckets(record.durations, _FEW_PROBE_BOUNDS[kind] if small else BOUNDS)
                 rows[metrics.PEER_PROBE_DURATION].append(((peer, kind), durations))
         yield from rows.items()
 
-    def _exporter(self) -> Iterator[Family]:
+    def _exporter(self, small: bool) -> Iterator[Family]:
         inputs = self._state.inputs
+        thresholds, omitted = self._state.thresholds.thresholds(), WITHOUT_EFFECT if small else ()
         yield (
             metrics.THRESHOLD,
-            [((name,), value) for name, value in self._state.thresholds.thresholds().items()],
+            [((name,), value) for name, value in thresholds.items() if name not in omitted],
         )
         yield metrics.BUILD_INFO, [((__version__, platform.python_version()), 1)]
         reloads = self._reloads()
@@ -244,7 +272,10 @@ class Exposition:
         yield metrics.SOURCE_UP, [((source,), up) for source, up in inputs.up.items()]
         yield metrics.OBSERVATIONS, [((kind,), inputs.observations[kind]) for kind in ObservationKind]
         yield metrics.OBSERVATIONS_DROPPED, _one(inputs.dropped)
-        yield metrics.REJECTED, list(inputs.rejected.items())
+        yield (
+            metrics.REJECTED,
+            [*(inputs.rejected if small else _NEVER_REJECTED | dict(inputs.rejected)).items()],
+        )
         yield metrics.EVENT_LOOP_LAG, _one(self._lag())
         yield metrics.LOG_MESSAGES, [((level,), count) for level, count in OUTPUT.written.items()]
         yield metrics.LOG_MESSAGES_SUPPRESSED, _one(OUTPUT.suppressed)
@@ -254,6 +285,13 @@ class Exposition:
 def _one(value: float | None) -> list[Sample]:
     """Return the only sample of a metric without labels."""
     return [((), value)]
+
+
+@lru_cache(maxsize=1)
+def _inactive_checks(own: str, members: tuple[str, ...]) -> dict[tuple[str, str], int]:
+    """Return a 0 for each health check and each member that it can be about."""
+    about = {Subject.CLUSTER: ("",), Subject.NODE: (own,), Subject.MEMBER: members}
+    return {(check.name, peer): 0 for check in CHECKS for peer in about[check.subject]}
 
 
 @lru_cache(maxsize=1 << 10)

@@ -166,8 +166,14 @@ CONFIGURATION_INDEX: Final = Metric(
 HEALTH_CHECK: Final = Metric(
     "raft_health_check",
     _G,
-    "1 for each active health check. peer is the member that it is about, or empty. A check that ends or "
-    "is muted is 0 for five minutes, and then has no series. Only node_isolated always has one.",
+    "Whether the health check is active and not muted. peer is the member that it is about, or empty.",
+    ("check", "peer"),
+)
+HEALTH_CHECK_ACTIVE: Final = Metric(
+    "raft_health_check_active",
+    _G,
+    "1 for each active health check that is not muted. After its end, 0 for five minutes, and then no "
+    "series. With many clusters, a query reads it faster than raft_health_check.",
     ("check", "peer"),
 )
 
@@ -226,8 +232,8 @@ PEER_SILENCE: Final = Metric(
     _G,
     "Time since the last contact with the member, by source. heartbeat: Raft heartbeats between this "
     "node and the member. raft: Raft probes. sidecar: reports of the member's own sidecar. report: "
-    "contacts that other sidecars report. any: heartbeats and probes of this sidecar. There is no series "
-    "before the first contact.",
+    "contacts that other sidecars report. any: heartbeats and probes of this sidecar. NaN before the "
+    "first contact.",
     ("peer", "source"),
 )
 PEER_LAST_CONTACT: Final = Metric(
@@ -252,7 +258,7 @@ PEER_HEARTBEAT_FAILURES: Final = Metric(
 PEER_HEARTBEAT_DURATION: Final = Metric(
     "raft_peer_heartbeat_duration_seconds",
     _H,
-    "Round-trip time of answered heartbeats. The series end five minutes after the last one.",
+    "Round-trip time of answered heartbeats.",
     ("peer",),
 )
 PEER_PROBES: Final = Metric(
@@ -271,8 +277,7 @@ PEER_PROBE_FAILURES: Final = Metric(
 PEER_PROBE_DURATION: Final = Metric(
     "raft_peer_probe_duration_seconds",
     _H,
-    "Round-trip time of answered probes. For Raft probes, it is the latency of the member's main loop. "
-    "For sidecars, the only bucket is +Inf.",
+    "Round-trip time of answered probes. For Raft probes, it is the latency of the member's main loop.",
     ("peer", "probe"),
 )
 PEER_TERM: Final = Metric("raft_peer_term", _G, f"Last known term of the member. {_UNKNOWN}", ("peer",))
@@ -292,7 +297,7 @@ PEER_FLAPPING: Final = Metric(
 PEER_OVERRIDE: Final = Metric(
     "raft_peer_override",
     _G,
-    "1 for the active override of the member: a state, or ignore. Without an override, ignore is 0.",
+    "1 for the active override of the member: a state, or ignore. Else 0.",
     ("peer", "state"),
 )
 PEER_OVERRIDE_ACTIVE: Final = Metric(
@@ -304,14 +309,20 @@ PEER_OVERRIDE_ACTIVE: Final = Metric(
 PEER_OVERRIDE_EXPIRY: Final = Metric(
     "raft_peer_override_expiry_timestamp_seconds",
     _G,
-    "Unix time at which the member's override expires. After its end, 0 for five minutes.",
+    "Unix time at which the member's override expires. 0 without an override.",
+    ("peer",),
+)
+PEER_OVERRIDE_END: Final = Metric(
+    "raft_peer_override_end_timestamp_seconds",
+    _G,
+    "Unix time at which the active override expires. After its end, 0 for five minutes, and then no series.",
     ("peer",),
 )
 
 THRESHOLD: Final = Metric(
     "raft_exporter_threshold_seconds",
     _G,
-    "Thresholds of the failure detector. Alert rules use them.",
+    "Thresholds of the failure detector. dwell, penalty_half_life and rise_span_max have no effect.",
     ("threshold",),
 )
 BUILD_INFO: Final = Metric(

@@ -5,18 +5,23 @@ from __future__ import annotations
 import asyncio
 import re
 from collections.abc import Awaitable, Callable, Sequence
+from pathlib import Path
 from typing import Annotated, Final
 
 import msgspec
 from aiohttp import web
 from msgspec import Meta, Struct
+from msgspec.structs import replace
 
 from raft_exporter.cluster.override import DEFAULT_SECONDS, FORCED, MAX_SECONDS, MAX_TEXT
+from raft_exporter.cluster.states import State
+from raft_exporter.cluster.thresholds import WITHOUT_EFFECT
 from raft_exporter.config import Config
 from raft_exporter.config.types import is_text, one_line, shown
 from raft_exporter.health.restart import RestartAdvice
-from raft_exporter.runtime.errors import RaftExporterError
-from raft_exporter.storage.events import EventLog
+from raft_exporter.runtime.errors import RaftExporterError, StoreError
+from raft_exporter.storage import database
+from raft_exporter.storage.events import Entry, EntryKind, EventLog
 from raft_exporter.storage.overrides import OverrideService
 from raft_exporter.views.api_responses import (
     MAX_EVENTS,
@@ -63,6 +68,7 @@ class Parts(Struct, frozen=True, kw_only=True):
     test_alert: Callable[[bool], None]
     reload: Callable[[], Awaitable[Sequence[str]]]
     wall: Callable[[], float]
+    store_error: Callable[[], str] = str
 
 
 LAST_NUMBER: Final = 2**63 - 1
@@ -85,6 +91,7 @@ class Api:
     def __init__(self, parts: Parts, access: Access) -> None:
         self._parts = parts
         self._access = access
+        self._reading = asyncio.Lock()
 
     def routes(self) -> list[web.RouteDef]:
         """Return all routes of the API."""
@@ -100,13 +107,13 @@ class Api:
             web.get("/api/v1/evidence", self._evidence),
             web.get("/api/v1/checkup", self._checkup),
             web.get("/api/v1/safe-to-restart", self._safe_to_restart),
-            web.get("/api/v1/safe-to-restart/{peer:[^{}/]*}", self._safe_to_restart),
+            web.get("/api/v1/safe-to-restart/{peer:[^/]*}", self._safe_to_restart),
             web.get("/api/v1/configuration", self._configuration),
             web.post("/api/v1/test-alert", self._test_alert),
             web.delete("/api/v1/test-alert", self._test_alert),
             web.get("/api/v1/overrides", self._overrides),
-            web.put("/api/v1/overrides/{peer}", self._set_override),
-            web.delete("/api/v1/overrides/{peer}", self._clear_override),
+            web.put("/api/v1/overrides/{peer:[^/]+}", self._set_override),
+            web.delete("/api/v1/overrides/{peer:[^/]+}", self._clear_override),
         ]
 
     async def _healthy(self, _: web.Request) -> web.Response:
@@ -152,9 +159,27 @@ class Api:
         peer = request.query.get("peer")
         if peer is not None:
             peer = self._find(peer) or peer  # the log also has events of members that left
-        entries = self._parts.events.after(after, limit, peer)
-        latest = self._parts.events.after(0, 1, None)
-        return _json(Events(tuple(map(Event.of, entries)), latest[-1].id if latest else 0))
+        log, before = self._parts.events, _number(request, "before", LAST_NUMBER, 0, LAST_NUMBER)
+        entries, latest = log.after(after, limit, peer, before), log.after(0, 1, None)
+        if "before" in request.query and len(entries) < limit:
+            entries[:0] = await self._stored_events(
+                after, min(before, log.first_id), limit - len(entries), peer
+            )
+        events = tuple(map(Event.of, entries))
+        if _may_be_first_client(request):
+            events = tuple(map(_for_first_client, events))
+        return _json(Events(events, latest[-1].id if latest else 0))
+
+    async def _stored_events(self, after: int, before: int, limit: int, peer: str | None) -> list[Entry]:
+        """Return events that only the database has."""
+        path = self._parts.configuration().store.path
+        if path is None or before <= after + 1:
+            return []
+        try:
+            async with self._reading:  # a disk that hangs takes only one thread
+                return await asyncio.to_thread(database.events, Path(path), after, before, limit, peer)
+        except StoreError as error:
+            raise web.HTTPServiceUnavailable(reason=one_line(str(error))) from error
 
     async def _evidence(self, _: web.Request) -> web.Response:
         return web.Response(body=self._parts.evidence(), content_type="application/gzip")
@@ -168,7 +193,9 @@ class Api:
         return _json(self._parts.restart_advice(peer))
 
     async def _configuration(self, _: web.Request) -> web.Response:
-        body = _QUERY.sub(rb"\1?hidden", msgspec.json.encode(self._parts.configuration()))
+        config = msgspec.to_builtins(self._parts.configuration())
+        config["policy"] |= WITHOUT_EFFECT
+        body = _QUERY.sub(rb"\1?hidden", msgspec.json.encode(config))
         return web.Response(body=body, content_type="application/json")
 
     async def _test_alert(self, request: web.Request) -> web.Response:
@@ -193,8 +220,8 @@ class Api:
             wanted.reason,
             until_online=wanted.until_online,
         )
-        stored = await self._parts.save()
-        return _json(OverrideSet(ActiveOverride.of(override, self._parts.wall()), stored=stored))
+        stored, error = await self._save()
+        return _json(OverrideSet(ActiveOverride.of(override, self._parts.wall()), stored, error))
 
     async def _clear_override(self, request: web.Request) -> web.Response:
         self._access.check_change(request)
@@ -205,7 +232,14 @@ class Api:
         peer = self._member(request.match_info["peer"])
         if self._parts.overrides.clear(peer, author, reason) is None:
             raise web.HTTPNotFound(reason=f"{shown(peer)} has no override")
-        return _json(OverrideCleared(peer, stored=await self._parts.save()))
+        return _json(OverrideCleared(peer, *await self._save()))
+
+    async def _save(self) -> tuple[bool, str]:
+        """Write the overrides. Return whether they are stored, and else the error of the database."""
+        stored, path = await self._parts.save(), self._parts.configuration().store.path
+        if stored or path is None:
+            return stored, ""
+        return False, self._parts.store_error() or f"{path}: the write has not succeeded yet"
 
     def _own_member(self) -> str:
         """Return the id of the node next to this sidecar."""
@@ -231,6 +265,27 @@ class Api:
         if len(found) > 1:
             raise web.HTTPBadRequest(reason=f"{shown(name)} fits several members: {_listed(found)}")
         return found[0].id if found else None
+
+
+def _may_be_first_client(request: web.Request) -> bool:
+    """Return whether the request is like those of the first release of the command ``events``.
+
+    It refuses the whole answer if that has a kind or a state that it does not know.
+    """
+    return (
+        request.headers.get("User-Agent", "").startswith("python-requests/")
+        and list(request.query) in (["after", "limit"], ["after", "limit", "peer"])
+        and not came_through_socket(request)
+    )
+
+
+def _for_first_client(event: Event) -> Event:
+    """Return the event with the kinds and states of the first release. Its text stays."""
+    kind = EntryKind.STATE if event.kind in {EntryKind.CHECK_RAISED, EntryKind.CHECK_CLEARED} else event.kind
+    before, after = (
+        State.OFFLINE if each is State.RECOVERING else each for each in (event.before, event.after)
+    )
+    return replace(event, kind=kind, before=before, after=after)
 
 
 def _listed(members: Sequence[MemberView]) -> str:

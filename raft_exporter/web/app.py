@@ -10,6 +10,7 @@ import msgspec
 from aiohttp import web
 from aiohttp.typedefs import Handler
 
+from raft_exporter.config.types import one_line, shown
 from raft_exporter.runtime.logs import event
 from raft_exporter.views.api_responses import Fault
 from raft_exporter.views.text_format import CONTENT_TYPE, OPENMETRICS, OPENMETRICS_CONTENT_TYPE
@@ -20,6 +21,9 @@ from raft_exporter.web.runbook import runbook_route
 from raft_exporter.web.stream import PageStream, Seconds
 
 _log = logging.getLogger(__name__)
+
+SERIES: Final = ("all", "small")
+"""The sets of series of ``/metrics``."""
 
 _MAX_BODY: Final = 64 * 1024
 _ERROR_HEADERS: Final = {"Allow", "Retry-After", "WWW-Authenticate"}
@@ -45,7 +49,12 @@ def make_app(parts: Parts, access: Access) -> web.Application:
 
     async def scrape(request: web.Request) -> web.Response:
         openmetrics = OPENMETRICS in request.headers.get("Accept", "")
-        body = parts.metrics(openmetrics=openmetrics, names=set(request.query.getall("name[]", ()))).encode()
+        names, series = set(request.query.getall("name[]", ())), request.query.get("series", "all")
+        if series not in SERIES:
+            raise web.HTTPBadRequest(
+                reason=f"series: expected {' or '.join(SERIES)}, got {one_line(shown(series))}"
+            )
+        body = parts.metrics(openmetrics=openmetrics, names=names, small=series == "small").encode()
         headers = {"Content-Type": OPENMETRICS_CONTENT_TYPE if openmetrics else CONTENT_TYPE}
         if "gzip" in request.headers.get("Accept-Encoding", ""):
             body, headers["Content-Encoding"] = gzip.compress(body, compresslevel=1), "gzip"

@@ -17,6 +17,7 @@ from requests.adapters import HTTPAdapter
 from urllib3.connection import HTTPConnection
 from urllib3.connectionpool import HTTPConnectionPool
 
+from raft_exporter import __version__
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.config.types import one_line
 from raft_exporter.health.restart import RestartAdvice
@@ -112,6 +113,7 @@ class SidecarClient:
         self.url = url.rstrip("/")
         self._session = requests.Session()
         self._session.trust_env = False  # ignore proxies and .netrc
+        self._session.headers["User-Agent"] = f"raft-exporter/{__version__}"
         self._base = self.url
         if url.startswith("unix:"):
             self._base = "http://localhost"

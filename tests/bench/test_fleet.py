@@ -102,7 +102,8 @@ def test_every_metric_that_the_shipped_rules_read_is_exported() -> None:
     text = SyntheticCluster(faulty=False).text("n1")
     for path in fleet.RULES:
         for name in read_by(path.read_text()):
-            assert series(only(text, frozenset({name}))) or "raft_peer_override" in name
+            only_while_active = name.endswith(("_active", "_end_timestamp_seconds"))
+            assert series(only(text, frozenset({name}))) or only_while_active
 
 
 def test_an_exposition_is_reduced_to_some_metrics() -> None:

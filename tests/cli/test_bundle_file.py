@@ -16,7 +16,9 @@ def test_only_the_owner_can_read_a_bundle(tmp_path):
     finally:
         os.umask(before)
     assert path.stat().st_mode & 0o777 == 0o600
-    assert read(path.read_bytes(), "", "metrics.txt") == {"n1": b"up 1\n"}
+    assert [(str(each.path), each.content) for each in read(path, {"metrics.txt"})] == [
+        ("n1/metrics.txt", b"up 1\n")
+    ]
 
 
 def test_an_existing_file_is_kept(tmp_path):

@@ -112,10 +112,16 @@ def test_wrong_usage_is_an_error_and_sends_no_request(line, requests_mock):
 
 
 def test_an_earlier_option_has_no_effect_and_is_not_documented():
-    warning = "raft-exporter: --since has no effect: the command shows all evidence that it reads\n"
-    for result in (run(*REHEARSE, "--since", "1h"), run(*REHEARSE, RAFT_EXPORTER_REHEARSE_SINCE="1h")):
-        assert (result.exit_code, result.stdout, result.stderr) == (0, printed(*REHEARSE), warning)
-    assert "--since" not in printed("rehearse", "--help")
+    result = run("run", "--advertise", "http://a:1", "--config", "/no/file")
+    assert result.stderr.startswith("raft-exporter: --advertise has no effect: ")
+    assert "--advertise" not in printed("run", "--help")
+
+
+def test_a_database_without_evidence_is_not_read(tmp_path):
+    result = run(*REHEARSE, "--store", tmp_path / "db")
+    assert (result.exit_code, result.stdout) == (0, printed(*REHEARSE))
+    assert result.stderr.startswith("raft-exporter: --store has no effect: ")
+    assert not (tmp_path / "db").exists()
 
 
 @pytest.mark.parametrize("variable", ["RAFT_EXPORTER_REHEARSE_JSON", "RAFT_EXPORTER_REHEARSE_AS_JSON"])

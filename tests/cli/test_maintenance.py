@@ -46,7 +46,7 @@ def clock(monkeypatch):
 
 def active(sidecar):
     return [
-        (each.state, each.author, each.reason, each.expires_at - AT, each.until_online)
+        (each.state, each.author, each.reason, round(each.expires_at - AT), each.until_online)
         for each in sidecar.overrides.active()
     ]
 

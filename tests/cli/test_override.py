@@ -6,6 +6,7 @@ import pytest
 from requests import ConnectTimeout
 
 from raft_exporter.views.wording import local_time
+from raft_exporter.web.client import SidecarClient
 from tests.cli.commands import API, URL, answer, failure, printed, run
 from tests.cli.conftest import AT
 from tests.web.fake_sidecar import cluster, member
@@ -89,8 +90,35 @@ def test_set_prints_which_sidecars_have_the_override(requests_mock, clock, other
     answer(requests_mock, "cluster", cluster(member("n1"), member("n2"), member("n3")))
     groups = [{"targets": [f"{each}:1"], "labels": {"__meta_raft_peer": each}} for each in ("n1", *others)]
     requests_mock.get(f"{URL}/sd", json=groups)
+    answer(requests_mock, "checkup", {"checks": []})
     for host, counts in others.items():
         answers = [{"json": {"overrides": [STANDING] * count}} for count in counts]
         requests_mock.get(f"http://{host}:1/api/v1/overrides", answers or [{"exc": ConnectTimeout}])
     assert printed(*SET).splitlines()[1:] == [expected]
     assert clock.now == 100.0 + seconds
+
+
+@pytest.mark.parametrize("peer", ["{6f9619ff}", "a}", "a/{b}", "-n2", "a?b#c"])
+def test_every_id_can_be_named(sidecar, peer):
+    sidecar.stored, sidecar.view = True, cluster(member("n1"), member(peer))
+    assert printed("override", "set", "--reason", "r", "--author", "a", "--", peer, "ignore").startswith(peer)
+    assert SidecarClient(sidecar.url).restart_advice(peer).id == peer
+    assert printed("override", "clear", "--author", "a", "--", peer) == f"the override of {peer} is cleared\n"
+
+
+def test_a_database_that_cannot_be_written_is_named(requests_mock):
+    answer = {"peer": "n2", "stored": False, "store_error": "/db: disk is full"}
+    requests_mock.delete(f"{API}/overrides/n2", json=answer)
+    assert run("override", "clear", "n2", "--author", "a").stderr.endswith(
+        "its database: /db: disk is full\n"
+    )
+
+
+def test_a_wrong_clock_is_named_if_another_sidecar_lacks_the_override(requests_mock, clock):
+    requests_mock.put(f"{API}/overrides/n2", json={"override": STANDING, "stored": True})
+    answer(requests_mock, "cluster", cluster(member("n1"), member("n2")))
+    requests_mock.get(f"{URL}/sd", json=[{"targets": ["n2:1"], "labels": {"__meta_raft_peer": "n2"}}])
+    requests_mock.get("http://n2:1/api/v1/overrides", json={"overrides": []})
+    wrong = {"name": "clock of n2", "ok": False, "text": "2h00m ahead of this host"}
+    answer(requests_mock, "checkup", {"checks": [wrong]})
+    assert "only at the sidecar of n1: the clock of n2 is 2h00m ahead of this host." in printed(*SET)

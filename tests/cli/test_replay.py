@@ -297,8 +297,6 @@ def test_evidence_out_of_order_is_an_error():
         replay([BEGAN, Detection(2.0, WALL), Detection(1.0, WALL)])
     with pytest.raises(StoreError, match="from the start of a recording"):
         replay([Restored(1.0, Memory(None, ()), 1.0)])
-    with pytest.raises(StoreError, match="expected one recording, got several"):
-        replay([BEGAN, BEGAN])
 
 
 any_records = st.lists(

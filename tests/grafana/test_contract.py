@@ -24,6 +24,8 @@ ON_NO_PANEL = {
     "raft_peer_heartbeats_total",  # the histogram has the same count
     "raft_peer_state",  # the panels show the detected state
     "raft_peer_override_active",  # the panels show raft_peer_override
+    "raft_peer_override_end_timestamp_seconds",
+    "raft_health_check_active",
     "raft_peer_transitions_total",  # it draws the marks of the state changes
     "raft_health_check_blind",  # raft-exporter doctor explains it
     "raft_exporter_log_messages_total",

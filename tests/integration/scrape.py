@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Callable, Iterable, Mapping
 from typing import Final, TypeVar
@@ -62,7 +63,8 @@ class Scrape:
 
     def peers_with_contact(self, source: str) -> set[str]:
         """Return the peers whose last contact is known from this source."""
-        return {each.labels["peer"] for each in self.rows("raft_peer_silence_seconds", source=source)}
+        rows = self.rows("raft_peer_silence_seconds", source=source)
+        return {each.labels["peer"] for each in rows if not math.isnan(each.value)}
 
     @property
     def states(self) -> dict[str, str]:

@@ -66,7 +66,7 @@ def test_only_the_leader_counts_heartbeats_of_its_peers(cluster):
     def counts(metrics):
         for peer, total in metrics.by("peer", "raft_peer_heartbeats_total").items():
             timed = metrics.rows("raft_peer_heartbeat_duration_seconds_count", peer=peer)
-            assert [each.value for each in timed] == ([total] if total else [])
+            assert [each.value for each in timed] == [total]
         return metrics.by("peer", "raft_peer_heartbeats_total")
 
     before = counts(scrape(cluster.sidecars[leader]))

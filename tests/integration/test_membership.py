@@ -1,5 +1,6 @@
 """Members that join and leave the cluster, and their time series."""
 
+from raft_exporter.cluster.override import FORCED
 from raft_exporter.demo.cluster import until
 from raft_exporter.views.metrics import METRICS
 from tests.integration.kernel import connections_of
@@ -8,8 +9,7 @@ from tests.integration.scrape import PATIENCE, scrape, until_healthy, until_stat
 PEER_METRICS = {metric.name for metric in METRICS if metric.name.startswith("raft_peer_")} - {
     "raft_peer_name",
     "raft_peer_override_active",
-    "raft_peer_override_expiry_timestamp_seconds",
-    "raft_peer_heartbeat_duration_seconds",
+    "raft_peer_override_end_timestamp_seconds",
 }
 """The metrics that every sidecar has for every member."""
 
@@ -43,7 +43,7 @@ def test_a_new_voter_has_all_time_series_until_it_is_removed(cluster):
             for name in metrics.names_with("n4")
         }
         assert names >= PEER_METRICS
-        assert metrics.by("state", "raft_peer_override", peer="n4") == {"ignore": 0}, "released rules need it"
+        assert metrics.by("state", "raft_peer_override", peer="n4") == dict.fromkeys(FORCED, 0)
         assert metrics.by("suffrage", "raft_cluster_members") == {"voter": 4, "nonvoter": 0, "staging": 0}
         assert metrics.value("raft_cluster_quorum") == 3
         assert metrics.value("raft_cluster_voters_online") == 4

@@ -34,11 +34,14 @@ class Sidecar:
         self.restored = []
         """What the store has read from the database."""
         self.writes = 0
+        self.clock_error = 0.0
         self.state = ClusterState(Thresholds.of(h, Policy(gone_after=6.0)), tuple(static), self.at)
         self.log = EvidenceLog(self.state, static, lambda: self.wall)
         self.store = Store(StoreConfig(path=path and str(path)), self._current, self._load, lambda: self.wall)
         self.recorder = EventRecorder(EventLog(100), lambda: self.wall, self.store.append)
-        self.overrides = OverrideService(self.state, self.recorder, lambda: self.wall)
+        self.overrides = OverrideService(
+            self.state, self.recorder, lambda: self.wall, lambda: self.wall - self.clock_error
+        )
 
     def restore(self, memory, age):
         self.log.add_memory(memory, age, self.at)
@@ -65,6 +68,11 @@ class Sidecar:
             self.wall = round(self.wall + every, 6)
             self.take(*evidence)
             self.detect()
+
+    def step_clock(self, seconds):
+        """Change the Unix time, while no time passes."""
+        self.wall += seconds
+        self.clock_error += seconds
 
     def begin(self):
         self.take(NodeIdentity("n1", N1.address, 1.0), Configuration((N1, N2, N3), 1))

@@ -67,7 +67,7 @@ def test_the_order_of_merges_does_not_matter(given_entries, chance):
     assert grouped.entries() == expected
     assert grouped.merge(expected) == [], "no override is new"
     for peer in {each.peer for each in given_entries}:
-        assert max(each for each in given_entries if each.peer == peer) in expected
+        assert max({each for each in given_entries if each.peer == peer}) in expected
 
 
 def test_merge_returns_only_new_overrides():
@@ -99,9 +99,9 @@ def test_a_tombstone_clears_only_earlier_overrides():
 
 
 def test_a_new_override_wins_over_one_from_a_clock_that_is_ahead():
-    ahead = replace(BASE, set_at=1e9, node="zz")
+    ahead = replace(BASE, set_at=8000.0, node="zz")
     overrides = Overrides([ahead])
-    assert 1e9 < overrides.next_time("n3", 500.0) < 1e9 + 0.01
+    assert 8000 < overrides.next_time("n3", 500.0) < 8000.01
     mine = replace(BASE, set_at=overrides.next_time("n3", 500.0), state="online", expires_at=600.0)
     assert overrides.merge([mine]) == [mine]
     assert overrides.active(500.0) == {"n3": mine}

@@ -1,10 +1,17 @@
 """Setting, merging and expiring overrides, and the events about that."""
 
+from unittest.mock import patch
+
+import msgspec
 import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Server
+from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.states import Detected, Reason, State
+from raft_exporter.runtime.secret import Secret
+from raft_exporter.sources.sidecars.peers import Peers
+from raft_exporter.sources.sidecars.report import decode
 from raft_exporter.storage.events import EntryKind
 from tests.storage.sidecar import Sidecar
 
@@ -104,3 +111,98 @@ def test_a_copy_of_a_report_does_not_bring_back_the_override_of_a_member_that_le
     assert not sidecar.state.overrides
     sidecar.overrides.take([override])
     assert sidecar.state.overrides == {"n2": override}
+
+
+DAY = 24 * HOUR
+
+
+def left(sidecar):
+    """Return the seconds for which the override of n2 is still active."""
+    sidecar.overrides.update(members_known=True)
+    override = sidecar.state.overrides.get("n2")
+    return override and pytest.approx(override.expires_at - sidecar.wall, abs=0.01)
+
+
+def restarted(sidecar):
+    new = Sidecar(MEMBERS, wall=sidecar.wall)
+    new.overrides.restore(
+        msgspec.json.decode(msgspec.json.encode(sidecar.overrides.entries()), type=list[Override])
+    )
+    return new
+
+
+def sent(sidecar):
+    """Return the overrides in the report of a sidecar."""
+    token = Secret("0123456789abcdef")
+    sidecar.state.node.id = "n1"
+    peers = Peers(sidecar.state, lambda _: None, sidecar.overrides.take, lambda: token)
+    with patch("time.time", return_value=sidecar.wall):
+        body = peers.report(0.0, sidecar.overrides.entries(), ())
+    assert b"ends_at" not in body
+    return decode(body, sidecar.wall, token).overrides
+
+
+@pytest.mark.parametrize("error", [2 * HOUR, 40 * DAY])
+def test_an_expired_override_stays_expired_after_the_clock_is_corrected(sidecar, error):
+    sidecar.step_clock(error)
+    override = sidecar.overrides.set("n2", "ignore", 5, "ann", "test")
+    sidecar.wall += 6
+    assert left(sidecar) is None
+    sidecar.step_clock(-error)
+    sidecar.overrides.take([override])
+    assert (left(sidecar), left(restarted(sidecar)), sent(sidecar)) == (None, None, ())
+    sidecar.wall += error - 4
+    assert left(sidecar) is None
+    assert kinds(sidecar) == [EntryKind.OVERRIDE_SET, EntryKind.OVERRIDE_EXPIRED]
+
+
+@pytest.mark.parametrize("step", [-10, -2 * HOUR, -40 * DAY])
+def test_a_clock_that_goes_back_does_not_extend_an_override(sidecar, step):
+    sidecar.overrides.set("n2", "ignore", 60, "ann", "test")
+    sidecar.wall += 20
+    sidecar.step_clock(step)
+    assert (left(sidecar), left(restarted(sidecar))) == (40, 40)
+    sidecar.step_clock(-step)
+    assert left(sidecar) == 40
+
+
+def test_a_clock_that_is_corrected_during_a_restart_gives_an_override_at_most_its_duration(sidecar):
+    sidecar.overrides.set("n2", "ignore", 60, "ann", "test")
+    sidecar.step_clock(-40 * DAY)
+    assert left(restarted(sidecar)) == 60
+
+
+def test_an_override_from_a_clock_that_is_ahead_lasts_for_its_duration(sidecar):
+    ahead = Sidecar(MEMBERS, wall=sidecar.wall + 2 * HOUR)
+    ahead.overrides.set("n2", "ignore", 10, "ann", "test")
+    sidecar.overrides.take(sent(ahead))
+    assert (left(sidecar), sent(sidecar)) == (10, sent(ahead))
+    sidecar.wall += 10
+    sidecar.overrides.take(sent(ahead))
+    assert left(sidecar) is None
+    later = sidecar.overrides.set("n2", "offline", HOUR, "bob", "later")
+    ahead.overrides.take(sent(sidecar))
+    assert (later.expires_at - sidecar.wall, left(sidecar), left(ahead)) == (HOUR, HOUR, HOUR)
+
+
+@pytest.mark.parametrize("seconds", [5, 9 * HOUR])
+@pytest.mark.parametrize("here", [True, False])
+def test_an_override_from_far_in_the_future_does_not_block_later_ones(sidecar, seconds, here):
+    other = Sidecar(MEMBERS)
+    sidecar.step_clock(40 * DAY)
+    sidecar.overrides.set("n2", "ignore", seconds, "ann", "test")
+    sidecar.step_clock(-40 * DAY)
+    sidecar.wall = other.wall = other.wall + 6
+    source, target = (sidecar, other) if here else (other, sidecar)
+    source.overrides.set("n2", "offline", HOUR, "bob", "later")
+    target.overrides.take(sent(source))
+    assert (left(sidecar), left(other)) == (HOUR, HOUR)
+
+
+def test_a_clock_that_jumps_ahead_does_not_end_the_override_at_other_sidecars(sidecar):
+    other = Sidecar(MEMBERS)
+    other.overrides.take([sidecar.overrides.set("n2", "ignore", HOUR, "ann", "test")])
+    sidecar.step_clock(2 * HOUR)
+    assert left(sidecar) is None
+    other.overrides.take(sent(sidecar))
+    assert left(other) == HOUR

@@ -2,9 +2,11 @@
 # ruff: noqa: ASYNC240 - a test may block its own loop
 
 import asyncio
+import contextlib
 import logging
 import os
 import random
+import shutil
 import signal
 import sqlite3
 import subprocess
@@ -118,6 +120,62 @@ def test_stored_events_are_limited_in_number_and_age(path):
     assert [each.id for each in stored_in(path).events] == list(range(80, 100))
     database.write(path, Stored(events=(entry(100, WALL + 190),)), limits)
     assert [each.id for each in stored_in(path).events] == [*range(90, 100), 100]
+
+
+@pytest.mark.parametrize("at_the_start", [False, True])
+async def test_a_clock_that_jumps_ahead_deletes_no_event(path, at_the_start):
+    database.write(path, Stored(events=(entry(1),)), StoreConfig())
+    later = WALL + 40 * 86400
+    sidecar = Sidecar(path=path, wall=later if at_the_start else WALL)
+    await sidecar.store.open()
+    sidecar.wall = later
+    sidecar.store.append([entry(2, later)])
+    assert await sidecar.store.save()
+    await sidecar.store.close()
+    assert [each.id for each in stored_in(path).events] == [1, 2]
+
+
+async def test_old_events_are_deleted_with_a_log_line(path, caplog):
+    caplog.set_level("INFO", "raft_exporter")
+    database.write(path, Stored(events=(entry(1, WALL - 40 * 86400), entry(2))), StoreConfig(journal_age=1e7))
+    async with running(path) as sidecar:
+        sidecar.store.append([entry(3)])
+    assert [each.id for each in stored_in(path).events] == [2, 3]
+    assert caplog.messages == ["events older than store.journal_age deleted"]
+
+
+_NO_WRITES = """
+mount -t tmpfs -o size=1m tmpfs "$1"; cp "$2"/* "$1"; cd "$4"
+if [ "$3" = full ]; then head -c 2000000 /dev/zero > "$1/fill" || :; else mount -o remount,ro "$1"; fi
+exec "$5" -c '
+import asyncio, sys
+from tests.storage.sidecar import running
+async def main():
+    async with running(sys.argv[1]) as sidecar:
+        print([each.reason for each in sidecar.overrides.entries()], bool(sidecar.store.error))
+asyncio.run(main())' "$1/db"
+"""
+
+
+@pytest.mark.parametrize("killed", [False, True])
+@pytest.mark.parametrize("disk", ["full", "read-only"])
+def test_overrides_are_read_from_a_disk_that_cannot_be_written(tmp_path, need, disk, killed):
+    unshare = ["unshare", "--map-root-user", "--mount"]
+    need("a mount namespace", lambda: subprocess.run([*unshare, "true"], check=False).returncode == 0 or None)
+    mount, source = tmp_path / "mount", tmp_path / "source"
+    mount.mkdir()
+    source.mkdir()
+    database.write(source / "db", Stored(overrides=(override(reason="first"),)), StoreConfig())
+    with contextlib.closing(sqlite3.connect(source / "db")) as other:
+        if killed:  # the latest change is then only in the write-ahead log
+            other.execute("SELECT * FROM overrides").fetchall()
+        database.write(source / "db", Stored(overrides=(override(reason="latest"),)), StoreConfig())
+        copy = shutil.copytree(source, tmp_path / "copy", ignore=shutil.ignore_patterns("*-shm"))
+    arguments = mount, copy, disk, Path(__file__).parents[2], sys.executable
+    done = subprocess.run(
+        [*unshare, "sh", "-ec", _NO_WRITES, "sh", *arguments], capture_output=True, text=True, check=False
+    )
+    assert done.stdout == "['latest'] True\n", done.stderr
 
 
 async def test_a_row_that_cannot_be_decoded_is_skipped_and_counted(filled, caplog):

@@ -39,6 +39,7 @@ from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config.reloader import Reloads
+from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Problem
 from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
@@ -46,7 +47,7 @@ from raft_exporter.runtime.log_rate import LogRate
 from raft_exporter.runtime.logs import Output
 from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.exposition import Exposition
-from raft_exporter.views.metrics import HEALTH_CHECK, METRICS, Kind
+from raft_exporter.views.metrics import HEALTH_CHECK, HEALTH_CHECK_ACTIVE, METRICS, Kind
 from reference.metrics import markdown
 
 DOCS = Path(__file__).parents[2] / "docs"
@@ -231,7 +232,7 @@ def test_an_active_check_is_1_unless_an_override_mutes_it() -> None:
         Problem(QUORUM_AT_RISK, NOW - 9, 0.0, ""),
     ]
 
-    def checks() -> dict[tuple[str, str], bool]:
+    def checks(small=True, metric=HEALTH_CHECK) -> dict[tuple[str, str], bool]:
         families = Exposition(
             table,
             now=lambda: NOW,
@@ -246,13 +247,23 @@ def test_an_active_check_is_1_unless_an_override_mutes_it() -> None:
                 free_disk=None,
                 writes=lambda *_: True,
             ),
-        ).collect()
-        return {(check, peer): bool(value) for (check, peer), value in dict(families)[HEALTH_CHECK]}
+        ).collect(small=small)
+        return {(check, peer): bool(value) for (check, peer), value in dict(families)[metric]}
 
     isolated = {("node_isolated", "n1"): False}
     assert checks() == {("peer_offline", "n3"): True, ("quorum_at_risk", ""): True} | isolated
     table.overrides = {"n3": Override(0.0, "n1", IGNORE, WALL + 9, "ann", "planned work", "n3")}
     assert checks() == {("quorum_at_risk", ""): True} | isolated
+    assert checks(small=False, metric=HEALTH_CHECK_ACTIVE) == {("quorum_at_risk", ""): True}
+    every = checks(small=False)
+    assert {check for check, _ in every} == {check.name for check in CHECKS}
+    assert [key for key, value in every.items() if value] == [("quorum_at_risk", "")]
+    assert every.keys() >= {
+        ("quorum_lost", ""),
+        ("disk_full", "n1"),
+        ("peer_offline", "n2"),
+        ("peer_offline", "n3"),
+    }
 
 
 def test_peer_metrics() -> None:
@@ -331,21 +342,18 @@ def test_unknown_values_are_nan() -> None:
 
 ONLY_WHEN_USED: Final = {
     "raft_peer_name",
-    "raft_health_check",
+    "raft_health_check_active",
     "raft_health_check_since_timestamp_seconds",
-    "raft_peer_heartbeat_duration_seconds",
     "raft_peer_override_active",
-    "raft_peer_override_expiry_timestamp_seconds",
-    "raft_peer_probe_duration_seconds",
-    "raft_peer_probe_failures_total",
-    "raft_peer_probes_total",
+    "raft_peer_override_end_timestamp_seconds",
 }
 
 
 def test_other_series_of_a_member_exist_from_the_start() -> None:
     table = empty()
     table.take(Configuration(SERVERS[:1]), 0.0)
-    fresh = {name for name, *labels in Scrape(table).samples if ("peer", "n1") in labels}
+    found = {name for name, *labels in Scrape(table).samples if ("peer", "n1") in labels}
+    fresh = {metric.name for metric in METRICS if metric.names & found}
     expected = {metric.name for metric in METRICS if "peer" in metric.labels}
     assert fresh == expected - ONLY_WHEN_USED
 
@@ -367,21 +375,31 @@ def test_label_values_are_escaped() -> None:
     assert scrape.value("raft_peer_info", peer=odd, name="", address='a"b:1', suffrage="voter") == 1
 
 
-def test_the_histograms_of_heartbeats_end_five_minutes_after_the_last_one():
+def test_the_small_set_is_a_part_of_the_default_set_with_the_same_values():
+    exposition = Exposition(watched(), now=lambda: NOW, perf=float, wall=float, lag=float, store_errors=int)
+    small, every = (
+        set(re.findall(r"^raft_.*", exposition.text(small=each), re.MULTILINE)) for each in (True, False)
+    )
+    assert small < every
+    assert len(small) < len(every) / 2
+
+
+def test_in_the_small_set_the_histograms_of_heartbeats_end_five_minutes_after_the_last_one():
     table, times = watched(), iter([NOW, NOW + 299, NOW + 300, NOW + 301])
     exposition = Exposition(
         table, now=lambda: next(times), perf=float, wall=float, lag=float, store_errors=int
     )
 
     def counts():
-        return re.findall(r"raft_peer_heartbeat_duration_seconds_count\S+ (\d+)", exposition.text())
+        return re.findall(r"raft_peer_heartbeat_duration_seconds_count\S+ (\d+)", exposition.text(small=True))
 
     assert [counts(), counts(), counts()] == [["3"], ["3"], []]
     table.take(HeartbeatsAnswered("n2", 1, 0.001, (1, *[0] * len(BOUNDS)), 0.1), NOW + 301)
     assert counts() == ["4"]
 
 
-def test_a_series_that_ends_is_0_for_as_long_as_prometheus_looks_back():
+@pytest.mark.parametrize(("small", "name"), [(True, "expiry"), (True, "end"), (False, "end")])
+def test_a_series_that_ends_is_0_for_as_long_as_prometheus_looks_back(small, name):
     table, times = empty(), iter([1.0, 300.0, 301.0])
     table.take(Configuration(SERVERS), 0.0)
     exposition = Exposition(
@@ -389,8 +407,8 @@ def test_a_series_that_ends_is_0_for_as_long_as_prometheus_looks_back():
     )
 
     def values():
-        found = {metric.name: samples for metric, samples in exposition.collect()}
-        return [value for _, value in found["raft_peer_override_expiry_timestamp_seconds"]]
+        found = {metric.name: samples for metric, samples in exposition.collect(small=small)}
+        return [value for _, value in found[f"raft_peer_override_{name}_timestamp_seconds"]]
 
     table.overrides["n2"] = Override(0.0, "n1", "ignore", 900.0, "ann", "disk swap", "n2")
     assert values() == [900]

@@ -157,7 +157,9 @@ class FakeSidecar:
         self._wall, self._tls, self._socket = wall, tls, socket
         self._state = ClusterState(Thresholds.of(1.0), (), 0.0)
         self._state.node.id = "n1"
-        self.overrides = OverrideService(self._state, EventRecorder(EventLog(1), wall, lambda _: None), wall)
+        self.overrides = OverrideService(
+            self._state, EventRecorder(EventLog(1), wall, lambda _: None), wall, wall
+        )
 
     def app(self, access: Access | None = None, **changed) -> web.Application:
         """Return the application. ``changed`` replaces some of its parts."""

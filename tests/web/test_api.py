@@ -13,7 +13,7 @@ from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.facts import MemberEvidence
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.config import Config
+from raft_exporter.config import Config, StoreConfig
 from raft_exporter.config.schema import PrometheusConfig, TelemetryConfig
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.secret import Secret
@@ -191,6 +191,11 @@ async def test_an_override_is_set_listed_and_cleared(client):
 async def test_an_override_lasts_an_hour_by_default_and_at_most_30_days(client, fields, seconds):
     status, answer = await client.set(**fields)
     assert (status, answer["override"]["expires_in_seconds"]) == (200, seconds)
+
+
+async def test_the_error_of_the_database_is_in_the_answer(sidecar, client):
+    sidecar.stored, sidecar.config = False, Config(store=StoreConfig(path="/db"))
+    assert (await client.set())[1]["store_error"] == "/db: the write has not succeeded yet"
 
 
 async def test_an_override_that_is_not_stored_is_active_and_reported(sidecar, client):

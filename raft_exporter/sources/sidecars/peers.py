@@ -110,9 +110,11 @@ class Peers:
         if report is None:
             return None
         if token is None:
-            muted = [(each.peer, each.expires_at - wall) for each in overrides if each.is_active(wall)]
+            muted = [(each.peer, each.end - wall) for each in overrides if each.is_active(wall)]
             report = replace(report, muted=tuple(muted))
-        return encode(report, overrides, token, self._state.node)
+        # An override that has ended early must not start again at a sidecar that does not have it.
+        shared = [each.shared for each in overrides if each.ends_at != 0 or each.expires_at <= wall]
+        return encode(report, shared, token, self._state.node)
 
     def known(self) -> Mapping[str, bool]:
         """Return the members whose sidecar has a known address, and whether its reports are used."""
