@@ -140,7 +140,7 @@ def surface(root: Path, main: click.Command, *, undocumented: bool = False) -> s
     return {
         *commands(context, undocumented=undocumented),
         *metrics((root / "docs/metrics.md").read_text()),
-        *rules([path.read_text() for path in (root / "rules").glob("*.yml")]),
+        *rules([path.read_text() for path in (root / "rules").rglob("*.yml")]),
         *api(json.loads((root / "raft_exporter/web/static/openapi.json").read_text())),
     }
 

@@ -27,4 +27,6 @@ def test_commands_show_the_answers_of_a_released_sidecar(release, requests_mock)
     for path in answers:
         command, expected = COMMANDS[path]
         result = CliRunner().invoke(main, [*command.split(), "--url", URL])
+        if path == "health" and answers[path].get("confirming"):
+            expected = "confirming"
         assert (result.stderr, expected in result.stdout) == ("", True)

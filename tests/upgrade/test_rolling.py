@@ -1,26 +1,20 @@
 """Upgrades from each release: both versions run side by side, and read each other's database."""
 
-import subprocess
 from contextlib import asynccontextmanager
 
 import pytest
 
 from tests.upgrade.fake_cluster import LONG, MEMBERS, ONLINE, fake_cluster
 from tests.upgrade.raft_ports import PortState
-from tests.upgrade.releases import RELEASES, extract
+from tests.upgrade.releases import RELEASES
 from tests.upgrade.sidecars import ROOT, H
 
 pytestmark = pytest.mark.slow
 
 
 @pytest.fixture(scope="module", params=RELEASES)
-def old(request, need, tmp_path_factory):
-    """Extract a release to a directory with its name."""
-    shallow = ["git", "rev-parse", "--is-shallow-repository"]
-    if need("a git checkout", lambda: subprocess.check_output(shallow, cwd=ROOT)) == b"true\n":
-        pytest.skip("a shallow clone has no earlier version")
-    home = tmp_path_factory.mktemp("releases") / request.param
-    return need(f"the commit {request.param}", lambda: extract(request.param, home))
+def old(request, released):
+    return released(request.param)
 
 
 @pytest.fixture

@@ -22,8 +22,10 @@ from raft_exporter.cluster.evidence import (
     RoleChanged,
     StatusLost,
 )
+from raft_exporter.cluster.facts import MemberEvidence
 from raft_exporter.config import StoreConfig
 from raft_exporter.storage import database
+from raft_exporter.storage.events import evidence_ages
 from tests.sources.observer.test_source import hang_up, listening
 from tests.storage.test_store import replaced
 from tests.upgrade.releases import RECORDED, RELEASES
@@ -62,12 +64,12 @@ def test_a_database_keeps_its_members_overrides_and_events(path):
     assert stored.memory.node == "n1"
     assert {each.server.id: each.state for each in stored.memory.members} == MEMBERS
     assert {each.peer: each.state for each in stored.overrides} == OVERRIDES
-    assert [each.kind for each in stored.events] == EVENTS
+    assert [each.kind for each in stored.events if each.after != "suspect"] == EVENTS
     for table, loaded in (("overrides", stored.overrides), ("journal", stored.events)):
         for old, new in zip(before[table], msgspec.to_builtins(loaded), strict=True):
             assert new | old == new, "all fields keep their values"
     database.write(path, stored, StoreConfig())
-    assert database.load(path, 9) == (stored, 0)
+    assert database.load(path, len(stored.events)) == (stored, 0)
 
 
 async def test_a_damaged_database_is_kept_aside(path, caplog):
@@ -100,3 +102,58 @@ async def test_the_stream_of_a_released_observer_is_evidence(release, tmp_path):
         StatusLost,
     }
     assert sidecar.inputs.rejected.total() == 0
+
+
+@pytest.fixture
+def first_database(tmp_path):
+    """Return a database with evidence, after this version has used it."""
+    path = Path(shutil.copy(RECORDED / "d4fa789" / "state.db", tmp_path))
+    database.write(path, database.load(path, 10)[0], StoreConfig())
+    return path
+
+
+def rehearsed(*words):
+    result = CliRunner().invoke(main, ["rehearse", "--json", *map(str, words)])
+    assert result.exit_code == 0, result.output
+    return json.loads(result.stdout)
+
+
+def change(path, statement):
+    with closing(sqlite3.connect(path)) as connection, connection:
+        connection.execute(statement)
+
+
+def test_the_evidence_in_a_database_stays_and_is_replayed(first_database, tmp_path):
+    found = rehearsed("--store", first_database)
+    assert [len(each["recorded"]["said_after"]) for each in found["members"]] == [0, 0, 1, 0]
+    CliRunner().invoke(main, ["rehearse", "--store", str(first_database), "--export", str(tmp_path / "e.gz")])
+    assert rehearsed("--file", tmp_path / "e.gz") == found
+    assert [
+        each["peer"] for each in rehearsed("--store", first_database, "--since", "500ms")["timeline"]
+    ] == ["n3"]
+
+
+def test_the_evidence_of_several_runs_is_replayed(first_database):
+    once = rehearsed("--store", first_database)["members"][2]["recorded"]
+    change(
+        first_database,
+        "INSERT INTO evidence SELECT row + 1000000, run + 1, seq, seed, wall, records FROM evidence",
+    )
+    found = rehearsed("--store", first_database)
+    twice = found["members"][2]["recorded"]
+    assert (found["evidence"]["beginnings"], twice["said_after"]) == (2, 2 * once["said_after"])
+    assert twice["offline_seconds"] == pytest.approx(2 * once["offline_seconds"])
+
+
+def test_a_damaged_block_of_evidence_is_counted(first_database):
+    change(first_database, "UPDATE evidence SET records = x'00' WHERE seq = 0 AND NOT seed")
+    found = rehearsed("--store", first_database)["evidence"]
+    assert (found["damaged_blocks"], found["cut_off_blocks"] > 0) == (1, True)
+
+
+def test_new_events_have_the_released_fields_of_the_evidence(release):
+    entries = json.loads((release / "answers.json").read_text())["events"]["entries"]
+    times = (name for name in MemberEvidence.__struct_fields__ if name.endswith(("_at", "_since", "_until")))
+    present = evidence_ages(MemberEvidence(**dict.fromkeys(times, 1.0)), 2.0).keys()
+    assert present >= {name for each in entries for name in each.get("evidence", ())}
+    assert present >= {"witness_at", "witness_since", "witness_main_loop_at", "witness_host_at", "gone_at"}

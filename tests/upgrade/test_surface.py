@@ -1,26 +1,14 @@
 """Names that a release has stay: this version can add names, but it can't remove any."""
 
-import re
 import shutil
 
-import promql_parser
 import pytest
 
 from raft_exporter import config
 from raft_exporter.cli import main
-from tests.rules.rulebook import RECORDS, selectors
-from tests.rules.test_contract import LABELS
 from tests.upgrade.releases import RECORDED, RELEASES
 from tests.upgrade.sidecars import ROOT
 from tests.upgrade.surface import go, surface
-
-REPLACEMENTS = {
-    series: query.replace("\\|", "|")
-    for series, query in re.findall(
-        r"^\| `(\w+:\w+:\w+)` \| `(.+)` \|$", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE
-    )
-}
-"""The recorded series in CHANGELOG.md, with the query that replaces each."""
 
 REPLACED = {
     "alert RaftExporterReloadFailed {instance}",
@@ -60,21 +48,9 @@ def current():
 
 
 @every_release
-@pytest.mark.parametrize("kind", ["command", "variable", "metric", "alert", "route"])
+@pytest.mark.parametrize("kind", ["command", "variable", "metric", "alert", "series", "route"])
 def test_released_names_exist(release, kind, current):
     check(recorded(release, kind) - REPLACED, current)
-
-
-@every_release
-def test_recorded_series_exist_or_have_a_replacement(release, current):
-    check(recorded(release, "series"), current | {f"series {name}" for name in REPLACEMENTS})
-
-
-@pytest.mark.parametrize("query", REPLACEMENTS.values(), ids=REPLACEMENTS)
-def test_a_replacement_reads_existing_series(query):
-    for selector in selectors(promql_parser.parse(query)):
-        labels = {matcher.name for matcher in selector.matchers.matchers}
-        assert selector.name in RECORDS or labels <= LABELS[selector.name or ""]
 
 
 @every_release

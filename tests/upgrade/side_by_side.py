@@ -1,0 +1,155 @@
+"""Sidecars and commands of several versions beside the same real nodes, and what a program sees of them."""
+
+import json
+import socket
+import socketserver
+import subprocess
+import sys
+import threading
+from contextlib import ExitStack, suppress
+from pathlib import Path
+
+import requests
+from prometheus_client.parser import text_string_to_metric_families
+
+from raft_exporter.demo.cluster import TOKEN, SidecarProcess, free_ports
+
+WATCHED = ("n1", "n2")
+"""The nodes that have sidecars."""
+
+_RUN = "import sys; sys.path.insert(0, sys.argv.pop(1)); from raft_exporter.cli import main; main()"
+
+_ROUTES = (
+    *("/-/healthy", "/-/ready", "/sd", "/api/v1/cluster", "/api/v1/health", "/api/v1/checkup"),
+    *("/api/v1/configuration", "/api/v1/events", "/api/v1/overrides", "/api/v1/report"),
+    *("/api/v1/safe-to-restart/n9", "/api/v1/safe-to-restart/n2"),
+)
+_COMMANDS = (
+    *("status", "status --json", "health", "health --json", "doctor --json", "healthcheck"),
+    *("events", "events --json --limit 1000", "override list --json", "rehearse --json"),
+)
+_STATES = {"raft_up", "raft_peer_state", "raft_peer_judged_state", "raft_peer_override"}
+_CHECKS = {"peer_offline", "quorum_lost", "node_isolated"}
+"""The series whose values are compared too."""
+
+
+class Tee(socketserver.ThreadingUnixStreamServer):
+    """Copies the stream of an observer to the sockets of several sidecars."""
+
+    daemon_threads = True
+
+    def __init__(self, path, copies):
+        super().__init__(str(path), socketserver.BaseRequestHandler)
+        self._copies = copies
+
+    def finish_request(self, request, _):
+        with ExitStack() as stack, suppress(OSError):
+            copies = [stack.enter_context(socket.socket(socket.AF_UNIX)) for _ in self._copies]
+            for copy, path in zip(copies, self._copies, strict=True):
+                copy.connect(str(path))
+            while data := request.recv(1 << 16):
+                for copy in copies:
+                    copy.sendall(data)
+
+    def start(self):
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def stop(self):
+        self.shutdown()
+        self.server_close()
+
+
+class Version:
+    """The sidecars and the commands of the version in the directory ``package``."""
+
+    def __init__(self, package, home):
+        home.mkdir()
+        self.package, self.home = package, home
+        ports = dict(zip(WATCHED, free_ports(len(WATCHED)), strict=True))
+        others = [f"--sidecars={node}=http://127.0.0.1:{port}" for node, port in ports.items()]
+        others.append(f"--sidecars=n3=http://127.0.0.1:{free_ports(1)[0]}")
+        (home / "c.yml").write_text("{}" if package.name == "d4fa789" else 'web: {socket: ""}')
+        self.sidecars = {}
+        for node, port in ports.items():
+            flags = [f"--config={home}/c.yml", f"--observer=unix:{home / node}", f"--store={home / node}.db"]
+            program = ("-c", _RUN, str(package))
+            self.sidecars[node] = SidecarProcess(node, port, [*flags, *others], home, program)
+        self.url = self.sidecars["n1"].url
+
+    def start(self):
+        for sidecar in self.sidecars.values():
+            sidecar.start()
+        self._commands = subprocess.Popen(
+            [sys.executable, Path(__file__).with_name("run_commands.py"), self.package],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            text=True,
+            env={"RAFT_EXPORTER_TOKEN": TOKEN},
+        )
+
+    def stop(self):
+        self._commands.communicate()
+        for sidecar in self.sidecars.values():
+            sidecar.stop()
+
+    def run(self, *words):
+        """Return the exit code and the output of a command."""
+        self._commands.stdin.write(f"{json.dumps(words)}\n")
+        self._commands.stdin.flush()
+        return json.loads(self._commands.stdout.readline())
+
+    def series(self):
+        """Return each series of all sidecars with its labels, and some also with their values."""
+        found = set()
+        for node, sidecar in self.sidecars.items():
+            for family in text_string_to_metric_families(sidecar.metrics()):
+                for name, labels, value, *_ in family.samples:
+                    pairs = (f"{key}={text}" for key, text in labels.items() if text and key != "version")
+                    shown = ",".join(sorted(pairs))
+                    found.add(f"{node} {name}{{{shown}}}")
+                    if name in _STATES or (name == "raft_health_check" and labels["check"] in _CHECKS):
+                        found.add(f"{node} {name}{{{shown}}} {value:g}")
+        return found
+
+    def routes(self):
+        """Return the status and the fields of each route that this version has."""
+        found = set()
+        for path in _ROUTES:
+            answer = requests.get(self.url + path, timeout=10, headers={"User-Agent": "a program"})
+            if answer.status_code != 404 or "n9" in path:
+                found |= {f"{path} status {answer.status_code}", *_fields_of_lines(path, answer.text)}
+        return found
+
+    def commands(self, sidecars):
+        """Return the exit code and the fields of each command, if it asks the sidecar of another version."""
+        found = set()
+        for command in _COMMANDS:
+            words = [*command.split(), "--url", sidecars.url]
+            if self.package.name == "d4fa789" and words[0] == "rehearse":
+                continue  # it reads only files
+            code, output = self.run(*words)
+            if self.run(words[0], "--help")[0] == 0 and (code != 2 or output):
+                found |= {f"{command} exits with {code}", *_fields_of_lines(command, output)}
+        return found
+
+
+def _fields_of_lines(source, text):
+    for line in text.splitlines():
+        with suppress(json.JSONDecodeError):
+            yield from fields(f"{source} ", json.loads(line))
+
+
+def fields(path, value):
+    """Yield the path of each field. The times in evidence exist only if something happened."""
+    if path == "/api/v1/report .sidecars":
+        return  # its keys are the sidecars that advertise an address
+    if isinstance(value, list):
+        for each in value:
+            yield from fields(f"{path}[]", each)
+    elif isinstance(value, dict):
+        for key, each in value.items():
+            if not (path.endswith(".evidence") and key.endswith(("_at", "_since", "_until"))):
+                yield f"{path}.{key}"
+                yield from fields(f"{path}.{key}", each)
+            if key == "kind" and path.endswith(".entries[]"):
+                yield f"{path}.kind = {each}"

@@ -1,0 +1,92 @@
+"""Each release runs beside the same real nodes as this version. A program must miss nothing."""
+
+from contextlib import suppress
+
+import pytest
+import requests
+
+from raft_exporter.demo.cluster import Settings, until
+from raft_exporter.runtime.errors import DemoError
+from tests.integration.scrape import PATIENCE
+from tests.upgrade.releases import RELEASES
+from tests.upgrade.side_by_side import WATCHED, Tee, Version
+from tests.upgrade.sidecars import ROOT
+
+pytestmark = pytest.mark.slow
+
+SETTLE = 20.0
+"""Seconds for which the versions can differ, because they detect a fault at different times."""
+
+
+def missing(release, present):
+    """Return what a program finds with a release, but not with the present version."""
+    commands = release.commands(release)
+    return sorted(
+        [
+            *(release.series() - present.series()),
+            *(release.routes() - present.routes()),
+            *(f"new command: {each}" for each in commands - present.commands(present)),
+            *(f"released command: {each}" for each in commands - release.commands(present)),
+        ]
+    )
+
+
+def compare(moment, releases, present):
+    """Return a line for each difference that lasts."""
+    left = dict.fromkeys(releases, ())
+
+    def same():
+        for name in list(left):
+            left[name] = missing(releases[name], present)
+            if not left[name]:
+                del left[name]
+        return not left
+
+    with suppress(DemoError):
+        until("no difference", same, SETTLE)
+    return [f"{moment}, {name}: {each}" for name, lines in left.items() for each in lines]
+
+
+def until_all(versions, *series):
+    """Wait until each version that has these series has their values."""
+
+    def exported(version):
+        with suppress(requests.RequestException):
+            found = version.series()
+            has_checks = version.package.name != "d4fa789"
+            return found >= {each for each in series if has_checks or "raft_health" not in each}
+        return False
+
+    for version in versions:
+        until(f"{version.package.name} exports {series}", lambda v=version: exported(v), PATIENCE)
+
+
+def test_a_program_for_a_release_works_with_this_version(released, home):
+    releases = {name: Version(released(name), home.path / name) for name in RELEASES}
+    present = Version(ROOT, home.path / "present")
+    versions = [*releases.values(), present]
+    for version in versions:
+        home.run(version)
+    until_all(versions, *(f"{node} raft_up{{}}" for node in WATCHED))
+    for node in WATCHED:
+        home.run(Tee(home.path / f"{node}.sock", [version.home / node for version in versions]))
+    cluster = home.nodes(Settings())
+
+    until_all(
+        versions,
+        *(f"{at} raft_peer_state{{peer={peer},state=online}} 1" for at in WATCHED for peer in cluster.nodes),
+    )
+    differences = compare("healthy", releases, present)
+
+    cluster.nodes["n3"].kill()
+    until_all(versions, "n1 raft_health_check{check=peer_offline,peer=n3} 1")
+    differences += compare("n3 is dead", releases, present)
+
+    for version in versions:
+        words = ("override", "set", "n3", "ignore", "--reason", "r", "--author", "ann", "--url", version.url)
+        assert version.run(*words)[0] == 0
+    cluster.nodes["n2"].kill()
+    until_all(versions, "n1 raft_peer_judged_state{peer=n2,state=offline} 1")
+    differences += compare("no quorum, and an override", releases, present)
+
+    assert not differences, "\n".join(differences)
