@@ -13,6 +13,7 @@ RUN python3 -m venv /build \
 COPY pyproject.toml README.md LICENSE ./
 COPY raft_exporter raft_exporter
 COPY rules/*.yml rules/
+COPY rules/optional rules/optional/
 COPY docs/alerts.md docs/
 COPY deploy/alertmanager deploy/alertmanager
 COPY deploy/examples/openbao/policy.hcl deploy/examples/openbao/
@@ -25,7 +26,7 @@ FROM ${BASE}
 
 LABEL org.opencontainers.image.title="raft-exporter" \
       org.opencontainers.image.description="Prometheus exporter for clusters that use HashiCorp Raft" \
-      org.opencontainers.image.version="0.1.0" \
+      org.opencontainers.image.version="0.2.0" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.source="https://github.com/raft-exporter/raft-exporter" \
       org.opencontainers.image.documentation="https://github.com/raft-exporter/raft-exporter/blob/main/docs/installation.md"

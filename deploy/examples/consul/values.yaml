@@ -3,6 +3,6 @@ server:
   extraLabels: {raft-cluster: consul}
   extraContainers:
     - name: raft-exporter
-      image: registry.example.org/raft-exporter:0.1.0
+      image: registry.example.org/raft-exporter:0.2.0
       args: [run]
       ports: [{name: raft-exporter, containerPort: 19641}]

@@ -23,7 +23,7 @@ job "raft-exporter" {
         args    = ["run"]
       }
       artifact {
-        source = "https://github.com/raft-exporter/raft-exporter/releases/download/v0.1.0/raft-exporter-0.1.0-linux-${attr.cpu.arch}.tar.gz"
+        source = "https://github.com/raft-exporter/raft-exporter/releases/download/v0.2.0/raft-exporter-0.2.0-linux-${attr.cpu.arch}.tar.gz"
       }
       resources {
         cpu    = 50

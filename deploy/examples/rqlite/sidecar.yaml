@@ -4,6 +4,6 @@ spec:
     spec:
       containers:
         - name: raft-exporter
-          image: registry.example.org/raft-exporter:0.1.0
+          image: registry.example.org/raft-exporter:0.2.0
           args: [run]
           ports: [{name: raft-exporter, containerPort: 19641}]
