@@ -125,6 +125,9 @@ class _Channel:
     def ask(self) -> None:
         self._connection.ask(self._task.time)
 
+    def knock(self) -> None:
+        self.ask()
+
     async def reply(self, patience: float) -> float | None:
         connection, task = self._connection, self._task
         fails_at = task.time + patience

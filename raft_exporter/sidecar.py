@@ -197,7 +197,7 @@ class Sidecar:
         return self._clock.read(self._real())
 
     def _take(self, evidence: Evidence) -> None:
-        if isinstance(evidence, NodeIdentity):
+        if isinstance(evidence, NodeIdentity) and evidence.id:
             self._check_stored_node(evidence.id)
         self._notice_pause()
         self._add(evidence, self._now())
@@ -250,6 +250,8 @@ class Sidecar:
             node_error=self._node.error,
             refused_token=self._node.refused_token,
             token_ends_in=self._node.token_ends_in,
+            unreported=self._node.unreported,
+            server_dir=self._node.server_dir,
             test_alert=self._real() < self._test_alert_until,
         )
 

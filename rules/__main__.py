@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.check import Check, Subject
+from raft_exporter.health.checks.check import Check, Severity, Subject
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
 
 FILE: Final = Path(__file__).parent / "raft.alerts.yml"
@@ -44,25 +44,60 @@ _ALERT: Final = """\
 
 _CLUSTER: Final = "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}"
 
-_LOST: Final = """
-            {{- with printf "cluster_peer_name:raft_member:last{cluster='%s'} and on (cluster, peer) \
-raft_peer_state{state=~'offline|stalled|recovering'} == 1" $labels.cluster | query }} Down:
-            {{- range . | sortByLabel "name" }} {{ .Labels.name }}{{ end }}{{ end }}"""
-"""Adds the members that are down."""
+_NAME: Final = "{{ $labels.name }}"
+_NODE_NAME: Final = "{{ or $labels.name `a node without id` }}"
+
+
+def _query(promql: str, *labels: str) -> str:
+    """Return the part of a template that runs a query. It has a ``%q`` for each of these labels."""
+    return f"printf `{promql}` {' '.join(f'$labels.{each}' for each in labels)} | query"
+
+
+def _action(check: Check, name: str) -> str:
+    """Return the first step. It is another one if the cluster was recovered without the member."""
+    action = check.action.format(member=name)
+    if not check.abandoned_action:
+        return action
+    of_member = check.subject is Subject.MEMBER
+    instead = check.abandoned_action.format(member=name)
+    promql = "raft_peer_abandoned{cluster=%q" + (", peer=%q}" if of_member else "}")
+    abandoned = _query(promql, "cluster", *(["peer"] if of_member else []))
+    return f"{{{{ if {abandoned} }}}}{instead}{{{{ else }}}}{action}{{{{ end }}}}"
+
+
+def _where(check: Check) -> str:
+    """Return the end of the description: the members that are down, or the address to go to."""
+    if check in {QUORUM_LOST, QUORUM_AT_RISK}:
+        promql = (
+            "topk by (peer) (1, raft_peer_info{cluster=%q}) and on (peer) "
+            'raft_peer_state{cluster=%q, state=~"offline|stalled|recovering"} == 1'
+        )
+        each = "{{ with .Labels.name }}{{ . }} at {{ end }}{{ .Labels.address }}"
+        members = '{{ range $i, $_ := sortByLabel "address" . }}{{ if $i }},{{ end }} ' + each + "{{ end }}"
+        return f"{{{{ with {_query(promql, 'cluster', 'cluster')} }}}} Down:{members}{{{{ end }}}}"
+    if check.subject is Subject.MEMBER and check.severity is Severity.CRITICAL:
+        found = _query("raft_peer_info{cluster=%q, peer=%q}", "cluster", "peer")
+        return f"{{{{ with {found} }}}} Address: {{{{ (first .).Labels.address }}}}{{{{ end }}}}"
+    if check.subject is Subject.NODE:
+        found = _query(
+            f'instance:raft_health_check:last{{cluster=%q, check="{check.name}", peer=""}}', "cluster"
+        )
+        sidecars = f"{{{{ range {found} }}}} Sidecar: {{{{ .Labels.instance }}}}{{{{ end }}}}"
+        return f"{{{{ if not $labels.peer }}}}{sidecars}{{{{ end }}}}"
+    return ""
 
 
 def alert(check: Check) -> str:
     """Return the alert for a check."""
-    summary = check.headline.format(member="{{ $labels.name }}")
-    description = _CLUSTER + check.action.format(member="{{ $labels.name }}")
-    lists_members = check in {QUORUM_LOST, QUORUM_AT_RISK}
+    name = _NODE_NAME if check.subject is Subject.NODE else _NAME
+    summary = check.headline.format(member=name)
     return _ALERT.format(
         alert=check.alert,
         name=check.name,
         keep=check.keep_minutes,
         severity=check.severity,
         summary=f'"{summary}"' if "{" in summary else summary,
-        description=f">-\n            {description}{_LOST}" if lists_members else f'"{description}"',
+        description=f">-\n            {_CLUSTER}{_action(check, name)}{_where(check)}",
         runbook_url=check.runbook_url,
     )
 

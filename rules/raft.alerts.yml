@@ -12,9 +12,7 @@ groups:
         annotations:
           summary: The cluster has lost its quorum. No writes are possible.
           description: >-
-            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Start the voters that are down, and unseal them if they are sealed. Do not remove members, and do not delete any data.
-            {{- with printf "cluster_peer_name:raft_member:last{cluster='%s'} and on (cluster, peer) raft_peer_state{state=~'offline|stalled|recovering'} == 1" $labels.cluster | query }} Down:
-            {{- range . | sortByLabel "name" }} {{ .Labels.name }}{{ end }}{{ end }}
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Start the voters that are down, and unseal them if they are sealed. Do not remove members, and do not delete any data.{{ with printf `topk by (peer) (1, raft_peer_info{cluster=%q}) and on (peer) raft_peer_state{cluster=%q, state=~"offline|stalled|recovering"} == 1` $labels.cluster $labels.cluster | query }} Down:{{ range $i, $_ := sortByLabel "address" . }}{{ if $i }},{{ end }} {{ with .Labels.name }}{{ . }} at {{ end }}{{ .Labels.address }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftquorumlost
 
       - alert: RaftNoLeader
@@ -23,7 +21,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The cluster has no leader. Without a leader, no writes are possible.
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Look for failed elections in the logs of the voters, and check the network between them."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Look for failed elections in the logs of the voters, and check the network between them.
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftnoleader
 
       - alert: RaftLeaderStalled
@@ -32,7 +31,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The leader {{ $labels.name }} is stalled. No writes are possible."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Run kill -9 on the process of {{ $labels.name }}, so that the others elect a leader. A normal stop can hang. Keep it stopped until its disk works."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Run kill -9 on the process of {{ $labels.name }}, so that the others elect a leader. A normal stop can hang. Keep it stopped until its disk works.{{ with printf `raft_peer_info{cluster=%q, peer=%q}` $labels.cluster $labels.peer | query }} Address: {{ (first .).Labels.address }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftleaderstalled
 
       - alert: RaftLeaderUnresponsive
@@ -41,7 +41,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The leader {{ $labels.name }} answers no requests, although its Raft works. No writes are possible."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check the disk of the audit log on {{ $labels.name }}, if it has one: Vault and OpenBao answer no requests while it is full or hangs, also after a restart. Otherwise, restart {{ $labels.name }}."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check the disk of the audit log on {{ $labels.name }}, if it has one: Vault and OpenBao answer no requests while it is full or hangs, also after a restart. Otherwise, restart {{ $labels.name }}.{{ with printf `raft_peer_info{cluster=%q, peer=%q}` $labels.cluster $labels.peer | query }} Address: {{ (first .).Labels.address }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftleaderunresponsive
 
       - alert: RaftApplyStalled
@@ -50,7 +51,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The leader {{ $labels.name }} commits entries, but does not apply them. Writes get no answer."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Restart {{ $labels.name }}, so that another member leads. Then look in its log for what it waited for."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Restart {{ $labels.name }}, so that another member leads. Then look in its log for what it waited for.{{ with printf `raft_peer_info{cluster=%q, peer=%q}` $labels.cluster $labels.peer | query }} Address: {{ (first .).Labels.address }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftapplystalled
 
       - alert: RaftQuorumAtRisk
@@ -60,9 +62,7 @@ groups:
         annotations:
           summary: The next failure loses the quorum.
           description: >-
-            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Bring the lost voters back, or replace them. Do not restart any other voter before that.
-            {{- with printf "cluster_peer_name:raft_member:last{cluster='%s'} and on (cluster, peer) raft_peer_state{state=~'offline|stalled|recovering'} == 1" $labels.cluster | query }} Down:
-            {{- range . | sortByLabel "name" }} {{ .Labels.name }}{{ end }}{{ end }}
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}{{ if printf `raft_peer_abandoned{cluster=%q}` $labels.cluster | query }}The cluster was recovered without the lost voters, so they must never run with their old data. Add servers with empty data directories. Do not restart any other voter before that.{{ else }}Bring the lost voters back, or replace them. Do not restart any other voter before that.{{ end }}{{ with printf `topk by (peer) (1, raft_peer_info{cluster=%q}) and on (peer) raft_peer_state{cluster=%q, state=~"offline|stalled|recovering"} == 1` $labels.cluster $labels.cluster | query }} Down:{{ range $i, $_ := sortByLabel "address" . }}{{ if $i }},{{ end }} {{ with .Labels.name }}{{ . }} at {{ end }}{{ .Labels.address }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftquorumatrisk
 
       - alert: RaftPeerOffline
@@ -71,7 +71,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.name }} is offline."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Start or restart the node on {{ $labels.name }}, and unseal it if it is sealed. If its host does not answer, check the host first."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}{{ if printf `raft_peer_abandoned{cluster=%q, peer=%q}` $labels.cluster $labels.peer | query }}The cluster was recovered without {{ $labels.name }}, so it must never run with its old data. Add a server with an empty data directory instead.{{ else }}Start or restart the node on {{ $labels.name }}, and unseal it if it is sealed. If its host does not answer, check the host first.{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftpeeroffline
 
       - alert: RaftNodeStalled
@@ -80,7 +81,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.name }} runs, but its Raft main loop does not answer."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check the disk of {{ $labels.name }} and its log, then restart the node."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Read the log of {{ $labels.name }}. If it installs a snapshot, wait: a restart begins that anew. Otherwise, check its disk, then restart the node.
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftnodestalled
 
       - alert: RaftReplicationStalled
@@ -89,7 +91,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.name }} answers, but receives no log entries."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check free disk space and the log of {{ $labels.name }}. If its disk works, transfer the leadership."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Read the log of {{ $labels.name }}. If it installs a snapshot, wait. Otherwise, check its free disk space, and if its disk works, transfer the leadership.
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftreplicationstalled
 
       - alert: RaftCommitStalled
@@ -98,7 +101,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The leader appends entries but commits none. No writes are possible.
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check whether a majority of the voters is online, and whether their disks are slow."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check whether a majority of the voters is online, and whether their disks are slow.
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftcommitstalled
 
       - alert: RaftCommitSlow
@@ -107,7 +111,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Commits take much longer than usual.
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check the disks and the network of the leader and its followers."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check the disks and the network of the leader and its followers.
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftcommitslow
 
       - alert: RaftVotersMissing
@@ -116,7 +121,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The cluster has fewer voters than expected.
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Add the missing voters. If a member stays a non-voter, find out why it is not promoted."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Add the missing voters. If a member stays a non-voter, find out why it is not promoted.
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftvotersmissing
 
       - alert: RaftPeerFlapping
@@ -125,7 +131,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.name }} goes offline again and again."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Look in the log of {{ $labels.name }} for the reason of its restarts."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Look in the log of {{ $labels.name }} for the reason of its restarts.
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftpeerflapping
 
       - alert: RaftPartialPartition
@@ -134,7 +141,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.name }} is unreachable from another node, but not from all."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Find the broken connection with raft-exporter status --details. Then check network and firewalls."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Find the broken connection with raft-exporter status --details. Then check network and firewalls.
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftpartialpartition
 
       - alert: RaftFollowerLagging
@@ -143,7 +151,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.name }} lags behind the leader and does not catch up."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check disk, CPU and network of {{ $labels.name }}."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check disk, CPU and network of {{ $labels.name }}. If it installs a snapshot, do not restart it.
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftfollowerlagging
 
       - alert: RaftTermRunaway
@@ -152,7 +161,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The term of {{ $labels.name }} is higher than the leader's."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check the network of {{ $labels.name }}: it starts elections that it can't win."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check the network of {{ $labels.name }}: it starts elections that it can't win.
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#rafttermrunaway
 
       - alert: RaftLeaderChurn
@@ -161,7 +171,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The leader changes again and again.
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Find the node that starts the elections, then check CPU, disk and network of the last leader."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Find the node that starts the elections, then check CPU, disk and network of the last leader.
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftleaderchurn
 
       - alert: RaftCertificateExpiring
@@ -170,7 +181,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The certificate of {{ $labels.name }} expires soon."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Renew the certificate of {{ $labels.name }}. Without a valid one, the other members reject its connections."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Renew the certificate of {{ $labels.name }}. Without a valid one, the other members reject its connections.
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftcertificateexpiring
 
   - name: raft.nodes
@@ -181,8 +193,9 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.name }} does not reach a majority of the voters."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check the network of its host. Or check whether the other voters are down."
+          summary: "{{ or $labels.name `a node without id` }} does not reach a majority of the voters."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check the network of its host. Or check whether the other voters are down.{{ if not $labels.peer }}{{ range printf `instance:raft_health_check:last{cluster=%q, check="node_isolated", peer=""}` $labels.cluster | query }} Sidecar: {{ .Labels.instance }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftnodeisolated
 
       - alert: RaftNotInConfiguration
@@ -190,8 +203,9 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.name }} runs, but it is not a member of the cluster."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check the list of members on another server. Then let {{ $labels.name }} join the cluster again, or stop it."
+          summary: "{{ or $labels.name `a node without id` }} runs, but it is not a member of the cluster."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check the list of members on another server. Then stop {{ or $labels.name `a node without id` }}, or let it join the cluster again with an empty data directory.{{ if not $labels.peer }}{{ range printf `instance:raft_health_check:last{cluster=%q, check="node_removed", peer=""}` $labels.cluster | query }} Sidecar: {{ .Labels.instance }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftnotinconfiguration
 
       - alert: RaftAddressChanged
@@ -199,8 +213,9 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.name }} has another address than in the Raft configuration."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Give {{ $labels.name }} its old address, or add it to the cluster again with the new one."
+          summary: "{{ or $labels.name `a node without id` }} has another address than in the Raft configuration."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Give {{ or $labels.name `a node without id` }} its old address, or add it to the cluster again with the new one.{{ if not $labels.peer }}{{ range printf `instance:raft_health_check:last{cluster=%q, check="address_changed", peer=""}` $labels.cluster | query }} Sidecar: {{ .Labels.instance }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftaddresschanged
 
       - alert: RaftLogGrowing
@@ -208,8 +223,9 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.name }} takes no snapshots, and its log grows."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Look for failed snapshots in the log of {{ $labels.name }}, and check its free disk space."
+          summary: "{{ or $labels.name `a node without id` }} takes no snapshots, and its log grows."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Look for failed snapshots in the log of {{ or $labels.name `a node without id` }}, and check its free disk space.{{ if not $labels.peer }}{{ range printf `instance:raft_health_check:last{cluster=%q, check="log_growing", peer=""}` $labels.cluster | query }} Sidecar: {{ .Labels.instance }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftloggrowing
 
       - alert: RaftDiskFull
@@ -217,8 +233,9 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The disk of {{ $labels.name }} is full."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Free disk space on the host of {{ $labels.name }}, then check in its log that the node stores entries again."
+          summary: "The disk of {{ or $labels.name `a node without id` }} is full."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Free disk space on the host of {{ or $labels.name `a node without id` }}, then check in its log that the node stores entries again.{{ if not $labels.peer }}{{ range printf `instance:raft_health_check:last{cluster=%q, check="disk_full", peer=""}` $labels.cluster | query }} Sidecar: {{ .Labels.instance }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftdiskfull
 
       - alert: RaftDiskFullSoon
@@ -226,8 +243,9 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The disk of {{ $labels.name }} will soon be full."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Free disk space on the host of {{ $labels.name }}. A node stops when its disk is full."
+          summary: "The disk of {{ or $labels.name `a node without id` }} will soon be full."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Free disk space on the host of {{ or $labels.name `a node without id` }}. A node stops when its disk is full.{{ if not $labels.peer }}{{ range printf `instance:raft_health_check:last{cluster=%q, check="disk_full_soon", peer=""}` $labels.cluster | query }} Sidecar: {{ .Labels.instance }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftdiskfullsoon
 
       - alert: RaftSourceDown
@@ -235,8 +253,9 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The sidecar of {{ $labels.name }} is not connected to one of its sources."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Run raft-exporter doctor on the host of {{ $labels.name }}."
+          summary: "The sidecar of {{ or $labels.name `a node without id` }} is not connected to one of its sources."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Run raft-exporter doctor on the host of {{ or $labels.name `a node without id` }}.{{ if not $labels.peer }}{{ range printf `instance:raft_health_check:last{cluster=%q, check="source_down", peer=""}` $labels.cluster | query }} Sidecar: {{ .Labels.instance }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftsourcedown
 
       - alert: RaftTokenRefused
@@ -244,8 +263,9 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The API of {{ $labels.name }} refuses the token of its sidecar."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Create a new token, and write it to the file of the sidecar (node.api.token_file)."
+          summary: "The API of {{ or $labels.name `a node without id` }} refuses the token of its sidecar."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Write a new token to the file of the sidecar (node.api.token_file), or correct its login (node.api.login).{{ if not $labels.peer }}{{ range printf `instance:raft_health_check:last{cluster=%q, check="token_refused", peer=""}` $labels.cluster | query }} Sidecar: {{ .Labels.instance }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#rafttokenrefused
 
       - alert: RaftTokenExpiring
@@ -253,8 +273,9 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The token of the sidecar of {{ $labels.name }} ends soon, and can't be renewed."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Create a new token, and write it to the file of the sidecar (node.api.token_file)."
+          summary: "The token of the sidecar of {{ or $labels.name `a node without id` }} ends soon, and can't be renewed."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Create a new token, and write it to the file of the sidecar (node.api.token_file).{{ if not $labels.peer }}{{ range printf `instance:raft_health_check:last{cluster=%q, check="token_expiring", peer=""}` $labels.cluster | query }} Sidecar: {{ .Labels.instance }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#rafttokenexpiring
 
       - alert: RaftStateUnknown
@@ -262,8 +283,9 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The sidecar of {{ $labels.name }} can't tell the state of all members."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Run raft-exporter doctor on the host of {{ $labels.name }}. It names the missing or wrong setting."
+          summary: "The sidecar of {{ or $labels.name `a node without id` }} can't tell the state of all members."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Run raft-exporter doctor on the host of {{ or $labels.name `a node without id` }}. It names the missing or wrong setting.{{ if not $labels.peer }}{{ range printf `instance:raft_health_check:last{cluster=%q, check="state_unknown", peer=""}` $labels.cluster | query }} Sidecar: {{ .Labels.instance }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftstateunknown
 
       - alert: RaftObservationsDropped
@@ -271,8 +293,9 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The observer of {{ $labels.name }} drops observations."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Give the sidecar of {{ $labels.name }} more CPU time."
+          summary: "The observer of {{ or $labels.name `a node without id` }} drops observations."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Give the sidecar of {{ or $labels.name `a node without id` }} more CPU time.{{ if not $labels.peer }}{{ range printf `instance:raft_health_check:last{cluster=%q, check="observations_dropped", peer=""}` $labels.cluster | query }} Sidecar: {{ .Labels.instance }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftobservationsdropped
 
       - alert: RaftExporterReloadFailed
@@ -280,8 +303,9 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The sidecar of {{ $labels.name }} could not load its new configuration."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Run raft-exporter check-config on the host of {{ $labels.name }}, and correct the errors."
+          summary: "The sidecar of {{ or $labels.name `a node without id` }} could not load its new configuration."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Run raft-exporter check-config on the host of {{ or $labels.name `a node without id` }}, and correct the errors.{{ if not $labels.peer }}{{ range printf `instance:raft_health_check:last{cluster=%q, check="reload_failed", peer=""}` $labels.cluster | query }} Sidecar: {{ .Labels.instance }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftexporterreloadfailed
 
       - alert: RaftExporterStoreFailing
@@ -289,8 +313,9 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The sidecar of {{ $labels.name }} can't read or write its database."
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check free disk space and permissions of the database of the sidecar."
+          summary: "The sidecar of {{ or $labels.name `a node without id` }} can't read or write its database."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check free disk space and permissions of the database of the sidecar.{{ if not $labels.peer }}{{ range printf `instance:raft_health_check:last{cluster=%q, check="store_failing", peer=""}` $labels.cluster | query }} Sidecar: {{ .Labels.instance }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftexporterstorefailing
 
       - alert: RaftTestAlert
@@ -299,5 +324,6 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: This is a test. Nothing is wrong.
-          description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Do nothing. Someone on the host of {{ $labels.name }} ran raft-exporter test-alert."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Do nothing. Someone on the host of {{ or $labels.name `a node without id` }} ran raft-exporter test-alert.{{ if not $labels.peer }}{{ range printf `instance:raft_health_check:last{cluster=%q, check="test_alert", peer=""}` $labels.cluster | query }} Sidecar: {{ .Labels.instance }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#rafttestalert

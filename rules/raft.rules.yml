@@ -23,6 +23,7 @@ groups:
             time() * raft_health_check
             or on (cluster, job, instance, check, peer) instance:raft_health_check:last > time() - 15
             or on (cluster, job, instance, check, peer) instance:raft_health_check:last and on (cluster, job, instance) instance:raft_target_down:group
+            unless on (cluster, job, instance) instance:raft_former_member:group
           ) > 0
 
       # The share of the votes for each active check. If all sidecars that answer are isolated, the quorum is lost. For some
@@ -31,7 +32,7 @@ groups:
         expr: >
           label_replace(max by (cluster) (instance:raft_voteless_sidecar:max) == 1, "check", "quorum_lost", "", "")
           unless on (cluster) cluster:raft_voting_sidecar:count
-          unless on (cluster) (instance:raft_voteless_sidecar:max unless on (cluster, job, instance) (
+          unless on (cluster) (instance:raft_voteless_sidecar:max == 1 unless on (cluster, job, instance) (
             instance:raft_health_check:last{check="node_isolated"}
             or instance:raft_voteless_node:last and on (cluster, peer) instance_peer:raft_override_expiry:last
           ))
@@ -67,7 +68,7 @@ groups:
       - record: instance:raft_target_down:group
         expr: group by (cluster, job, instance) (up == 0)
       - record: instance:raft_voteless_sidecar:max
-        expr: max by (cluster, job, instance) (raft_node_isolated == 1 or raft_node_in_configuration == 0)
+        expr: max by (cluster, job, instance) (raft_node_in_configuration == 0 or raft_node_isolated == 1)
       - record: cluster:raft_voting_sidecar:count
         expr: sum by (cluster) (raft_cluster_quorum > bool 0 unless on (cluster, job, instance) instance:raft_voteless_sidecar:max)
 
@@ -80,7 +81,9 @@ groups:
           ))
 
       - alert: RaftNoReporters
-        expr: group by (cluster) (instance:raft_voteless_node:last) unless on (cluster) (cluster:raft_voting_sidecar:count or instance:raft_voteless_sidecar:max)
+        expr: >
+          group by (cluster) (instance:raft_voteless_node:last and on (cluster, job, instance) instance:raft_target_down:group)
+          unless on (cluster) (cluster:raft_voting_sidecar:count or instance:raft_voteless_sidecar:max == 1)
         for: 1m
         keep_firing_for: 2m
         labels: {severity: critical}
@@ -90,7 +93,9 @@ groups:
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftnoreporters
 
       - alert: RaftExporterDown
-        expr: instance:raft_voteless_node:last and on (cluster, job, instance) instance:raft_target_down:group unless on (cluster, peer) instance_peer:raft_override_expiry:last
+        expr: >
+          instance:raft_voteless_node:last and on (cluster, job, instance) instance:raft_target_down:group
+          unless on (cluster, peer) instance_peer:raft_override_expiry:last unless on (cluster, job, instance) instance:raft_former_member:group
         for: 1m
         keep_firing_for: 1m
         labels: {severity: warning}
@@ -137,6 +142,7 @@ groups:
 
       - alert: RaftSplitBrain
         expr: count_values by (cluster) ("term", cluster_peer:raft_leader_term:max) > 1
+        for: 10s
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
@@ -155,8 +161,14 @@ groups:
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftstaleleader
 
   - name: raft.members
-    interval: 1m
+    interval: 30s
     rules:
+      # The sidecars without a vote whose node the others do not list as a member. Prometheus can keep such a target for ever.
+      - record: instance:raft_former_member:group
+        expr: >
+          (instance:raft_voteless_node:last and on (cluster) cluster:raft_voting_sidecar:count > 0 or instance:raft_voteless_node:last and instance:raft_former_member:group)
+          unless on (cluster, peer) (raft_peer_info unless on (cluster, job, instance) instance:raft_voteless_sidecar:max)
+
       # The name of each member, or its id where the system has no names. It stays while a check of the member is active.
       - record: cluster_peer_name:raft_member:last
         expr: >

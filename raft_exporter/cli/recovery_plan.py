@@ -7,9 +7,11 @@ from rich.table import Table
 
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.cli.terminal import Terminal, plain_table
-from raft_exporter.config.types import one_line
+from raft_exporter.health.recovery import runs
 from raft_exporter.runtime.errors import ClientError
-from raft_exporter.views.recovery import RecoveryPlan, answers, first_checks, plan_recovery, steps
+from raft_exporter.views.cluster_view import ClusterView, MemberView
+from raft_exporter.views.member_lookup import find_members
+from raft_exporter.views.recovery import Plan, advice, plan_of
 from raft_exporter.views.terminal.problems import Paragraph, problems
 from raft_exporter.views.wording import duration, index
 from raft_exporter.web.client import SidecarClient
@@ -21,17 +23,16 @@ from raft_exporter.web.client import SidecarClient
 def recovery_plan(client: SidecarClient, lost: tuple[str, ...]) -> None:
     """Show how to recover a cluster that has lost its quorum.
 
-    LOST are the ids or names of the members that are destroyed. Default: those that are offline. The command
-    changes nothing. Run it on the host of a remaining member.
+    LOST are the ids, names or addresses of the members that are destroyed. Default: those that are offline.
+    The command changes nothing. Run it on the host of a remaining member.
     """
     view = client.cluster()
-    ids = {each.name: each.id for each in view.members} | {each.id: each.id for each in view.members}
-    if unknown := [each for each in lost if each not in ids]:
-        raise ClientError(f"expected members of the cluster ({', '.join(ids)}), got {', '.join(unknown)}")
-    destroyed = {ids[each] for each in lost}
-    if running := [each.name for each in view.members if each.id in destroyed and answers(each)]:
+    if view.node.removed:
+        raise ClientError(f"{view.health.unknown} The cluster has a leader, and needs no recovery.")
+    destroyed = [_member(view, each) for each in lost]
+    if running := [each.name for each in destroyed if runs(each)]:
         raise ClientError(f"{', '.join(running)} still answers, so it is not lost; stop it first")
-    plan = plan_recovery(view, destroyed)
+    plan = plan_of(view, (each.id for each in destroyed))
     terminal = Terminal()
     found = list(problems(view.health))
     if not plan.survivors:
@@ -40,27 +41,28 @@ def recovery_plan(client: SidecarClient, lost: tuple[str, ...]) -> None:
     terminal.print(_table(plan))
     if found:
         terminal.show("", *found)
-    if not plan.missing_voters:
-        terminal.show("", "The remaining members are a quorum. The cluster needs no recovery.")
-        return
-    if plan.unclear:
-        terminal.show("", "Do not recover this cluster yet:", "")
-        next_steps = [one_line(each) for each in first_checks(plan)]
-    else:
-        terminal.show("", "This cluster has lost its quorum. To recover it:", "")
-        next_steps = steps(plan)
-    for number, step in enumerate(next_steps, 1):
+    conclusion, steps = advice(plan, view.node)
+    terminal.show("", conclusion, *([""] if steps else []))
+    for number, step in enumerate(steps, 1):
         text, _, file = step.partition("\n\n")
         terminal.show(Paragraph(f"{number}. {text}"))
         if file:
             click.echo(f"\n{file}")
 
 
-def _table(plan: RecoveryPlan) -> Table:
+def _member(view: ClusterView, name: str) -> MemberView:
+    found = find_members(view.members, name)
+    if len(found) != 1:
+        names = ", ".join(each.name for each in view.members)
+        raise ClientError(f"expected members of the cluster ({names}), got {name}")
+    return found[0]
+
+
+def _table(plan: Plan) -> Table:
     table = plain_table("member", "address", "state", "last contact", "term", "last entry")
     for members, state in ((plan.survivors, "remains"), (plan.unclear, "unknown"), (plan.lost, "lost")):
         for each in members:
-            silence = duration(each.silence_seconds.any)
-            cells = (each.name, each.address, state, silence, index(each.term), index(each.last_log_index))
-            table.add_row(*cells)
+            log = index(each.term), index(each.last_log_index)
+            shown = "sealed" if each.sealed else state
+            table.add_row(each.name, each.address, shown, duration(each.silence_seconds.any), *log)
     return table

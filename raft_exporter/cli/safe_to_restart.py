@@ -17,7 +17,7 @@ from raft_exporter.cli.output import show
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.health.restart import RestartAdvice
-from raft_exporter.runtime.errors import ClientError
+from raft_exporter.runtime.errors import ClientError, UnknownMemberError
 from raft_exporter.views.terminal.problems import Paragraph
 from raft_exporter.views.wording import duration
 from raft_exporter.web.client import SidecarClient
@@ -56,8 +56,8 @@ def safe_to_restart(
     """Check whether a server may be restarted now without a risk for the quorum.
 
     MEMBER is its id, name, address or host. Default: the server of this sidecar. The exit code is 1 if a
-    restart is not safe now, and the output says why. All other voters must be online, and their logs up to
-    date. Only clusters of seven or more voters may have another failure.
+    restart is not safe now, and the output says why. All other voters must be online, and their logs known
+    and up to date. Only clusters of seven or more voters may have another failure.
     """
     if len(members) > 1 and not choose:
         raise click.UsageError("expected one MEMBER, or --next")
@@ -84,7 +84,7 @@ def _lines(advice: RestartAdvice) -> list[str]:
     if not advice.safe:
         return [f"{advice.name} can't be restarted now:", *(f"- {each}" for each in advice.reasons)]
     if advice.urgent:
-        return [f"Restart {advice.name} now, before all other members."]
+        return [f"{advice.name} comes before all other members. {advice.urgent}"]
     lines = [f"{advice.name} can be restarted now."]
     if advice.leader:
         lines.append("It is the leader. Restart it last: the election of another one interrupts the writes.")
@@ -119,7 +119,7 @@ def wait_until_safe(ask: Callable[[], RestartAdvice], patience: float) -> Restar
         try:
             advice = ask()
         except ClientError as error:
-            if now - began >= patience:
+            if now - began >= patience or isinstance(error, UnknownMemberError):
                 raise
             chosen, obstacle = "", str(error)
         else:

@@ -78,7 +78,10 @@ class Server(Struct, frozen=True):
 
 
 class NodeIdentity(Struct, frozen=True, tag=True):
-    """The identity of the node beside this sidecar. ``heartbeat_timeout`` is in seconds, None if unknown."""
+    """The identity of the node beside this sidecar. ``heartbeat_timeout`` is in seconds, None if unknown.
+
+    ``id`` is empty if only the address is known yet.
+    """
 
     id: str
     address: str
@@ -109,9 +112,18 @@ class NodeStatus(Struct, frozen=True, tag=True):
     heartbeats: bool = True
     forgeable: bool = False
 
+    @property
+    def log_index(self) -> int | None:
+        """The last entry that the node is known to have, in its log or in a snapshot."""
+        if self.last_log_index is None:
+            return self.commit_index
+        return max(self.last_log_index, self.snapshot_index or 0)
+
 
 class StatusLost(Struct, frozen=True, tag=True):
-    """The source of the node's status disconnected."""
+    """The source of the node's status disconnected. ``sealed``: the node runs, but waits to be unsealed."""
+
+    sealed: bool = False
 
 
 class Configuration(Struct, frozen=True, tag=True):
@@ -178,11 +190,13 @@ class MainLoopWorked(Struct, frozen=True, tag=True):
     there was such evidence before, and the node leads or hears from its leader.
 
     ``within``: the counter grew at an unknown moment in so many seconds before that.
+    ``installs_snapshot``: the main loop does nothing else.
     """
 
     age: float = 0.0
     forgeable: bool = False
     within: float = 0.0
+    installs_snapshot: bool = False
 
 
 class MemberLog(Struct, frozen=True, tag=True):
@@ -241,6 +255,7 @@ class ProbeResult(Struct, frozen=True, tag=True):
     host (an answer, a refusal or a TCP acknowledgement), None without one. ``waiting`` is how long a
     request that was sent has had no answer. ``certificate_left`` is the time until the member's certificate
     expires. All are in seconds. ``other_id`` is the id in the answer if another node answered.
+    ``answered_id`` is the id in the answer of a member that is only known by its address.
     """
 
     peer: str
@@ -254,6 +269,7 @@ class ProbeResult(Struct, frozen=True, tag=True):
     age: float = 0.0
     certificate_left: float | None = None
     other_id: str = ""
+    answered_id: str = ""
 
 
 class ReportedMember(Struct, frozen=True):
@@ -280,13 +296,22 @@ class SidecarPaused(Struct, frozen=True, tag=True):
     """This sidecar was paused for longer than T. It has observed nothing in this time."""
 
 
+class ReportedLog(Struct, frozen=True):
+    """The last log index and the term of a node, as its own sidecar knew them ``age`` seconds ago."""
+
+    index: int
+    age: float
+    term: int | None = None
+
+
 class Report(Struct, frozen=True, tag=True):
     """The report of another sidecar, whose node is ``reporter``.
 
     ``configuration`` is the Raft configuration of that node. ``heartbeat_timeout`` is its HeartbeatTimeout,
     at most one second. None means that it is the same as here. ``checks`` are its active health checks, each
     with the member that it is about. ``leads``: that node is the leader. ``muted`` are the members with an
-    override that only that sidecar has, each with the seconds until it ends.
+    override that only that sidecar has, each with the seconds until it ends. ``has_leader``: that node leads
+    or follows a leader, so its configuration is current. ``sealed``: it waits to be unsealed.
     """
 
     reporter: str
@@ -299,6 +324,9 @@ class Report(Struct, frozen=True, tag=True):
     checks: tuple[tuple[str, str], ...] = ()
     leads: bool = False
     muted: tuple[tuple[str, float], ...] = ()
+    log: ReportedLog | None = None
+    has_leader: bool = False
+    sealed: bool = False
 
 
 Evidence = (

@@ -28,6 +28,10 @@ class MemberEvidence(Struct):
     """The last answered TLS probe. It proves that the process is up, but not its main loop."""
     main_loop_at: float = NEVER
     """The last answered Raft probe. It proves that the main loop runs."""
+    opaque_at: float = NEVER
+    """When a process last closed a probe without an answer, as at a port that needs a server's key."""
+    vouched_at: float = NEVER
+    """The last such time at which other evidence showed that this process is the member."""
     contact_at: float = NEVER
     """The last direct contact of any kind, even if its evidence was reset later."""
     host_at: float = NEVER
@@ -75,6 +79,11 @@ class MemberEvidence(Struct):
     """Credible reporters without contact to the member. The member's own sidecar does not count."""
     reporters_needed: int = 1
     """The number of such reporters that confirms a failure in full."""
+
+    @property
+    def is_own_port(self) -> bool:
+        """Whether the probed port is known to be that of the member, so that a refusal is reliable."""
+        return self.path_proven or self.vouched_at > NEVER
 
 
 class Port(Enum):
@@ -126,7 +135,7 @@ class Facts:
         """
         e, t = self.evidence, self._limits
         silent = self._now - max(self._heard_at, e.reported_at) >= t.suspect_after
-        if not e.refusals or not (e.path_proven or silent):
+        if not e.refusals or not (e.is_own_port or silent):
             return Port.UNKNOWN
         span = e.last_refusal_at - e.first_refusal_at
         confirmed = e.refusals > 1 and span >= t.refusal_span
@@ -175,7 +184,7 @@ class Facts:
         packet.
         """
         e, t = self.evidence, self._limits
-        answered_at = max(e.main_loop_at, e.process_at, e.reported_main_loop_at)
+        answered_at = max(e.main_loop_at, e.process_at, e.opaque_at, e.reported_main_loop_at)
         if self.previous.state is State.STALLED:
             return self._now - answered_at >= t.suspect_after
         silence = self._now - max(answered_at, e.armed_at)
@@ -236,6 +245,11 @@ class Facts:
         return bool(self.evidence.bad_answers) and self.evidence.path_proven
 
     @cached_property
+    def is_opaque(self) -> bool:
+        """A process closes our probes without an answer. It may be the member."""
+        return self._now - self.evidence.opaque_at < self._limits.suspect_after
+
+    @cached_property
     def is_missed(self) -> bool:
         """This sidecar should have had contact with it, and has none."""
         return self.is_asked and (self.is_replaced or self.is_expected or bool(self.evidence.refusals))
@@ -243,7 +257,8 @@ class Facts:
     @cached_property
     def _heard_at(self) -> float:
         """The time of the last sign of the process that does not depend on its main loop."""
-        return max(self.evidence.heartbeat_at, self.evidence.status_at, self.evidence.process_at)
+        e = self.evidence
+        return max(e.heartbeat_at, e.status_at, e.process_at, e.vouched_at)
 
     @cached_property
     def _contact_at(self) -> float:

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import (
     HeartbeatsAnswered,
+    NodeStatus,
     Outcome,
     ProbeKind,
     ProbeResult,
@@ -83,6 +84,8 @@ class Member:
         self.transitions: Counter[State] = Counter()
         self.voters_before_removal: int | None = None
         """The number of voters when it was removed while offline. None: it is in the configuration."""
+        self.abandoned = False
+        """Whether a recovery with ``peers.json`` removed it. Its old data can form a second cluster."""
         self.detected = Detected.unknown(now)
         self.returned_at = now
         """When it last became online after at least T in other states."""
@@ -109,7 +112,13 @@ class Member:
         """The id of another node that answers at its address."""
         self.sidecar_at = NEVER
         """The last report of the member's own sidecar."""
+        self.answered_id = ""
+        """The id in the answer to a probe, if the member is only known by its address."""
+        self.witnessed_log_at = NEVER
+        """When its own sidecar last knew ``last_log_index``."""
         self._probe_failed = False
+        self._refused_at = NEVER
+        self._first_bad_answer_at = NEVER
 
     def move(self, server: Server, now: float) -> None:
         """Reset the evidence because the address changed. A restored state is about the old address."""
@@ -124,6 +133,15 @@ class Member:
             return False
         first, last = self._failures[0], self._failures[-1]
         return last - first < FLAPPING_SECONDS and now - last < FLAPPING_SECONDS / 3
+
+    def failed_since(self, at: float) -> bool:
+        """Return whether it went offline, or had to start as a new member, after the time ``at``."""
+        return max((*self._failures, self.grace_until)) > at
+
+    @property
+    def first_failure_at(self) -> float:
+        """When the oldest of its last four failures began."""
+        return self._failures[0] if self._failures else NEVER
 
     def remember(self, now: float) -> RememberedMember:
         """Return what is stored for the next start of the sidecar."""
@@ -174,10 +192,14 @@ class Member:
         self.evidence.heartbeat_at = max(self.evidence.heartbeat_at, at)
         self._add_process_contact(self.evidence.heartbeat_at, thresholds, forgeable=forgeable)
 
-    def add_status(self, at: float, thresholds: Thresholds, *, forgeable: bool) -> None:
+    def add_status(self, status: NodeStatus, at: float, thresholds: Thresholds) -> None:
         """Use a status of this node as evidence."""
         self.evidence.status_at = at
-        self._add_process_contact(at, thresholds, forgeable=forgeable)
+        self._add_process_contact(at, thresholds, forgeable=status.forgeable)
+        if status.term is not None:
+            self.term = status.term
+        if status.log_index is not None:
+            self.add_witnessed_log(status.log_index, None, at)
 
     def add_main_loop(self, at: float) -> None:
         """Use a sign of its main loop as evidence that is no probe."""
@@ -189,6 +211,13 @@ class Member:
             if last_log_index != self.last_log_index:
                 self.log_changed_at = at
             self.last_log_index, self.log_at = last_log_index, at
+
+    def add_witnessed_log(self, last_log_index: int, term: int | None, at: float) -> None:
+        """Add the last index of its log and its term, as the node itself reports them."""
+        if term is not None and at >= self.log_at:
+            self.term = term
+        self.add_log(last_log_index, at)
+        self.witnessed_log_at = max(self.witnessed_log_at, at)
 
     def add_probe(self, result: ProbeResult, now: float, thresholds: Thresholds) -> None:
         """Count a probe and use its outcome as evidence."""
@@ -280,7 +309,7 @@ class Member:
         if not failed and now - max(heard_at, main_loop_at) >= thresholds.suspect_after:
             return None
         # The failure detector ignores the other refusals too: the probe may reach another process.
-        reliable = known.path_proven or now - heard_at >= thresholds.suspect_after
+        reliable = known.is_own_port or now - heard_at >= thresholds.suspect_after
         return ReportedMember(
             peer=self.server.id,
             silence=self.without_contact(now),
@@ -369,6 +398,8 @@ class Member:
         known.unanswered = int(late)
         known.bad_answers = 0
         known.path_proven = True
+        known.opaque_at = known.vouched_at = NEVER
+        self.answered_id = result.answered_id or self.answered_id
         self._reset_refusals()
         if result.term is not None:
             self.term = result.term
@@ -381,7 +412,7 @@ class Member:
         known = self.evidence
         match result.outcome:
             case Outcome.TIMEOUT:
-                known.asks_main_loop = result.kind is ProbeKind.RAFT
+                known.asks_main_loop = result.kind is ProbeKind.RAFT and known.opaque_at == NEVER
                 known.unanswered += 1
                 known.bad_answers = 0
                 if result.waiting is not None:
@@ -397,7 +428,13 @@ class Member:
                 known.bad_answers += 1
                 known.unanswered = 0
                 self._reset_refusals()
+                if known.bad_answers == 1:
+                    self._first_bad_answer_at = at
+                if result.kind is ProbeKind.RAFT and not result.other_id and self._add_opaque(at, thresholds):
+                    return
             case Outcome.REFUSED:
+                known.opaque_at = NEVER
+                self._refused_at = at
                 known.unanswered = known.bad_answers = 0
                 known.refusals += 1
                 if known.refusals == 1:
@@ -405,8 +442,26 @@ class Member:
                 known.last_refusal_at = at
             case _:
                 return
-        if known.path_proven:  # otherwise the probe may reach another process
+        if known.is_own_port:  # otherwise the probe may reach another process
             known.run_first_at = NEVER
+
+    def _add_opaque(self, at: float, thresholds: Thresholds) -> bool:
+        """Add that a process closed a probe without an answer. Return whether this is a contact.
+
+        It is if a witness has had contact with the member lately: usually its own sidecar.
+        """
+        known = self.evidence
+        witnessed_at = max(known.reported_at, known.status_at)
+        if witnessed_at - self._first_bad_answer_at >= thresholds.suspect_after:
+            known.path_proven = False  # the member lives: its port refuses us, as after a new certificate
+        if known.path_proven:
+            return False
+        known.opaque_at = at
+        if witnessed_at <= self._refused_at or at - witnessed_at >= thresholds.gone_after:
+            return False
+        known.vouched_at = at
+        self._add_contact(at, thresholds)
+        return True
 
     def _add_process_contact(self, at: float, thresholds: Thresholds, *, forgeable: bool) -> None:
         """Add a contact that was not a probe.
@@ -415,9 +470,9 @@ class Member:
         heartbeats arrive late, so "clearly newer" is half a ``refusal_span``.
         """
         known = self.evidence
-        contradicts = not (forgeable and known.path_proven)
+        contradicts = not (forgeable and known.is_own_port)
         if known.refusals and contradicts and at - known.first_refusal_at > thresholds.refusal_span / 2:
-            known.path_proven = False
+            known.path_proven, known.vouched_at = False, NEVER
             self._reset_refusals()
         self._add_contact(at, thresholds)
 

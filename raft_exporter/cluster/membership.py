@@ -5,8 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import Final
 
+from msgspec.structs import replace
+
 from raft_exporter.cluster.evidence import Server
 from raft_exporter.cluster.member import Member, Transition
+from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.reports import Reports
 from raft_exporter.cluster.saved_state import MAX_AGE, Memory, RememberedMember
 from raft_exporter.cluster.states import NEVER, State
@@ -70,8 +73,10 @@ class Members(dict[str, Member]):
         just join: this sidecar only learns who they are. The sidecar reaches the ``configured`` members at an
         address of its own configuration, whatever Raft's is.
         """
-        wanted = {server.id: server for server in servers}
+        wanted = {server.id: self._named(server) for server in servers}
         voters = len(self.voters)
+        # Raft itself needs a majority of the old voters to remove a server.
+        recovered = sum(each.server.id in wanted for each in self.voters) < majority(voters)
         for peer, member in list(self.items()):
             if peer in wanted:
                 if member.removed:
@@ -79,7 +84,7 @@ class Members(dict[str, Member]):
             elif not member.removed:
                 self.changes.append(Transition(member.server, before=member.detected, after=None))
                 if peer != own and member.has_failed(thresholds, now):
-                    member.voters_before_removal = voters
+                    member.voters_before_removal, member.abandoned = voters, recovered
                 else:
                     self._forget(peer)
         for peer, server in wanted.items():
@@ -95,6 +100,12 @@ class Members(dict[str, Member]):
                 self[peer].server = server
         self._reports.keep_only({peer for peer, member in self.items() if not member.removed})
 
+    def successor(self, peer: str) -> Member | None:
+        """Return the member that has the address of the removed member ``peer``, as after a wipe."""
+        old = self[peer]
+        same = (each for each in self.values() if each.server.address == old.server.address)
+        return next((each for each in same if not each.removed), None) if old.removed else None
+
     def drop_removed(self, now: float) -> None:
         """Drop each removed member that is online again, was replaced, or has been offline for an hour."""
         voters = len(self.voters)
@@ -106,6 +117,11 @@ class Members(dict[str, Member]):
                 or member.failed_for(now) > _REMOVED_FOR
             ):
                 self._forget(peer)
+
+    def _named(self, server: Server) -> Server:
+        """Return the server with the name that is known for its id, if it has none."""
+        known = self.get(server.id) or self._remembered.get(server.id)
+        return server if server.name or known is None else replace(server, name=known.server.name)
 
     def _forget(self, peer: str) -> None:
         del self[peer]

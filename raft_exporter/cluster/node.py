@@ -25,11 +25,15 @@ class Node:
     """When a source last reported the id. The observer does so when it connects."""
     status: NodeStatus | None = None
     status_at: float = NEVER
+    sealed_at: float = NEVER
+    """When the node last reported that it is sealed."""
     telemetry_at: float = NEVER
     main_loop_at: float = NEVER
     """The last sign of the main loop in the telemetry."""
     main_loop_seen_at: float = NEVER
     """The same, without counters of whole intervals."""
+    snapshot: tuple[float, float] = (NEVER, NEVER)
+    """When the telemetry last showed that it installs a snapshot, and when the next sign of that is due."""
     requested_at: float = NEVER
     """When the result of a request to the leader was last known."""
     unserved_since: float | None = None
@@ -87,10 +91,12 @@ class Node:
     def add_request(self, request: RequestServed, now: float) -> None:
         """Add the result of a request to the leader."""
         self.requested_at = now
-        if request.served:
-            self.unserved_since = None
-        elif self.unserved_since is None:
-            self.unserved_since = now - request.age - request.waiting
+        self.unserved_since = None if request.served else now - request.age - request.waiting
+
+    @property
+    def has_leader(self) -> bool:
+        """Whether its last status or observation named a leader."""
+        return bool(self.leader_id or self.leader_address)
 
     def set_role(self, role: Role) -> bool:
         """Set the role, and return whether it changed."""

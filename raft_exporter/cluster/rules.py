@@ -62,8 +62,8 @@ RULES: Final = (
     Rule(
         State.ONLINE,
         Reason.INSTALLING_SNAPSHOT,
-        lambda f: f.contact is not Contact.NONE and f.main_loop_hangs and f.evidence.installing_snapshot,
-        "Its main loop hangs (see below), because it receives a snapshot.",
+        lambda f: f.contact is not Contact.NONE and f.evidence.installing_snapshot,
+        "Its own sidecar reports that it installs a snapshot. Its main loop answers no probe until the end.",
     ),
     Rule(
         State.STALLED,
@@ -75,7 +75,8 @@ RULES: Final = (
         State.ONLINE,
         Reason.FRESH,
         lambda f: f.contact is Contact.HERE or (f.contact is Contact.OTHERS and f.hangs),
-        "It answered us within 2 T.",
+        "It answered us within 2 T. Or its Raft port does not answer us, although other sidecars have "
+        "contact with its process.",
     ),
     Rule(
         State.UNKNOWN,
@@ -117,7 +118,11 @@ RULES: Final = (
     Rule(
         None,
         None,
-        lambda f: f.contact is Contact.NONE and f.previous.state in {State.OFFLINE, State.RECOVERING},
+        lambda f: (
+            f.contact is Contact.NONE
+            and f.previous.state in {State.OFFLINE, State.RECOVERING}
+            and not f.is_opaque
+        ),
         "It was offline or recovering, and there is no new evidence.",
     ),
     Rule(State.UNKNOWN, Reason.NO_EVIDENCE, lambda f: not f.is_asked, "We have asked it for less than 2 T."),

@@ -7,7 +7,7 @@ page and event log are views of it.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Final
 
 from msgspec.structs import replace
@@ -26,6 +26,7 @@ from raft_exporter.cluster.evidence import (
     ProbeKind,
     ProbeResult,
     Report,
+    ReportedLog,
     RequestServed,
     Role,
     RoleChanged,
@@ -40,7 +41,7 @@ from raft_exporter.cluster.member import HeartbeatSource, Member, Transition
 from raft_exporter.cluster.membership import Members
 from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.override import IGNORE, Override
-from raft_exporter.cluster.quorum import Quorum, majority
+from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.reports import MAX_REPORTERS, Reports, own_contact_at, summarize
 from raft_exporter.cluster.saved_state import MAX_AGE, Memory
 from raft_exporter.cluster.states import NEVER, State
@@ -66,6 +67,8 @@ class ClusterState:
         """The last Raft configuration of this node. Reports of other sidecars never change it."""
         self.isolated = False
         """Whether this node reaches no majority of the voters."""
+        self.current_members: frozenset[str] | None = None
+        """The members of the cluster if it has a leader, and has removed this node without its knowledge."""
         self.reports = Reports()
         self.members = Members(self.reports)
         self.overrides: dict[str, Override] = {}
@@ -117,6 +120,8 @@ class ClusterState:
         credible = self.reports.credible(self.thresholds, now)
         others = sum(not member.removed for member in self.members.values()) - 1
         for peer, member in self.members.items():
+            if member.removed and self.members.successor(peer):
+                continue  # all answers at its address are those of another server
             own = peer == self.node.id
             reports = summarize(peer, credible, self.thresholds)
             if own:
@@ -170,6 +175,9 @@ class ClusterState:
             configuration=self.configuration,
             checks=checks,
             leads=self.role(now) is Role.LEADER,
+            log=self._own_log(now),
+            has_leader=self.node_up(now) and self.node.has_leader,
+            sealed=self.is_sealed(self.node.id, now),
         )
 
     def remember(self, now: float) -> Memory:
@@ -226,19 +234,20 @@ class ClusterState:
     @property
     def knows_members(self) -> bool:
         """Whether the members are known. Of a node without a source, only the node itself is known."""
-        return self.configuration is not None or any(peer != self.node.id for peer in self.members)
+        own = self.node.id or self.node.address
+        return self.configuration is not None or any(peer != own for peer in self.members)
 
-    def quorum(self, without_entries: Collection[str] = ()) -> Quorum | None:
-        """Return the state of the quorum, or None if the members are unknown.
+    @property
+    def is_member(self) -> bool | None:
+        """Whether this node is in the Raft configuration of the cluster. None if that is unknown."""
+        if self.current_members is not None:
+            return False
+        return None if self.configuration is None or self.node.id is None else self.own is not None
 
-        The members ``without_entries`` answer, but they can't confirm a write.
-        """
-        if not self.knows_members:
-            return None
-        return Quorum.of(
-            State.STALLED if member.server.id in without_entries else self.shown_state(member.server.id)
-            for member in self.members.voters
-        )
+    @property
+    def speaks_for_cluster(self) -> bool:
+        """Whether this sidecar can judge the cluster: its node is not isolated, and not removed."""
+        return not self.isolated and self.current_members is None
 
     @property
     def own(self) -> Member | None:
@@ -256,6 +265,19 @@ class ClusterState:
     def role(self, now: float) -> Role:
         """Return the role of the node, or unknown without a recent status."""
         return self.node.role if self.node_up(now) else Role.UNKNOWN
+
+    def is_sealed(self, peer: str, now: float) -> bool:
+        """Return whether the sidecar of a member reports that it runs, but is sealed."""
+        if peer == self.node.id:
+            return now - self.node.sealed_at < 3 * self.thresholds.unit
+        received = self.reports.credible(self.thresholds, now).get(peer)
+        return received is not None and received.report.sealed
+
+    def _own_log(self, now: float) -> ReportedLog | None:
+        status = self.recent_status(now)
+        if status is None or status.log_index is None:
+            return None
+        return ReportedLog(status.log_index, max(now - self.node.status_at, 0.0), status.term)
 
     def _heartbeat_source(self, now: float) -> HeartbeatSource:
         """Return whether the source of the node's heartbeats is up.
@@ -304,7 +326,10 @@ class ClusterState:
 
     def _installing_snapshot(self, now: float) -> bool:
         status = self.recent_status(now)
-        return status is not None and status.installing_snapshot
+        if status is not None and status.installing_snapshot:
+            return True
+        (seen_at, due), own = self.node.snapshot, self.own
+        return now < due and own is not None and own.log_changed_at <= seen_at
 
     def _take_report(self, report: Report, now: float) -> None:
         reporter = self.members.get(report.reporter)
@@ -316,11 +341,34 @@ class ClusterState:
             self.inputs.rejected["report", "another_cluster"] += 1
         else:
             self.reports.take(report, self.thresholds, now)
+            if log := report.log:
+                reporter.add_witnessed_log(log.index, log.term, now - report.age - log.age)
+            self._take_name(reporter, report)
+            self._update_current_members(now)
+
+    def _take_name(self, reporter: Member, report: Report) -> None:
+        """Use the name that a member reports for itself. A server of Nomad knows only its own."""
+        if report.configuration is not None and not reporter.server.name:
+            name = next(
+                (each.name for each in report.configuration.servers if each.id == report.reporter), ""
+            )
+            reporter.server = replace(reporter.server, name=name)
+
+    def _update_current_members(self, now: float) -> None:
+        """Find out whether the cluster goes on without this node, which has no leader to tell it."""
+        if self.own is None or (self.node_up(now) and self.node.has_leader):
+            return
+        reports = (each.report for each in self.reports.credible(self.thresholds, now).values())
+        current = (each.configuration for each in reports if each.has_leader and each.configuration)
+        if members := frozenset(server.id for each in current for server in each.servers):
+            self.current_members = None if self.node.id in members else members
 
     def _take_probe(self, result: ProbeResult, now: float) -> None:
         member = self.members.get(result.peer)
         if member is None:
             return
+        if result.peer == self.node.id and self.node.role is Role.LEADER and _has_grown(member, result.term):
+            self._set_role(Role.UNKNOWN)  # a term has one leader, and the role is that of the older term
         member.add_probe(result, now, self.thresholds)
         main_loop_answered = result.kind is ProbeKind.RAFT and result.round_trip is not None
         if main_loop_answered and result.peer == self.node.id and self.node.role is Role.LEADER:
@@ -338,7 +386,7 @@ class ClusterState:
     def _take_status(self, status: NodeStatus, now: float) -> None:
         at = now - status.age
         node, before = self.node, self.node.status
-        node.status, node.status_at = status, at
+        node.status, node.status_at, node.sealed_at = status, at, NEVER
         if status.leader_id == "" and before is not None and before.leader_id is None:
             node.leader_since = at  # until now, no source could tell
         self._set_role(status.role)
@@ -354,18 +402,17 @@ class ClusterState:
         if node.main_loop_at > NEVER and (status.commit_index or 0) > committed > 0:
             self._add_main_loop(at)  # only the main loop moves this index
         if own := self.own:
-            own.add_status(at, self.thresholds, forgeable=status.forgeable)
-            if status.term is not None:
-                own.term = status.term
-            if status.last_log_index is not None:
-                own.add_log(status.last_log_index, at)
+            own.add_status(status, at, self.thresholds)
+        if node.has_leader:
+            self.current_members = None
         if status.last_contact is not None and status.role is Role.FOLLOWER:
             self._add_leader_contact(at - status.last_contact, forgeable=status.forgeable)
         if self._held_configuration is not None:
             self._take_configuration(self._held_configuration, at)
 
-    def _lose_status(self, _: StatusLost, __: float) -> None:
+    def _lose_status(self, lost: StatusLost, now: float) -> None:
         self.node.status_at = NEVER
+        self.node.sealed_at = now if lost.sealed else NEVER
         if own := self.own:
             own.evidence.status_at = NEVER
         self._set_role(Role.UNKNOWN)
@@ -398,7 +445,7 @@ class ClusterState:
     def _take_role(self, change: RoleChanged, now: float) -> None:
         if now - change.age < self.node.introduced_at:
             return
-        if change.role is Role.LEADER is not self.node.role and (own := self.own):
+        if change.role is Role.LEADER and self.node.role is not Role.LEADER and (own := self.own):
             own.term = None  # it leads in a new term: the old one would show two leaders in one term
         self._set_role(change.role)
 
@@ -408,6 +455,7 @@ class ClusterState:
             self.node.main_loop_seen_at = max(self.node.main_loop_seen_at, at)
         elif self.node.main_loop_seen_at >= at - worked.within:
             return  # other telemetry has shown when the counter grew
+        self.node.snapshot = at, (at + worked.within + TELEMETRY_GAP if worked.installs_snapshot else NEVER)
         self._add_main_loop(at, worked.within)
 
     def _add_main_loop(self, at: float, within: float = 0.0) -> None:
@@ -417,7 +465,9 @@ class ClusterState:
             own.add_main_loop(max(at - within, min(at, own.evidence.armed_at)))
 
     def _take_log(self, log: MemberLog, now: float) -> None:
-        if member := self.members.get(log.peer):
+        member = self.members.get(log.peer)
+        # What the leader knows is older than what the member itself reports, and can be the applied index.
+        if member is not None and now - member.witnessed_log_at >= self.thresholds.gone_after:
             member.add_log(log.last_log_index, now - log.age)
 
     def _set_role(self, role: Role) -> None:
@@ -435,11 +485,17 @@ class ClusterState:
 
     def _take_identity(self, identity: NodeIdentity, now: float) -> None:
         node = self.node
+        if not identity.id:
+            node.address = identity.address
+            self._update_members(now)
+            return
         if identity.id != node.id:
             if node.id is not None:
                 self.members.forget_restored(now)
+            elif self.configuration is None and node.address != identity.id:
+                self.members.pop(node.address, None)  # it stood for this node, so no member leaves
             self._reachable_since = NEVER
-            node.address = ""
+            node.address, self.current_members = "", None
         node.id = identity.id
         node.address = identity.address or node.address  # some sources know only the id
         node.introduced_at = now
@@ -453,7 +509,7 @@ class ClusterState:
             return  # the node is not bootstrapped yet
         node = self.node
         names_leaders = node.status is not None and node.status.leader_id is not None
-        no_leader = names_leaders and not (self.node_up(now) and (node.leader_id or node.leader_address))
+        no_leader = names_leaders and not (self.node_up(now) and node.has_leader)
         # The log of a restarted node can be older than what this sidecar knows.
         self._held_configuration = configuration if self.configuration and no_leader else None
         if self._held_configuration is not None:
@@ -471,6 +527,13 @@ class ClusterState:
             configured = {server.id for server in self._static}
         else:
             servers = self._static or self.members.remembered
-            if self.node.id is not None and all(server.id != self.node.id for server in servers):
-                servers = (Server(id=self.node.id, address=self.node.address), *servers)
+            own, address = self.node.id, self.node.address
+            if own is not None and all(server.id != own for server in servers):
+                servers = (Server(id=own, address=address), *servers)
+            elif own is None and address and all(server.address != address for server in servers):
+                servers = (Server(id=address, address=address), *servers)  # until the node answers
         self.members.change(servers, self.node.id, self.thresholds, now, grace=grace, configured=configured)
+
+
+def _has_grown(member: Member, term: int | None) -> bool:
+    return term is not None and member.term is not None and term > member.term

@@ -5,21 +5,23 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from raft_exporter.cluster.leadership import leadership
-from raft_exporter.cluster.quorum import Quorum
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
+from raft_exporter.health.assessment import Assessment, assess
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Check, Need, Problem, Seen, Subject, problems
 from raft_exporter.health.checks.members import (
     PEER_FLAPPING,
     PEER_OFFLINE,
     PEER_STALLED,
+    PEER_UNREACHABLE,
     REPLICATION_STALLED,
 )
 from raft_exporter.health.checks.node import DISK_FULL
-from raft_exporter.health.checks.quorum import LEADER_STALLED, NO_LEADER, QUORUM_AT_RISK
-from raft_exporter.health.trends import LogHistory, SidecarStatus, Trends
+from raft_exporter.health.checks.quorum import LEADER_STALLED, QUORUM_AT_RISK
+from raft_exporter.health.logs import LogHistory
+from raft_exporter.health.trends import SidecarStatus, Trends
+from raft_exporter.health.voters import Quorum, Troubles, voters_of
 
 _START: Final = 60.0
 """Seconds after which a cluster is no longer starting, even if not all voters were online yet."""
@@ -31,6 +33,11 @@ _LOST: Final = {
     for each in (PEER_OFFLINE, PEER_STALLED, LEADER_STALLED, REPLICATION_STALLED, PEER_FLAPPING, DISK_FULL)
 }
 """The checks of members that put the quorum at risk."""
+
+_WITHOUT_ENTRIES: Final = {
+    REPLICATION_STALLED.name: "receives no log entries",
+    DISK_FULL.name: "has a full disk",
+}
 
 _Key = tuple[str, str]
 """The name of a check, and the id of the member that it is about."""
@@ -54,10 +61,15 @@ class HealthChecks:
         """The active checks for which there was an alert."""
         self._blind: dict[Need, list[Check]] = {}
         self._started = False
-        self._node_error = ""
         self._trends = Trends()
-        self.free_disk: int | None = None
+        self._now = 0.0
+        self.sidecar = _NOTHING
+        """What the sidecar last reported about itself."""
+
+    @property
+    def free_disk(self) -> int | None:
         """The free bytes on the disk of the node's data."""
+        return self.sidecar.free_disk
 
     @property
     def log(self) -> LogHistory:
@@ -77,7 +89,7 @@ class HealthChecks:
     @property
     def ending(self) -> Sequence[tuple[Problem, float]]:
         """What is solved, although there is still an alert, and when that ends."""
-        return tuple(self._ending.values())
+        return tuple(each for each in self._ending.values() if self._replacement(each[0]) is None)
 
     @property
     def blind(self) -> Mapping[Need, Sequence[Check]]:
@@ -89,14 +101,10 @@ class HealthChecks:
         """The active checks that this sidecar detected, for its report."""
         return tuple(key for key, problem in self._active.items() if not problem.reported)
 
-    @property
-    def without_entries(self) -> set[str]:
-        """The online members that receive no log entries. They can't confirm a write."""
-        return {peer for name, peer in self._active if name in {REPLICATION_STALLED.name, DISK_FULL.name}}
-
-    def quorum(self, state: ClusterState) -> Quorum | None:
-        """Return the quorum of the members that can confirm a write. None if the members are unknown."""
-        return state.quorum(self.without_entries)
+    def assessment(self, state: ClusterState, now: float) -> Assessment:
+        """Return all conclusions about the cluster at the observed time ``now``."""
+        voters = voters_of(state, self.log, self._troubles(), now)
+        return assess(state, voters, self.active, self._confirming, now, node_error=self.sidecar.node_error)
 
     def update(
         self, state: ClusterState, now: float, sidecar: SidecarStatus = _NOTHING
@@ -106,9 +114,10 @@ class HealthChecks:
         A check is cleared when its condition has been false for one HeartbeatTimeout.
         """
         self._trends.update(state, now, sidecar)
-        self.free_disk = sidecar.free_disk
-        self._node_error = f": {sidecar.node_error}" if sidecar.node_error else ""
-        seen = Seen(state, now, sidecar, self._trends, self.without_entries)
+        self.sidecar, self._now = sidecar, now
+        troubles = self._troubles()
+        voters = voters_of(state, self.log, troubles, now)
+        seen = Seen(state, now, sidecar, self._trends, voters, troubles.without_entries)
         self._observe(state, now, seen)
         self._started |= now - state.started_at >= _START or _has_run(state)
         self._blind = _blind(seen) if self._started else {}
@@ -117,11 +126,12 @@ class HealthChecks:
         found = sorted(self._true.values(), key=_importance)
         for problem, at in found:
             key = problem.check.name, problem.peer
-            lasts = self._started and now - problem.since >= problem.raise_after
+            wait = problem.raise_after + (0.0 if key in before else problem.hold)
+            lasts = self._started and now - problem.since >= wait
             if lasts and (at == now or key in before):  # a condition that has just ended raises no check
                 self._active.setdefault(key, problem)
         self._confirming = tuple(
-            each
+            each._replace(raise_after=each.raise_after + each.hold)
             for each, _ in found
             if each.check.evident and not each.reported and (each.check.name, each.peer) not in self._active
         )
@@ -137,29 +147,16 @@ class HealthChecks:
             if ends_at > now and key not in self._active
         }
         self._alerted &= self._active.keys()
-        return [each for key, each in self._active.items() if key not in before], list(cleared.values())
+        raised = [each for key, each in self._active.items() if key not in before]
+        return raised, [each._replace(replaced_by=self._replacement(each) or "") for each in cleared.values()]
+
+    def quorum(self, state: ClusterState) -> Quorum | None:
+        """Return the quorum."""
+        return self.assessment(state, self._now).quorum
 
     def writes(self, state: ClusterState, now: float) -> bool | None:
-        """Return whether the cluster accepts writes. None if the sidecar can't tell."""
-        if state.isolated or self.unknown(state):
-            return None
-        stopping = [problem for problem in self._active.values() if problem.check.stops_writes]
-        if stopping:
-            # Without contact to the leader, this node can't tell if another sidecar has it.
-            elsewhere = state.reports.leader(state.thresholds, now) is not None
-            return None if elsewhere and all(each.check is NO_LEADER for each in stopping) else False
-        return True if leadership(state, now).exists else None
-
-    def unknown(self, state: ClusterState) -> str:
-        """Return why the sidecar can't tell whether the cluster is well, or an empty text."""
-        for problem in self._confirming:
-            if problem.check.stops_writes:
-                return f"{problem.summary} This is not confirmed yet."
-        quorum = state.quorum()
-        if quorum is None:
-            return f"The sidecar does not know the members of the cluster{self._node_error}."
-        unknown = [peer for peer in state.members if state.shown_state(peer) is State.UNKNOWN]
-        return f"The state of {state.names_of(unknown)} is unknown." if quorum.voters_unknown else ""
+        """Return whether the cluster accepts writes."""
+        return self.assessment(state, now).writes
 
     def agreed(self, state: ClusterState, now: float) -> list[Problem]:
         """Return the active checks for which there should be an alert, as the Prometheus rules decide it.
@@ -180,6 +177,17 @@ class HealthChecks:
                 agreed.append(problem)
         return agreed
 
+    def _troubles(self) -> Troubles:
+        return Troubles(
+            {peer: _WITHOUT_ENTRIES[name] for name, peer in self._active if name in _WITHOUT_ENTRIES},
+            {peer for name, peer in self._active if name == PEER_UNREACHABLE.name},
+        )
+
+    def _replacement(self, problem: Problem) -> str | None:
+        """Return the name of the check that a problem has turned into, or None if there is none."""
+        present = (*self._active.values(), *self._confirming)
+        return next((each.check.name for each in present if each.replaces(problem)), None)
+
     def _observe(self, state: ClusterState, now: float, seen: Seen) -> None:
         """Update since when the condition of each check has been true."""
         for problem in _find(seen):
@@ -188,19 +196,21 @@ class HealthChecks:
             since = problem.since if problem.progress > known.progress else min(problem.since, known.since)
             progress = max(problem.progress, known.progress)
             self._true[key] = problem._replace(since=since, progress=progress), now
+        is_whole = not seen.failing and not any(each.absence for each in seen.voters.values())
         for key, (problem, at) in list(self._true.items()):
             gone = problem.peer not in {"", state.node.id, *state.members}
             # Otherwise, the short failures of a rolling restart would add up to a long one.
-            over = problem.check.evident and at < now and not seen.failing and key[:2] not in self._active
+            over = problem.check.evident and at < now and is_whole and key[:2] not in self._active
             if gone or over or now - at >= state.thresholds.heartbeat_timeout:
                 del self._true[key]
 
 
 def _find(seen: Seen) -> Iterator[Problem]:
     """Yield every problem whose condition is true."""
-    yield from _reported(seen.state, seen.now)
+    if seen.state.current_members is None:
+        yield from _reported(seen.state, seen.now)
     for check in CHECKS:
-        if check.subject is Subject.NODE or not seen.state.isolated:
+        if check.subject is Subject.NODE or seen.state.speaks_for_cluster:
             yield from problems(check, seen)
 
 

@@ -3,18 +3,13 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterator
 from typing import Final
 
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Timer
-from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import Reason, State
-
-_SAMPLES: Final = 60
-"""Seconds over which a follower has to catch up with the leader."""
+from raft_exporter.health.logs import LogHistory
 
 _SLOW_COMMIT: Final = 0.1
 """Seconds. A commit that takes less is never slow."""
@@ -36,9 +31,6 @@ _CHURN: Final = 900.0
 _DROPPING: Final = 60.0
 """Seconds after which dropped observations no longer count."""
 
-_REPORTED: Final = 12.0
-"""Seconds. On Vault, the followers report their logs to the leader every 5 s, and the sidecar asks it."""
-
 _RECENT: Final = 600.0
 """Seconds for which a single error of the database counts as a problem."""
 
@@ -58,6 +50,10 @@ class SidecarStatus(Struct, frozen=True):
     """What the system answers if it refuses the token of the sidecar."""
     token_ends_in: float | None = None
     """Seconds until the token of the sidecar ends, if that is soon and it can't be renewed."""
+    unreported: frozenset[str] = frozenset()
+    """The names of the needs that no setting meets on the system of the node."""
+    server_dir: str = ""
+    """The directory with the folder ``raft`` of the node, if its API reports it."""
     test_alert: bool = False
     """An operator tests the way of the alerts."""
 
@@ -77,54 +73,6 @@ class Counter:
         while self._times and now - self._times[0] >= seconds:
             self._times.popleft()
         return len(self._times)
-
-
-class LogHistory:
-    """The last log index of the leader and of each follower in the last minute, once per second."""
-
-    def __init__(self) -> None:
-        self._samples: deque[tuple[float, int, dict[str, int]]] = deque(maxlen=_SAMPLES)
-
-    def clear(self) -> None:
-        """Forget everything, because the log of the leader is unknown."""
-        self._samples.clear()
-
-    def is_due(self, now: float) -> bool:
-        """Return whether the last sample is at least a second old."""
-        return not self._samples or now - self._samples[-1][0] >= 1
-
-    def add(self, leader: int, followers: dict[str, int], now: float) -> None:
-        """Add a sample."""
-        self._samples.append((now, leader, followers))
-
-    def lagging(self, now: float) -> Iterator[tuple[str, float]]:
-        """Yield each follower that does not catch up, with the seconds that it is behind, at most 60.
-
-        A follower that returned in the last minute can still catch up.
-        """
-        if len(self._samples) < _SAMPLES:
-            return
-        (_, first, before), (_, last, followers) = self._samples[0], self._samples[-1]
-        for peer, index in followers.items():
-            if peer in before and last - index > 0.9 * max(first - before[peer], 0):
-                yield peer, self.behind(peer, now)
-
-    def behind(self, peer: str, now: float) -> float:
-        """Return how many seconds a follower is behind the leader, at most 60. 0 if that is unknown."""
-        index = self._samples[-1][2].get(peer) if self._samples else None
-        return now - self.exceeded_at(index, now)
-
-    def exceeded_at(self, index: int | None, now: float) -> float:
-        """Return when the leader first had more entries than ``index``, or ``now`` if that is unknown."""
-        return next((at for at, leader, _ in self._samples if index is not None and leader > index), now)
-
-    @property
-    def growth(self) -> float:
-        """The new entries per second in the last minute."""
-        if len(self._samples) < 2:
-            return 0.0
-        (start, first, _), (end, last, _) = self._samples[0], self._samples[-1]
-        return max(last - first, 0) / (end - start)
 
 
 class CommitTimes:
@@ -205,6 +153,8 @@ class Trends:
         self.log = LogHistory()
         self.leader_changes = 0
         """How often the leader changed in the last 15 minutes."""
+        self._voters_at: dict[int, float] = {}
+        """When the cluster last had each number of voters."""
         self.dropped = 0
         """How often the observer lately dropped observations."""
         self.store_errors = 0
@@ -219,10 +169,17 @@ class Trends:
         self._commits = CommitTimes()
         self._disk = DiskHistory()
 
+    @property
+    def most_voters(self) -> int:
+        """The highest number of voters in the last 15 minutes."""
+        return max(self._voters_at, default=0)
+
     def update(self, state: ClusterState, now: float, sidecar: SidecarStatus) -> None:
         """Add the figures at the observed time ``now``."""
         if not state.isolated:  # all changes that an isolated node missed count as one
             self.leader_changes = self._leader_changes.within(_CHURN, state.node.leader_changes_total, now)
+        recent = {count: at for count, at in self._voters_at.items() if now - at < _CHURN}
+        self._voters_at = recent | {len(state.members.voters): now}
         self.dropped = self._dropped.within(_DROPPING, state.inputs.dropped, now)
         self.store_errors = self._store_errors.within(_RECENT, sidecar.store_errors, now)
         self.slow_commits = self._commits.problem(*state.node.timers.get(Timer.COMMIT, (0, 0.0)), now)
@@ -230,40 +187,4 @@ class Trends:
         status = state.recent_status(now)
         pending, applied = (status.fsm_pending or 0, status.applied_index or 0) if status else (0, 0)
         self.stuck_since = self._state_machine.stuck_since(pending, applied, now)
-        index = _last_log_index(state, now)
-        if index is None:
-            self.log.clear()
-        elif self.log.is_due(now):
-            leader = leadership(state, now).id
-            followers = {
-                peer: member.last_log_index
-                for peer, member in state.members.items()
-                if peer != leader and member.last_log_index is not None and has_answered(state, peer, now)
-            }
-            self.log.add(index, followers, now)
-
-
-def has_answered(state: ClusterState, peer: str, now: float) -> bool:
-    """Return whether a recent answer of the member contains the last index of its log.
-
-    A member that installs a snapshot receives no entries either.
-    """
-    member = state.members[peer]
-    recent = now - member.log_at < _REPORTED
-    return recent and (member.detected.state, member.detected.reason) == (State.ONLINE, Reason.FRESH)
-
-
-def _last_log_index(state: ClusterState, now: float) -> int | None:
-    """Return the last log index of the leader, as far as it is known.
-
-    It has all entries that this node knows as committed. If no source names the leader, it is the member with
-    the longest log.
-    """
-    leader, status = leadership(state, now).id, state.recent_status(now)
-    if leader is None and (status is None or status.leader_id is None):
-        indexes = (member.last_log_index for member in state.members.values())
-        return max((each for each in indexes if each is not None), default=None)
-    if leader is None or leader not in state.members:
-        return None
-    known = [state.members[leader].last_log_index, None if status is None else status.commit_index]
-    return max((each for each in known if each is not None), default=None)
+        self.log.update(state, now)

@@ -55,6 +55,13 @@ class NodeError(_CountedError):
         super().__init__(reason, message)
 
 
+class SealedError(NodeError):
+    """The node runs, but its Raft does not until it is unsealed."""
+
+    def __init__(self) -> None:
+        super().__init__("sealed", "the node is sealed: its Raft does not run until it is unsealed")
+
+
 class StartError(RaftExporterError):
     """An address or a file that the sidecar needs is not available."""
 

@@ -151,6 +151,16 @@ class NodeSources:
         return "" if self._adapter is None else self._adapter.data_dir
 
     @property
+    def server_dir(self) -> str:
+        """The directory with the folder ``raft`` that the node's API reports, or an empty text."""
+        return "" if self._adapter is None else self._adapter.server_dir
+
+    @property
+    def unreported(self) -> frozenset[str]:
+        """The names of the needs that no setting meets on the system of the node."""
+        return frozenset() if self._adapter is None else self._adapter.unreported()
+
+    @property
     def error(self) -> str:
         """The error of the latest request to the node's API, or an empty text."""
         return "" if self._api is None else self._api.error

@@ -5,8 +5,8 @@ All times are in seconds. A value is null if it is unknown.
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from operator import itemgetter
-from typing import Final
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -15,19 +15,14 @@ from raft_exporter import __version__
 from raft_exporter.cluster.evidence import Role, Suffrage
 from raft_exporter.cluster.leadership import leadership, role_of
 from raft_exporter.cluster.member import age
-from raft_exporter.cluster.quorum import Quorum
 from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
+from raft_exporter.health.assessment import OK, Assessment
+from raft_exporter.health.checks import past_summary
 from raft_exporter.health.checks.check import Need, Problem, Severity
-from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.health.health_checks import HealthChecks
-from raft_exporter.views.solved import past_summary
-
-OK: Final = "ok"
-"""The status if the sidecar knows that nothing is wrong."""
-UNKNOWN: Final = "unknown"
-"""The status if no check is active, but the sidecar can't tell whether the cluster is well."""
+from raft_exporter.health.voters import Quorum, Standing
 
 
 class NodeView(Struct, frozen=True):
@@ -50,12 +45,17 @@ class NodeView(Struct, frozen=True):
     """Whether the node has a leader. Its id can be unknown. Null if no source can tell."""
     system: str | None = None
     """The system, such as ``consul``, if the sidecar uses its API."""
+    removed: bool = False
+    """The cluster goes on without this node, so the members of this sidecar are out of date."""
+    server_dir: str | None = None
+    """The directory with the folder ``raft`` of the node, if its API reports it."""
+    protocol_version: int | None = None
 
 
 class QuorumView(Struct, frozen=True):
     """The quorum. ``failure_tolerance`` is the number of voters that can still fail.
 
-    It is null while the state of any voter is unknown.
+    It is null while the state of any voter is unknown, and negative only if the quorum is lost.
     """
 
     voters: int | None
@@ -129,6 +129,16 @@ class MemberView(Struct, frozen=True):
     removed: bool = False
     if_it_fails: str = ""
     """What happens if it fails now. Empty if it has failed, or if that is unknown."""
+    standing: Standing | None = None
+    """Whether it counts for the failure tolerance. Null for a non-voter."""
+    cause: str = ""
+    """Why it does not count. The text follows its name."""
+    sealed: bool = False
+    """It runs, but waits to be unsealed."""
+    abandoned: bool = False
+    """The cluster was recovered without it, so it must never run with its old data."""
+    raft_id: str = ""
+    """Its id in the Raft configuration, if ``id`` is only its address, and its Raft port names the id."""
 
 
 class SightView(Struct, frozen=True):
@@ -204,6 +214,8 @@ class HealthView(Struct, frozen=True):
     ending: tuple[CheckView, ...] = ()
     writes: bool | None = None
     blind: tuple[BlindSpot, ...] = ()
+    unknown_check: str = ""
+    """The listed check whose summary has the same content as ``unknown``, if there is one."""
 
 
 class ClusterView(Struct, frozen=True):
@@ -226,75 +238,89 @@ def cluster_view(
     system: str | None = None,
 ) -> ClusterView:
     """Return the view at the observed time ``now`` and the Unix time ``wall``. Members are sorted by name."""
-    names = state.names()
-    quorum = QuorumView.of(
-        state.quorum() if health is None else health.quorum(state),
-        state.configuration.index if state.configuration else None,
+    names, checks = state.names(), health or HealthChecks()
+    assessment = checks.assessment(state, now)
+    members = (
+        _with_standing(member_view(state, peer, name, now, wall), state, assessment)
+        for peer, name in sorted(names.items(), key=itemgetter(1))
     )
-    members = [
-        member_view(state, peer, name, now, wall) for peer, name in sorted(names.items(), key=itemgetter(1))
-    ]
-    node = node_view(state, now, system)
     return ClusterView(
         version=__version__,
-        node=node,
-        quorum=quorum,
-        members=tuple(replace(each, if_it_fails=_if_it_fails(each, quorum, node.leader)) for each in members),
+        node=replace(node_view(state, now, system), server_dir=checks.sidecar.server_dir or None),
+        quorum=QuorumView.of(assessment.quorum, state.configuration.index if state.configuration else None),
+        members=tuple(members),
         reporters=_reporters(state, names, now),
         thresholds_seconds=state.thresholds.thresholds(),
-        health=HealthView(OK, ()) if health is None else health_view(state, health, names, now),
+        health=HealthView(OK, ()) if health is None else _health_view(state, health, assessment, now),
     )
 
 
-def health_view(state: ClusterState, health: HealthChecks, names: dict[str, str], now: float) -> HealthView:
-    """Return the view of the health checks."""
-    writes = health.writes(state, now)
-    checks, confirming = (
-        tuple(check_view(state, problem, names, now, writes) for problem in problems)
-        for problems in (health.active, health.confirming)
+def _with_standing(member: MemberView, state: ClusterState, assessment: Assessment) -> MemberView:
+    voter = assessment.voters.get(member.id)
+    return replace(
+        member,
+        if_it_fails=assessment.if_it_fails(state, member.id),
+        standing=None if voter is None else voter.standing,
+        cause="" if voter is None else voter.cause,
     )
-    ending = tuple(
+
+
+def _health_view(state: ClusterState, health: HealthChecks, assessment: Assessment, now: float) -> HealthView:
+    names, active = state.names(), health.active
+
+    def view(problem: Problem) -> CheckView:
+        check, since = problem.check, max(now - problem.since, 0.0)
+        cause = next((each for each in active if each.replaces(problem)), None)
+        name = names.get(problem.peer, problem.peer)
+        return CheckView(
+            check=check.name,
+            severity=check.severity,
+            peer=problem.peer or None,
+            summary=problem.summary,
+            action=problem.action(name) if cause is None else f"Solve {cause.check.name} first.",
+            since_seconds=since,
+            muted=problem.peer in state.overrides,
+            runbook_url=check.runbook_url,
+            active_in_seconds=max(problem.raise_after - since, 0.0),
+            effect=check.effect or ("Writes continue." if assessment.writes else ""),
+        )
+
+    ending = (
         replace(
-            check_view(state, problem, names, now, writes),
+            view(problem),
             summary=past_summary(problem.check.name, names.get(problem.peer, problem.peer)),
             ends_in_seconds=max(ends_at - now, 0.0),
         )
         for problem, ends_at in health.ending
     )
-    severities = {check.severity for check in checks if not check.muted and check.check != TEST_ALERT.name}
-    unknown = health.unknown(state)
-    status = next((str(each) for each in Severity if each in severities), UNKNOWN if unknown else OK)
-    blind = tuple(
-        BlindSpot(need.name, need.text, setting_for(need, state), tuple(check.name for check in checks))
+    blind = (
+        BlindSpot(
+            need.name,
+            need.text,
+            setting_for(need, state, health.sidecar.unreported),
+            tuple(each.name for each in checks),
+        )
         for need, checks in health.blind.items()
     )
-    return HealthView(status, checks, unknown, confirming, ending, writes, blind)
+    return HealthView(
+        status=assessment.status,
+        checks=tuple(map(view, active)),
+        unknown=assessment.unknown,
+        confirming=tuple(map(view, health.confirming)),
+        ending=tuple(ending),
+        writes=assessment.writes,
+        blind=tuple(blind),
+        unknown_check=assessment.unknown_check,
+    )
 
 
-def setting_for(need: Need, state: ClusterState) -> str:
+def setting_for(need: Need, state: ClusterState, unreported: Collection[str]) -> str:
     """Return how to add what the sidecar can't see, with the sources that its node has."""
+    if need.name in unreported:
+        return "no setting adds it: the server does not report it"
     up = state.inputs.up
     only_observer = up.get("observer") is not None and "node" not in up
     return need.without_api if only_observer and need.without_api else need.setting
-
-
-def check_view(
-    state: ClusterState, problem: Problem, names: dict[str, str], now: float, writes: bool | None
-) -> CheckView:
-    """Return the view of one health check."""
-    check, since = problem.check, max(now - problem.since, 0.0)
-    return CheckView(
-        check=check.name,
-        severity=check.severity,
-        peer=problem.peer or None,
-        summary=problem.summary,
-        action=check.action.format(member=names.get(problem.peer, problem.peer) or "this node"),
-        since_seconds=since,
-        muted=problem.peer in state.overrides,
-        runbook_url=check.runbook_url,
-        active_in_seconds=max(problem.raise_after - since, 0.0),
-        effect=check.effect or ("Writes continue." if writes else ""),
-    )
 
 
 def node_view(state: ClusterState, now: float, system: str | None = None) -> NodeView:
@@ -318,6 +344,8 @@ def node_view(state: ClusterState, now: float, system: str | None = None) -> Nod
         applied_index=status.applied_index if status else None,
         has_leader=leader.exists,
         system=system,
+        removed=state.current_members is not None,
+        protocol_version=status.protocol_version if status else None,
     )
 
 
@@ -366,23 +394,10 @@ def member_view(state: ClusterState, peer: str, name: str, now: float, wall: flo
         ),
         term=member.term,
         last_log_index=member.last_log_index,
+        sealed=state.is_sealed(peer, now),
+        abandoned=member.abandoned,
+        raft_id=member.answered_id,
     )
-
-
-def _if_it_fails(member: MemberView, quorum: QuorumView, leader: str | None) -> str:
-    """Return the effect in one sentence. It is empty for a member that has failed, or if it is unknown."""
-    if quorum.quorum is None or quorum.voters_online is None or quorum.lost:
-        return ""
-    if member.removed or member.state is not State.ONLINE:
-        return ""
-    if member.suffrage is not Suffrage.VOTER:
-        return "Writes continue."
-    remaining = quorum.voters_online - 1
-    if remaining + (quorum.voters_unknown or 0) < quorum.quorum:
-        return "The quorum is lost."
-    if remaining < quorum.quorum:
-        return ""
-    return "Writes stop until a new leader is elected." if member.id == leader else "Writes continue."
 
 
 def _reporters(state: ClusterState, names: dict[str, str], now: float) -> tuple[ReporterView, ...]:

@@ -12,6 +12,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.checks.check import Check as HealthCheck
 from raft_exporter.health.checks.check import Need
+from raft_exporter.sources.node_api.adapter import OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, class_of
 from raft_exporter.views.api_responses import Check, Checkup
 from raft_exporter.views.cluster_view import setting_for
@@ -79,7 +80,7 @@ def _node(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
     if node.id is None:
         hint = "set node.id, or configure a source that reports it"
         yield Check("node", False, f"unknown server id{kind}", hint)
-    elif state.configuration is not None and state.own is None:
+    elif state.is_member is False:
         hint = "the cluster removed it: join it again, or stop it and this sidecar"
         yield Check("node", False, f"{node.id} is not a member of the cluster{kind}", hint)
     else:
@@ -107,7 +108,7 @@ def _sources(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
             useful = not up or (source == "telemetry" and class_of(around.kind).metrics_path != "")
             yield Check(name, None, "not used", _HOW_TO_ADD[source] if useful else "")
     for endpoint, hint in sorted(around.hints.items()):
-        yield Check(endpoint, False, "not available", hint)
+        yield Check(endpoint, None if isinstance(hint, OptionalHint) else False, "not available", hint)
 
 
 def _rejected(state: ClusterState, source: str) -> str:
@@ -169,6 +170,12 @@ def _raft_port(
     answer_age = age(max(member.evidence.main_loop_at, member.evidence.process_at), now)
     if answer_age is not None and answer_age < _MAX_PROBE_AGE:
         return Check(name, True, f"last answer {duration(answer_age)} ago")
+    if now - member.evidence.vouched_at < _MAX_PROBE_AGE:
+        return Check(name, True, "open for members only; its own sidecar reports its state")
+    return _failed_port(name, member, around, thresholds)
+
+
+def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds: Thresholds) -> Check:
     known = member.evidence
     if member.other_id:
         hint = "correct the id of the member in the configuration of this sidecar"
@@ -184,9 +191,10 @@ def _raft_port(
 
 
 def _blind(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
+    unreported = class_of(around.kind).unreported() if around.kind else ()
     for need, checks in around.blind.items():
         affected = ", ".join(check.name for check in checks)
-        yield Check("can't see", None, f"{need.text} (for {affected})", setting_for(need, state))
+        yield Check("can't see", None, f"{need.text} (for {affected})", setting_for(need, state, unreported))
 
 
 def _sidecar(around: DiagnosticsInput) -> Iterator[Check]:

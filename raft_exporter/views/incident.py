@@ -9,20 +9,18 @@ from typing import Final, TypeAlias
 from msgspec import Struct
 
 from raft_exporter.config.types import one_line
-from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.checks import CHECKS, STOP_WRITES, past_summary
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import CheckView, HealthView
 from raft_exporter.views.problems import problem_texts
-from raft_exporter.views.solved import past_summary
 from raft_exporter.views.wording import duration, local_time
 
 _SAME: Final = 15.0
 """Seconds within which sidecars report the same event."""
 
 _SEVERITIES: Final = {check.name: check.severity for check in CHECKS}
-_BLOCKING: Final = {check.name for check in CHECKS if check.stops_writes}
 _ONE_SIDECAR: Final = {check.name for check in CHECKS if check.needs_one_sidecar}
 
 Span: TypeAlias = tuple[float, float]
@@ -76,10 +74,15 @@ class Period(Struct, frozen=True):
 
     raised: Event
     span: Span
+    began: float
+    """When the problem began. The check became active later, when it was confirmed."""
 
 
-def active(events: Sequence[Event], until: float) -> Iterator[Period]:
-    """Yield when one sidecar had each health check active. What still is ends at ``until``."""
+def active(events: Sequence[Event], until: float, checks: Iterable[CheckView] = ()) -> Iterator[Period]:
+    """Yield when one sidecar had each health check active. ``checks`` still are, and end at ``until``."""
+    ages: dict[tuple[str | None, str | None], float] = {
+        (each.check, each.peer): each.since_seconds for each in checks
+    }
     began: dict[tuple[str | None, str | None], Event] = {}
     for event in events:
         key = event.check, event.peer
@@ -87,11 +90,12 @@ def active(events: Sequence[Event], until: float) -> Iterator[Period]:
             began.setdefault(key, event)
         elif event.kind is EntryKind.CHECK_CLEARED and key in began:
             raised = began.pop(key)
-            yield Period(raised, (raised.at, event.at))
+            yield Period(raised, (raised.at, event.at), min(raised.at, event.at - (event.before_for or 0.0)))
         elif event.kind is EntryKind.STARTED:  # what was active before the restart is raised again
-            yield from (Period(each, (each.at, event.at)) for each in began.values())
+            yield from (Period(each, (each.at, event.at), each.at) for each in began.values())
             began.clear()
-    yield from (Period(each, (each.at, until)) for each in began.values())
+    for key, each in began.items():
+        yield Period(each, (each.at, until), min(each.at, until - ages.get(key, 0.0)))
 
 
 def blocked(events: Mapping[str, Sequence[Event]], periods: Mapping[str, Sequence[Period]]) -> list[Span]:
@@ -101,7 +105,7 @@ def blocked(events: Mapping[str, Sequence[Event]], periods: Mapping[str, Sequenc
     """
     alone, changes = [], []
     for reporter, own in events.items():
-        stops = [each for each in periods[reporter] if each.raised.check in _BLOCKING]
+        stops = [each for each in periods[reporter] if each.raised.check in STOP_WRITES]
         elections = [(each.at - each.leaderless_for, each.at) for each in own if each.leaderless_for]
         alone += [each.span for each in stops if each.raised.check in _ONE_SIDECAR]
         for start, end in union([each.span for each in stops] + elections):
@@ -137,7 +141,9 @@ def report(
     moments = timeline(events, since)
     if not moments:
         return f"# Incident report\n\nThe sidecars recorded no event since {local_time(since)}.\n"
-    periods = {reporter: list(active(own, until)) for reporter, own in events.items()}
+    checks = _still_active(health)
+    periods = {reporter: list(active(own, until, checks)) for reporter, own in events.items()}
+    problems = _problems(periods, since, until)
     paragraphs = (
         "# Incident report",
         f"From {local_time(moments[0].event.at)} to {local_time(until)}, as reported by the \n"
@@ -145,9 +151,9 @@ def report(
         "## Impact",
         _impact([span for span in blocked(events, periods) if span[1] >= since], until),
         "The sidecars do not detect pauses of a few seconds under the same leader.",
-        *_still_active(health),
+        *_what_to_do(checks),
         "## Problems",
-        _table(("since", "for", "severity", "problem", "check"), _problems(periods, since, until)),
+        _table(("since", "for", "severity", "problem", "check"), problems) if problems else "None.",
         "## Timeline",
         _table(("time", "event", "reported by"), map(_moment, moments)),
     )
@@ -156,7 +162,7 @@ def report(
 
 def _impact(spans: Sequence[Span], until: float) -> str:
     if not spans:
-        return "Most sidecars did not detect that writes were blocked."
+        return "The sidecars found no time in which writes were blocked."
     total = sum(end - start for start, end in spans)
     lines = (f"- {local_time(start)}, for {_lasted(start, end, until)}" for start, end in spans)
     return f"Writes were blocked for at least {duration(total)}:\n\n" + "\n".join(lines)
@@ -172,14 +178,18 @@ def _lasted(start: float, end: float, until: float) -> str:
     return f"{duration(end - start)}{', still active' if end == until else ''}"
 
 
-def _still_active(health: Iterable[HealthView]) -> Iterator[str]:
-    """Yield each problem at the end once, with the first step."""
+def _still_active(health: Iterable[HealthView]) -> tuple[CheckView, ...]:
+    """Return each problem at the end once."""
     checks: dict[tuple[str, str | None], CheckView] = {}
     for view in health:  # the first sidecar is the one that the other commands ask
         for check in view.checks:
             checks.setdefault((check.check, check.peer), check)
+    return tuple(checks.values())
+
+
+def _what_to_do(checks: tuple[CheckView, ...]) -> Iterator[str]:
     if checks:
-        texts = problem_texts(HealthView("", tuple(checks.values())))
+        texts = problem_texts(HealthView("", checks))
         yield "## What to do"
         yield "\n".join(f"- {_text(f'{each.stage}: {each.text} {each.step}')}" for each in texts)
 
@@ -193,12 +203,12 @@ def _problems(periods: Mapping[str, Sequence[Period]], since: float, until: floa
     rows = []
     for (check, peer), same in found.items():
         severity = _SEVERITIES.get(check, Severity.WARNING)
-        pages = " (pages)" if severity is Severity.CRITICAL else ""
-        first = same[0].raised
-        summary = past_summary(check, first.name or peer) or first.summary or first.text
-        for start, end in union([each.span for each in same]):
+        last = max(same, key=lambda each: each.span).raised
+        present = last.summary or last.text
+        past = past_summary(check, last.name or peer) or present
+        for start, end in union([(each.began, each.span[1]) for each in same]):
             if end >= since:
-                cells = _lasted(start, end, until), f"{severity}{pages}", summary, check
+                cells = _lasted(start, end, until), severity, present if end == until else past, check
                 rows.append((start, _row(local_time(start), *cells)))
     return [row for _, row in sorted(rows)]
 

@@ -35,8 +35,7 @@ def problem_texts(health: HealthView) -> Iterator[ProblemText]:
     for check in health.ending:
         times = f"its alert ends in {duration(check.ends_in_seconds)}"
         yield ProblemText("solved", f"{check.summary} ({check.check}, {times})")
-    known = tuple(each.summary for each in (*health.checks, *health.confirming))
-    if health.unknown and not health.unknown.startswith(known):
+    if health.unknown and not health.unknown_check:
         yield ProblemText("unknown", health.unknown)
 
 

@@ -1,118 +1,142 @@
-"""Plans how to recover a cluster that has lost its quorum, from what one sidecar knows."""
+"""The recovery plan in words, for the system of the cluster."""
 
 from __future__ import annotations
 
 import json
 import shlex
-from collections.abc import Collection
-from typing import Final
-
-from msgspec import Struct
+from collections.abc import Iterable
+from pathlib import PurePosixPath
+from typing import Final, TypeAlias
 
 from raft_exporter.cluster.evidence import Suffrage
-from raft_exporter.cluster.quorum import majority
-from raft_exporter.cluster.states import REASONS, Reason, State
+from raft_exporter.cluster.states import REASONS, State
 from raft_exporter.config.types import one_line
+from raft_exporter.health.checks import STOP_WRITES
+from raft_exporter.health.recovery import RecoveryPlan, Verdict, plan_recovery, runs
 from raft_exporter.sources.node_api.registry import class_of
-from raft_exporter.views.cluster_view import ClusterView, MemberView
+from raft_exporter.views.cluster_view import ClusterView, MemberView, NodeView
 
-_UNCLEAR: Final = {State.SUSPECT, State.UNKNOWN}
-"""The states of members that may be lost. An isolated sidecar reports all others as unknown."""
+Plan: TypeAlias = RecoveryPlan[MemberView]
+
+_NOT_YET: Final = "Do not recover this cluster yet:"
+_AGAIN: Final = "Only if that is impossible, stop them, and run raft-exporter recovery-plan again."
+_IDS_SINCE: Final = 3
+"""The version of the Raft protocol since which servers have ids. Before it, peers.json lists addresses."""
 
 
-class RecoveryPlan(Struct, frozen=True):
-    """Which members the recovered cluster has, and which entries of the log it lacks.
+def plan_of(view: ClusterView, lost: Iterable[str] = ()) -> Plan:
+    """Return the plan for the cluster that a sidecar reports. ``lost`` are the ids of destroyed members."""
+    problems = (*view.health.checks, *view.health.confirming)
+    blocked = view.quorum.lost or any(each.check in STOP_WRITES for each in problems)
+    return plan_recovery(view.members, set(lost), blocked=blocked)
 
-    While a member is ``unclear``, no member can be removed safely: it may still run, with newer data.
+
+def advice(plan: Plan, node: NodeView) -> tuple[str, list[str]]:
+    """Return the conclusion, and what to do, one step after the other.
+
+    After an empty line, a step has lines that must be shown as they are.
     """
-
-    system: str | None
-    survivors: tuple[MemberView, ...]
-    lost: tuple[MemberView, ...]
-    unclear: tuple[MemberView, ...]
-    missing_voters: int
-    """The number of lost voters that have to return for a quorum, 0 if there is one."""
-    missing_entries: int
-    """The entries that only lost members had, at their last answer."""
-
-    @property
-    def peers_json(self) -> str:
-        """The content of the file from which the survivors read their new configuration."""
-        return json.dumps(
-            [
-                {"id": each.id, "address": each.address, "non_voter": each.suffrage is not Suffrage.VOTER}
-                for each in self.survivors
-            ],
-            indent=2,
-        )
-
-
-def plan_recovery(view: ClusterView, lost: Collection[str] = ()) -> RecoveryPlan:
-    """Plan the recovery without the members that are offline, and without those in ``lost``."""
-    members = [each for each in view.members if not each.removed]
-    gone = [each for each in members if each.id in lost or each.judged_state is State.OFFLINE]
-    unclear = [each for each in members if each not in gone and each.judged_state in _UNCLEAR]
-    survivors = [each for each in members if each not in gone and each not in unclear]
-    voters = [each for each in members if each.suffrage is Suffrage.VOTER]
-    alive = sum(each in survivors for each in voters)
-    return RecoveryPlan(
-        system=view.node.system,
-        survivors=tuple(survivors),
-        lost=tuple(gone),
-        unclear=tuple(unclear),
-        missing_voters=max(majority(len(voters)) - alive, 0) if voters else 0,
-        missing_entries=max(_last_entry(gone) - _last_entry(survivors), 0) if survivors else 0,
-    )
+    match plan.verdict:
+        case Verdict.NOTHING:
+            return "The remaining members are a quorum. The cluster needs no recovery.", []
+        case Verdict.REPAIR:
+            step = "Enough voters run, but the cluster accepts no writes. Solve the problem above."
+            return _NOT_YET, [step, f"Repair the voters that it names. {_AGAIN}"]
+        case Verdict.UNSEAL:
+            sealed = _names(each for each in plan.survivors if each.sealed)
+            return _NOT_YET, [f"Unseal {sealed}. The cluster then recovers by itself, and nothing is lost."]
+        case Verdict.CLARIFY:
+            return _NOT_YET, [one_line(each) for each in _first_checks(plan)]
+        case Verdict.REPAIR_SURVIVORS:
+            stalled = _names(each for each in plan.voters if each.judged_state is State.STALLED)
+            return _NOT_YET, [
+                f"A recovered cluster would need the stalled voters {stalled}. Repair them.",
+                _AGAIN,
+            ]
+        case Verdict.RECOVER:
+            return "This cluster has lost its quorum. To recover it:", _steps(plan, node)
 
 
-def answers(member: MemberView) -> bool:
-    """Return whether a process answers at the address of the member, so that it can't be lost."""
-    return member.reason is Reason.BAD_ANSWER or member.judged_state not in {*_UNCLEAR, State.OFFLINE}
-
-
-def first_checks(plan: RecoveryPlan) -> list[str]:
-    """Return what to do while it is unclear whether some members are lost, one step after the other."""
+def _first_checks(plan: Plan) -> list[str]:
+    """Return what to do while it is unclear whether some members are lost."""
     why = "; ".join(f"{each.name}: {REASONS[each.reason]}" for each in plan.unclear)
-    if running := [each.name for each in plan.unclear if answers(each)]:
+    if running := [each.name for each in plan.unclear if runs(each)]:
         return [
             f"A process answers at the address of {', '.join(running)} ({why}). Run raft-exporter doctor: a "
             "setting of this sidecar can be wrong, and the cluster healthy."
         ]
-    ids = " ".join(shlex.quote(each.id) for each in (*plan.lost, *plan.unclear))
+    ids = [each.id for each in (*plan.lost, *plan.unclear)]
+    arguments = shlex.join(["--", *ids] if any(each.startswith("-") for each in ids) else ids)
     return [
         f"This sidecar can't tell whether these members are lost ({why}). Run raft-exporter status on their "
         "hosts. If they run, repair the network or the settings of the sidecar, and change nothing else.",
         "If they are down, start them with the old data.",
-        f"Only if they are destroyed, plan the recovery without them: raft-exporter recovery-plan {ids}",
+        f"Only if they are destroyed, plan the recovery without them: "
+        f"raft-exporter recovery-plan {arguments}",
     ]
 
 
-def _last_entry(members: Collection[MemberView]) -> int:
-    return max((each.last_log_index or 0 for each in members), default=0)
-
-
-def steps(plan: RecoveryPlan) -> list[str]:
-    """Return what to do, one step after the other."""
+def _steps(plan: Plan, node: NodeView) -> list[str]:
     lost, survivors = _names(plan.lost), _names(plan.survivors)
-    system = class_of(plan.system)
+    system = class_of(node.system)
     enough = "is" if plan.missing_voters == 1 else "are"
     unseal = f" {system.unseal}" if system.unseal else ""
-    loss = (
-        f"{lost} had {plan.missing_entries} entries that no remaining member has. They are lost."
-        if plan.missing_entries
-        else "No remaining member is known to lack an entry, but the last writes can be lost."
+    promoted = _names(each for each in plan.voters if each.suffrage is not Suffrage.VOTER)
+    promote = (
+        f" No voter remains, so {promoted} must vote: remove {system.non_voter_setting}." if promoted else ""
     )
     return [
-        f"Try to start {lost} with the old data. {plan.missing_voters} of them {enough} enough: the cluster "
-        "then recovers by itself, and nothing is lost. Continue only if that is impossible.",
-        f"Make sure that {lost} can't start again with the old data. Otherwise, there can be two clusters.",
-        f"Know what you lose. {loss}",
-        f"Stop the service on {survivors}, and copy its data to a safe place.",
-        f"On each of them, write this to {system.peers_file}:\n\n{plan.peers_json}\n",
+        f"Try to start {lost} with the old data.{unseal} {plan.missing_voters} of them {enough} enough: the "
+        "cluster then recovers by itself, and nothing is lost. Continue only if that is impossible.",
+        f"Make sure that {lost} can't start again with the old data. Otherwise, there can be two clusters. "
+        "If their hosts run, disable the service, and move its data directory away. Stop the sidecars of "
+        f"{lost}, and remove them from the targets of Prometheus.",
+        f"Know what you lose. {_loss(plan)}",
+        f"Stop the service on {survivors}, and copy its data to a safe place.{promote}",
+        _file_step(plan, node),
         f"Start the service on {survivors}.{unseal} Wait until raft-exporter status shows a leader.",
-        "Add new servers with empty data directories, until the cluster has as many voters as before.",
+        "Add new servers with empty data directories, until the cluster has as many voters as before. The "
+        "alerts about the lost servers end then.",
     ]
 
 
-def _names(members: Collection[MemberView]) -> str:
+def _loss(plan: Plan) -> str:
+    if plan.missing_entries is None:
+        return "This sidecar can't compare the logs. The last writes can be lost."
+    if plan.missing_entries:
+        return (
+            f"At their last answers, other members had up to {plan.missing_entries} entries more than "
+            f"{_names(plan.voters)}. These entries, and later writes, can be lost."
+        )
+    return "No remaining voter is known to lack an entry, but the last writes can be lost."
+
+
+def _file_step(plan: Plan, node: NodeView) -> str:
+    """Return the step with the file. A file with a wrong id is accepted, and no leader is ever elected."""
+    system = class_of(node.system)
+    directory = PurePosixPath(one_line(node.server_dir or ""))
+    path = str(directory / "raft/peers.json") if directory.is_absolute() else system.peers_file
+    note = "The path is that of this host. " if directory.is_absolute() and len(plan.survivors) > 1 else ""
+    servers: list[object]
+    if node.protocol_version is not None and node.protocol_version < _IDS_SINCE:
+        servers = [each.address for each in plan.voters]
+    elif system.id_file and any(each.id == each.address and not each.raft_id for each in plan.survivors):
+        entries = (
+            f"- {each.address}, {'voter' if each in plan.voters else 'non-voter'}" for each in plan.survivors
+        )
+        return (
+            "This sidecar has no token, so it does not know the ids of the servers. Read the id of each one "
+            f"on its host, from {system.id_file}. On each of them, write a JSON list to {path}. It has an "
+            "object for each of these servers, with the keys id, address and non_voter (false for a "
+            "voter):\n\n" + "".join(f"{one_line(each)}\n" for each in entries)
+        )
+    else:
+        servers = [
+            {"id": each.raft_id or each.id, "address": each.address, "non_voter": each not in plan.voters}
+            for each in plan.survivors
+        ]
+    return f"{note}On each of them, write this to {path}:\n\n{json.dumps(servers, indent=2)}\n"
+
+
+def _names(members: Iterable[MemberView]) -> str:
     return ", ".join(one_line(each.name) for each in members)

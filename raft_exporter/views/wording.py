@@ -7,9 +7,9 @@ from typing import Final
 
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.states import REASONS, State
+from raft_exporter.health.checks import past_summary
 from raft_exporter.storage.events import Entry, EntryKind
 from raft_exporter.views.cluster_view import ClusterView, QuorumView
-from raft_exporter.views.solved import past_summary
 
 UNKNOWN = "-"
 
@@ -89,7 +89,8 @@ def sentence(entry: Entry) -> str:
     if entry.kind is EntryKind.CHECK_CLEARED:
         lasted = "" if entry.before_for is None else f" after {duration(entry.before_for)}"
         summary = past_summary(entry.check or "", name or "") or entry.summary
-        return f"solved{lasted}: {summary or 'a problem'}"
+        outcome = f"replaced by {entry.replaced_by}" if entry.replaced_by else "solved"
+        return f"{outcome}{lasted}: {summary or 'a problem'}"
     if entry.summary is not None:
         return f"problem: {entry.summary}"
     # The time of a recovering member is that since it went offline.

@@ -23,7 +23,11 @@ SOLVED = replace(OFFLINE, summary="n3 was offline.", ends_in_seconds=110.0)
         (HealthView("ok", (replace(OFFLINE, muted=True),)), 0, f"ok\nmuted by an override: {PROBLEM}"),
         (HealthView("unknown", (), "n2 is unknown."), 3, "unknown\nunknown: n2 is unknown.\n"),
         # What is unknown is shown once.
-        (HealthView("warning", (OFFLINE,), OFFLINE.summary), 1, f"warning\nwarning: {PROBLEM}"),
+        (
+            HealthView("warning", (OFFLINE,), OFFLINE.summary, unknown_check=OFFLINE.check),
+            1,
+            f"warning\nwarning: {PROBLEM}",
+        ),
         # Until a problem is confirmed, it can end by itself: the first step follows then.
         (
             HealthView("ok", (), confirming=(CONFIRMING,)),

@@ -47,7 +47,7 @@ def test_a_stalled_leader_is_the_next_and_urgent(requests_mock, clock):
     advise(requests_mock, "n1", "The leader n2 is stalled. Restart it first.")
     advise(requests_mock, "n2", leader=True, urgent="Run kill -9 on the process of n2.")
     assert ask("--next").output == "n2\n"
-    assert ask("n2").output == "Restart n2 now, before all other members.\n"
+    assert ask("n2").output == "n2 comes before all other members. Run kill -9 on the process of n2.\n"
 
 
 def test_an_unsafe_restart_has_reasons(requests_mock, clock):

@@ -89,6 +89,9 @@ class Story:
             raised += [(self.now, name_of(each)) for each in began]
         return raised
 
+    def assessment(self):
+        return self.health.assessment(self.table, self.now)
+
     def names(self):
         """Return the active checks."""
         return set(map(name_of, self.health.active))

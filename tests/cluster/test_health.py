@@ -23,7 +23,6 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.override import IGNORE
-from raft_exporter.cluster.quorum import Quorum
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
@@ -31,6 +30,7 @@ from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.trends import SidecarStatus
+from raft_exporter.health.voters import Quorum
 from raft_exporter.views.cluster_view import cluster_view
 from tests.cluster.story import (
     FIVE,
@@ -155,7 +155,8 @@ def test_a_member_that_goes_offline_again_and_again_is_flapping(story):
         raised += story.run(story.now + 6, leading(), *ANSWERS)
     assert checks(raised) == ["quorum_at_risk", "peer_flapping n3"]
     assert story.summaries() == [
-        "The next failure loses the quorum. 3 of 3 voters are online. Lost: n3.",
+        "The next failure loses the quorum. 3 of 3 voters are online. Lost: n3. "
+        "n3 goes offline again and again.",
         "n3 went offline four times in 15 minutes.",
     ]
 
@@ -210,14 +211,14 @@ def test_an_override_mutes_the_checks_of_its_member(story):
 def test_a_follower_without_log_entries_does_not_count_towards_the_failure_tolerance(story):
     status = leading(last_log_index=20, commit_index=20)
     evidence = [status, probe("n1"), probe("n2", last_log_index=20)]
-    assert story.health.quorum(story.table) == Quorum(3, 2, 3, 0, failure_tolerance=1)
+    assert story.assessment().quorum == Quorum(3, 2, 3, 0, failure_tolerance=1)
     raised = story.run(40.0, *evidence, probe("n3", last_log_index=15))
     assert raised == [(14.75, "replication_stalled n3"), (30.0, "quorum_at_risk")]
     assert story.summaries()[1] == "n3 answers, but receives no log entries."
-    assert story.health.quorum(story.table) == Quorum(3, 2, 2, 0, failure_tolerance=0)
+    assert story.assessment().quorum == Quorum(3, 2, 2, 0, failure_tolerance=0)
     story.run(45.0, *evidence, probe("n3", last_log_index=20))
     assert story.names() == set()
-    assert story.health.quorum(story.table) == Quorum(3, 2, 3, 0, failure_tolerance=1)
+    assert story.assessment().quorum == Quorum(3, 2, 3, 0, failure_tolerance=1)
 
 
 def test_a_follower_that_returned_has_time_until_the_leader_sends_entries(story):
@@ -475,15 +476,15 @@ def test_a_member_that_answers_with_another_id_is_a_problem():
     assert checks(story.run(90.0, probe("n1"), *wrong)) == ["state_unknown n1"]
     text = "The state of n2, n3 is unknown"
     assert story.summaries()[0] == f"{text}: n2 answers as xn2, n3 answers as xn3."
-    assert story.health.unknown(story.table) == f"{text}."
+    assert story.assessment().unknown == f"{text}."
     story.run(100.0, *ANSWERS)
-    assert (story.names(), story.health.unknown(story.table)) == (set(), "")
+    assert (story.names(), story.assessment().unknown) == (set(), "")
 
 
 def test_members_that_are_not_probed_on_purpose_are_no_problem():
     story = Story()
     assert story.run(200.0, status()) == []
-    assert story.health.unknown(story.table) == "The state of n3 is unknown."
+    assert story.assessment().unknown == "The state of n3 is unknown."
 
 
 @pytest.mark.parametrize(
@@ -497,7 +498,7 @@ def test_a_new_sidecar_does_not_know_that_all_is_well(until, evidence, text):
     """No check is active at first, because the cluster may be starting."""
     story = Story()
     assert story.run(until, probe("n1"), *evidence) == []
-    unknown = story.health.unknown(story.table)
+    unknown = story.assessment().unknown
     assert unknown.startswith(text)
     assert unknown.endswith("This is not confirmed yet.")
     view = cluster_view(story.table, story.now, 0.0, story.health)
@@ -577,9 +578,11 @@ def test_a_sidecar_without_members_has_no_problem():
         assert health.update(state, now, SidecarStatus(expected_voters=3)) == ([], [])
     health.update(state, 60.0)
     assert list(map(name_of, health.active)) == ["state_unknown"]
-    assert health.unknown(state) == "The sidecar does not know the members of the cluster."
+    assert health.assessment(state, 0.0).unknown == "The sidecar does not know the members of the cluster."
     health.update(state, 61.0, SidecarStatus(node_error="the node is sealed"))
-    assert health.unknown(state).endswith("does not know the members of the cluster: the node is sealed.")
+    assert health.assessment(state, 0.0).unknown.endswith(
+        "does not know the members of the cluster: the node is sealed."
+    )
     ((problem,), _) = HealthChecks().update(state, 120.0, SidecarStatus(store_errors=1))
     assert problem.summary == "The sidecar of this node can't read or write its database."
 
@@ -683,22 +686,46 @@ def test_a_member_with_a_full_disk_does_not_count_for_the_quorum(story):
     story.run(10.0, leading(), *ANSWERS)
     raised = story.run(40.0, leading(), *ANSWERS, report("n3", checks=(("disk_full", "n3"),)))
     assert checks(raised) == ["disk_full n3", "quorum_at_risk"]
-    assert story.health.quorum(story.table) == Quorum(3, 2, 2, 0, failure_tolerance=0)
+    assert story.assessment().quorum == Quorum(3, 2, 2, 0, failure_tolerance=0)
 
 
-@pytest.mark.parametrize(("free", "names"), [(2**20 - 1, {"disk_full n1"}), (2**20, {"disk_full_soon n1"})])
+@pytest.mark.parametrize(
+    ("free", "names"), [(2**20 - 1, {"disk_full n1", "disk_full_soon n1"}), (2**20, {"disk_full_soon n1"})]
+)
 def test_a_full_disk_is_named_by_its_own_sidecar(story, free, names):
     story.sidecar = SidecarStatus(free_disk=free)
     story.run(70.0, IDLE, *ANSWERS)
     assert names <= story.names() <= names | {"quorum_at_risk"}
 
 
+def unserved(story, until, *evidence):
+    """Let the leader leave a request unanswered. Return when each check became active."""
+    sent, raised = story.now + 0.25, []
+    while story.now < until:
+        raised += story.run(story.now + 0.25, *evidence, RequestServed(False, story.now + 0.25 - sent))
+    return raised
+
+
+@pytest.mark.parametrize("seconds", [0.6, 3.0, 9.0])
+def test_a_leader_that_answers_slowly_is_no_problem(story, seconds):
+    """A request is open at all times, but each one is answered."""
+    while story.now < 60:
+        assert unserved(story, story.now + seconds, IDLE, *ANSWERS) == []
+        assert seconds > 2 or story.assessment().status == "ok"
+
+
+def test_a_request_that_is_no_longer_sent_proves_nothing(story):
+    unserved(story, 8.0, IDLE, *ANSWERS)
+    story.run(40.0, IDLE, *ANSWERS)
+    assert story.names() == set()
+
+
 def test_a_leader_that_serves_no_requests_is_a_problem(story):
     story.run(10.0, IDLE, *ANSWERS, RequestServed(served=True))
-    assert story.health.writes(story.table, story.now)
-    raised = story.run(25.0, IDLE, *ANSWERS, RequestServed(served=False))
+    assert story.assessment().writes
+    raised = unserved(story, 25.0, IDLE, *ANSWERS)
     assert raised == [(20.25, "leader_unresponsive n1")]
-    assert story.health.writes(story.table, story.now) is False
+    assert story.assessment().writes is False
     story.run(30.0, IDLE, *ANSWERS, RequestServed(served=True))
     assert story.names() == set()
 
@@ -708,18 +735,18 @@ def test_a_leader_whose_api_hangs_answers_no_requests(story):
     others = (probe("n2"), probe("n3"))
     story.run(10.0, IDLE, probe("n1"), *others, RequestServed(served=True))
     story.take(StatusLost())
-    hangs = RequestServed(served=False)
-    raised = story.run(25.0, probe("n1"), *others, hangs)
+    hangs = RequestServed(served=False, waiting=20.0)
+    raised = unserved(story, 25.0, probe("n1"), *others)
     assert raised == [(20.25, "leader_unresponsive n1")]
     story.run(30.0, probe("n1"), *others, hangs, report("n2", leads=True))
     assert story.names() == set()
 
 
 def test_a_leader_that_is_frozen_or_killed_is_not_only_unresponsive(story):
-    others, hangs = (probe("n2"), probe("n3")), RequestServed(served=False)
+    others, hangs = (probe("n2"), probe("n3")), RequestServed(served=False, waiting=20.0)
     story.run(10.0, IDLE, probe("n1"), *others, RequestServed(served=True))
     story.take(StatusLost())
-    raised = story.run(40.0, unanswered("n1"), *others, hangs)
+    raised = unserved(story, 40.0, unanswered("n1"), *others)
     raised += story.run(45.0, probe("n1"), *others, hangs)  # it has just continued
     raised += story.run(80.0, refused("n1"), *others, hangs)
     assert "leader_unresponsive n1" not in checks(raised)
@@ -741,9 +768,9 @@ def test_a_solved_problem_is_shown_until_its_alert_ends(story):
 def test_a_sidecar_that_only_lost_its_own_leader_does_not_know_about_writes(story):
     alone = (status(leader=""), probe("n2"), probe("n3"))
     story.run(30.0, *alone)
-    assert story.health.writes(story.table, story.now) is False
+    assert story.assessment().writes is False
     story.run(31.0, *alone, report("n2", leads=True))
-    assert story.health.writes(story.table, story.now) is None
+    assert story.assessment().writes is None
 
 
 def test_a_sidecar_says_what_it_cannot_see(story):
@@ -754,12 +781,13 @@ def test_a_sidecar_says_what_it_cannot_see(story):
         "main_loop": ["leader_stalled", "peer_stalled"],
         "log": ["replication_stalled", "follower_lagging"],
         "expected_voters": ["voters_missing"],
+        "certificates": ["certificate_expiring"],
         "disk": ["disk_full", "disk_full_soon"],
     }
     view = cluster_view(story.table, story.now, 0.0, story.health).health
     assert view.blind[0].summary == "whether the main loop of each member works"
     story.sidecar = SidecarStatus(free_disk=2**40, expected_voters=3)
-    story.run(80.0, leading(commit_index=10), *ANSWERS, TelemetryHeard())
+    story.run(110.0, leading(commit_index=10), *ANSWERS, TelemetryHeard())
     assert {need.name for need in story.health.blind} == {"requests"}
 
 

@@ -18,8 +18,8 @@ from raft_exporter.cluster.evidence import (
     Timer,
 )
 from raft_exporter.cluster.leadership import leadership, role_of
-from raft_exporter.cluster.quorum import Quorum
 from raft_exporter.cluster.states import State
+from raft_exporter.health.voters import Quorum
 from raft_exporter.views.cluster_view import node_view
 from tests.cluster.story import N1, N2, N3, Story, examples, leading, probe, status, unanswered
 
@@ -123,18 +123,18 @@ def test_only_voters_count_in_the_quorum():
     observer = Server(id="n4", address="10.0.0.4:7000", suffrage=Suffrage.NONVOTER)
     story = Story(N1, N2, N3, observer)
     story.detect(leading(), probe("n2"), probe("n4"), at=1.0)
-    assert story.table.quorum() == Quorum.of([ONLINE, ONLINE, UNKNOWN])
+    assert story.assessment().quorum == Quorum(3, 2, 2, 1, None)
 
 
 def test_an_unknown_voter_is_no_failure():
-    assert Story.without_node().table.quorum() is None, "no member is known"
+    assert Story.without_node().assessment().quorum is None, "no member is known"
     story = Story(N1, N2)
     story.detect(leading(), at=60.0)
-    assert story.table.quorum() == Quorum(
+    assert story.assessment().quorum == Quorum(
         voters=2, quorum=2, voters_online=1, voters_unknown=1, failure_tolerance=None
     )
     story.detect(probe("n2"), at=60.1)
-    assert story.table.quorum() == Quorum.of([ONLINE, ONLINE])
+    assert story.assessment().quorum == Quorum(2, 2, 2, 0, 0)
 
 
 def test_up_depends_on_the_status_or_else_on_the_probe(story):
@@ -150,7 +150,6 @@ def test_up_depends_on_the_status_or_else_on_the_probe(story):
 @pytest.mark.parametrize(
     ("states", "expected", "lost"),
     [
-        ([], Quorum(0, 0, 0, 0, 0), False),
         ([ONLINE], Quorum(1, 1, 1, 0, 0), False),
         ([OFFLINE], Quorum(1, 1, 0, 0, -1), True),
         ([ONLINE] * 2, Quorum(2, 2, 2, 0, 0), False),
@@ -166,8 +165,10 @@ def test_up_depends_on_the_status_or_else_on_the_probe(story):
     ],
 )
 def test_quorum_arithmetic(states, expected, lost):
-    assert Quorum.of(states) == expected
-    assert Quorum.of(states).lost is lost
+    story = Story(*(Server(f"n{number}", f"10.0.0.{number}:7000") for number in range(1, len(states) + 1)))
+    for member, state in zip(story.table.members.values(), states, strict=True):
+        member.detected = replace(member.detected, state=state)
+    assert story.assessment().quorum == replace(expected, lost=lost)
 
 
 def test_a_new_leader_has_no_term_until_it_reports_one(story):

@@ -10,9 +10,9 @@ from msgspec.structs import asdict
 
 from raft_exporter.cluster.histogram import BOUNDS, Histogram
 from raft_exporter.cluster.thresholds import Policy, Thresholds
-from raft_exporter.health.trends import CommitTimes, DiskHistory, LogHistory
+from raft_exporter.health.trends import CommitTimes, DiskHistory
 from raft_exporter.runtime.observed_clock import ObservedClock
-from tests.cluster.story import examples
+from tests.cluster.story import Story, examples, leading, probe, refused
 
 
 def test_a_pause_of_the_sidecar_does_not_count():
@@ -151,8 +151,9 @@ def test_a_disk_that_will_be_full_within_hours_is_a_problem(free, problem):
 )
 def test_a_follower_has_a_minute_to_catch_up(gap, lagging):
     """The leader appends one entry per second. ``gap`` is how many the follower does not have."""
-    log = LogHistory()
+    story = Story()
     for second in range(200):
-        behind = gap(second)
-        log.add(second, {} if behind is None else {"n2": second - behind}, float(second))
-    assert list(log.lagging(199.0)) == lagging
+        behind, index = gap(second), 1000 + second
+        n2 = refused("n2") if behind is None else probe("n2", last_log_index=index - behind)
+        story.run(second + 1.0, leading(last_log_index=index), n2, every=1.0)
+    assert list(story.health.log.lagging(story.now)) == lagging

@@ -90,7 +90,15 @@ class Cluster:
             self.set(node, "raft_health_check", 0, check="node_isolated", peer=node)
             for peer in self.nodes:
                 member = f"{names}{peer}" if names else ""
-                self.set(node, "raft_peer_info", 1, peer=peer, name=member, suffrage="voter")
+                self.set(
+                    node,
+                    "raft_peer_info",
+                    1,
+                    peer=peer,
+                    name=member,
+                    address=f"{peer}:7000",
+                    suffrage="voter",
+                )
 
     def set(self, node, metric, values, **labels):
         """Set the values of a series of one sidecar."""

@@ -1,6 +1,7 @@
 """The alerts in Prometheus: each one fires and resolves, and its texts are correct."""
 
 import pytest
+from msgspec.structs import replace
 
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
@@ -37,6 +38,8 @@ def alert(check, description="", cluster="orders", **labels):
     """Return the alert for a check. The labels ``peer`` and ``name`` belong to the member."""
     member = labels.get("name", "")
     prefix = f"Cluster {cluster}: " if cluster else ""
+    if check.subject is Subject.MEMBER and check.severity == "critical":
+        description += f" Address: {labels['peer']}:7000"
     shown = {"check": check.name, "severity": check.severity.value, "cluster": cluster, **labels}
     return {
         "exp_labels": {name: value for name, value in shown.items() if value},
@@ -89,7 +92,9 @@ def test_an_alert_names_the_members_that_are_down(scenario, run):
     for peer in ("n2", "n3"):
         cluster.set("n1", "raft_peer_state", 1, peer=peer, state="offline")
     cluster.set("n1", "raft_peer_state", 0, peer="n1", state="offline")
-    scenario.fires(60, "RaftQuorumLost", alert(BY_NAME["quorum_lost"], " Down: web-n2 web-n3"))
+    scenario.fires(
+        60, "RaftQuorumLost", alert(BY_NAME["quorum_lost"], " Down: web-n2 at n2:7000, web-n3 at n3:7000")
+    )
     run(scenario)
 
 
@@ -256,8 +261,8 @@ def test_two_leaders_in_one_term_are_a_split_brain(scenario, cluster, run):
     expected = other(
         "Two nodes lead in the same term.", text, "raftsplitbrain", severity="critical", term="7"
     )
-    scenario.fires(55, "RaftSplitBrain")
-    scenario.fires(60, "RaftSplitBrain", expected)
+    scenario.fires(65, "RaftSplitBrain")  # one scrape can mix the times before and after an election
+    scenario.fires(70, "RaftSplitBrain", expected)
     scenario.fires(185, "RaftSplitBrain")
     run(scenario)
 
@@ -417,19 +422,76 @@ def test_an_override_of_another_member_does_not_shorten_the_wait_for_a_lost_quor
     run(scenario)
 
 
-@pytest.mark.parametrize(
-    ("metric", "value"), [("raft_cluster_quorum", float("nan")), ("raft_node_in_configuration", 0)]
-)
-def test_a_sidecar_without_a_vote_that_is_not_isolated_proves_no_lost_quorum(
-    scenario, cluster, run_in_any_order, metric, value
+def test_a_sidecar_that_knows_no_members_and_is_not_isolated_proves_no_lost_quorum(
+    scenario, cluster, run_in_any_order
 ):
     cluster.stop("n1", range(60, 600))
-    cluster.set("n2", metric, value)
+    cluster.set("n2", "raft_cluster_quorum", float("nan"))
     cluster.set("n3", "raft_node_isolated", {0: 0, 65: 1})
     cluster.vote("node_isolated", "n3", n3={0: 0, 75: 1})
     for name in ("RaftQuorumLost", "RaftNoReporters"):
         scenario.fires(200, name)
     run_in_any_order(scenario)
+
+
+@pytest.mark.parametrize("isolated", [0, 1])
+def test_the_sidecar_of_a_removed_node_hides_no_lost_quorum(scenario, cluster, run_in_any_order, isolated):
+    cluster.stop("n1", range(60, 600))
+    cluster.set("n2", "raft_node_in_configuration", 0)
+    cluster.set("n2", "raft_node_isolated", isolated)
+    cluster.set("n3", "raft_node_isolated", {0: 0, 65: 1})
+    cluster.vote("node_isolated", "n3", n3={0: 0, 75: 1})
+    scenario.fires(200, "RaftQuorumLost", alert(BY_NAME["quorum_lost"]))
+    run_in_any_order(scenario)
+
+
+def test_the_sidecar_of_a_removed_node_does_not_hide_that_all_others_are_down(scenario, cluster, run):
+    cluster.set("n3", "raft_node_in_configuration", 0)
+    for node in ("n1", "n2"):
+        cluster.stop(node, range(60, 600))
+    text = "The state of the cluster is unknown. Check the network of Prometheus."
+    expected = other(
+        "No sidecar of the cluster answers Prometheus.", text, "raftnoreporters", severity="critical"
+    )
+    scenario.fires(200, "RaftNoReporters", expected)
+    run(scenario)
+
+
+def test_a_host_that_left_the_cluster_has_no_alerts_although_it_stays_a_target(
+    scenario, cluster, run_in_any_order
+):
+    for node in ("n1", "n2"):
+        cluster.set(node, "raft_peer_info", {0: 1, 60: None}, peer="n3", address="n3:7000", suffrage="voter")
+    cluster.vote("disk_full_soon", "n3", n3=ON)
+    cluster.stop("n3", range(60, 700))
+    scenario.fires(50, "RaftDiskFullSoon", alert(BY_NAME["disk_full_soon"], peer="n3", name="n3"))
+    for at in range(60, 600, 20):
+        scenario.fires(at, "RaftExporterDown")
+    scenario.fires(200, "RaftDiskFullSoon")
+    run_in_any_order(scenario)
+
+
+def test_no_alert_advises_to_start_a_member_after_a_recovery_without_it(scenario, cluster, run):
+    cluster.set("n1", "raft_peer_abandoned", 1, peer="n3")
+    for name, peer in (("peer_offline", "n3"), ("quorum_at_risk", "")):
+        check = BY_NAME[name]
+        cluster.vote(name, peer, n1=ON, n2=ON)
+        scenario.fires(
+            60, check.alert, alert(replace(check, action=check.abandoned_action), peer=peer, name=peer)
+        )
+    run(scenario)
+
+
+def test_an_alert_names_a_sidecar_that_does_not_know_its_node(scenario, cluster, run):
+    cluster.vote("source_down", n2=ON)
+    expected = alert(BY_NAME["source_down"])
+    texts = expected["exp_annotations"]
+    texts["summary"] = "The sidecar of a node without id is not connected to one of its sources."
+    texts["description"] = (
+        "Cluster orders: Run raft-exporter doctor on the host of a node without id. Sidecar: n2:19641"
+    )
+    scenario.fires(60, "RaftSourceDown", expected)
+    run(scenario)
 
 
 def test_a_removed_node_with_an_override_proves_no_lost_quorum(scenario, cluster, run):

@@ -82,4 +82,4 @@ def test_no_other_module_starts_a_task():
         for node in ast.walk(ast.parse(path.read_text()))
         if starts & {getattr(node, field, None) for field in ("attr", "id", "name")}
     }
-    assert found - {"sources/node_api/patient_request.py"} == {"runtime/tasks.py"}
+    assert found == {"runtime/tasks.py"}

@@ -16,7 +16,7 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.health_checks import HealthChecks
-from raft_exporter.views.cluster_view import cluster_view, health_view
+from raft_exporter.views.cluster_view import cluster_view
 
 ELECTION = "Writes stop until a new leader is elected."
 LOST = "The quorum is lost."
@@ -64,5 +64,5 @@ def test_a_check_of_this_sidecar_names_this_node_while_its_id_is_unknown():
     state, health = ClusterState(Thresholds.of(1.0), (), 0.0), HealthChecks()
     health.update(state, 0.0)
     health.update(state, 60.0)
-    (check,) = health_view(state, health, {}, 60.0).checks
+    (check,) = cluster_view(state, 60.0, 0.0, health).health.checks
     assert "on the host of this node" in check.action

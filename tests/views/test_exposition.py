@@ -243,7 +243,7 @@ def test_an_active_check_is_1_unless_an_override_mutes_it() -> None:
             health=SimpleNamespace(  # type: ignore[arg-type]
                 active=active,
                 blind={},
-                quorum=ClusterState.quorum,
+                quorum=lambda _: None,
                 free_disk=None,
                 writes=lambda *_: True,
             ),

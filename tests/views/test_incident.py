@@ -45,7 +45,7 @@ def test_writes_were_blocked_if_most_sidecars_detected_it():
         }
     )
     assert "Writes were blocked for at least 5.00s:" in text
-    assert "| 3m20s | critical (pages) | The cluster had no leader. | no_leader |" in text
+    assert "| 3m20s | critical | The cluster had no leader. | no_leader |" in text
 
 
 def test_only_the_sidecar_of_the_leader_detects_that_it_commits_nothing():
@@ -57,12 +57,19 @@ def test_an_active_problem_has_one_row_that_ends_with_the_bundle_and_its_first_s
     events = {node: [check(at, RAISED, "peer_offline", "n4")] for node, at in (("n1", 900.0), ("n2", 901.0))}
     health = HealthView("warning", (offline_check("n4"),))
     text = written(events, health, health)
-    (row,) = [line for line in text.splitlines() if "n4 was offline" in line]
-    assert "| 1m40s, still active | warning | n4 was offline. | peer_offline |" in row
+    (row,) = [line for line in text.splitlines() if "still active" in line]
+    assert "| 1m40s, still active | warning | check_raised: peer_offline | peer_offline |" in row
     assert (
         text.count("- warning: n4 is offline. Writes continue. (peer_offline, for 1m15s) Start the node.")
         == 1
     )
+
+
+def test_a_problem_lasts_from_its_beginning_and_not_from_its_confirmation():
+    cleared = Event(9, 233.0, CLEARED, peer="n3", check="peer_offline", before_for=148.0)
+    assert "| 2m28s | warning |" in written({"n1": [check(100.0, RAISED, "peer_offline", "n3"), cleared]})
+    active = {"n1": [check(940.0, RAISED, "peer_offline", "n4")]}
+    assert "| 1m15s, still active |" in written(active, HealthView("warning", (offline_check("n4"),)))
 
 
 def test_a_restart_of_the_sidecar_ends_what_it_had_detected():
@@ -72,7 +79,8 @@ def test_a_restart_of_the_sidecar_ends_what_it_had_detected():
 
 def test_an_incident_without_blocked_writes():
     text = written({"n1": [offline(100.0)]})
-    assert "Most sidecars did not detect that writes were blocked." in text
+    assert "The sidecars found no time in which writes were blocked." in text
+    assert "## Problems\n\nNone." in text
 
 
 def test_a_report_without_events():

@@ -9,7 +9,7 @@ from raft_exporter.cluster.evidence import Suffrage
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.views.cluster_view import HealthView
-from raft_exporter.views.recovery import plan_recovery, steps
+from raft_exporter.views.recovery import advice, plan_of
 from tests.cli.commands import answer, run
 from tests.web.fake_sidecar import cluster, member, offline_check
 
@@ -29,9 +29,18 @@ def view(*members, system=None):
     return replace(made, node=replace(made.node, system=system))
 
 
+def steps(found, *lost):
+    return advice(plan_of(found, lost), found.node)[1]
+
+
+def file_of(found):
+    return json.loads(steps(found)[4].partition("\n\n")[2])
+
+
 def test_the_file_has_the_members_that_answer():
-    plan = plan_recovery(view(member("n1"), lost("n2"), lost("n3"), READER))
-    assert json.loads(plan.peers_json) == [
+    found = view(member("n1"), lost("n2"), lost("n3"), READER)
+    plan = plan_of(found)
+    assert file_of(found) == [
         {"id": "n1", "address": "10.0.0.1:7000", "non_voter": False},
         {"id": "n4", "address": "10.0.0.1:7000", "non_voter": True},
     ]
@@ -40,9 +49,89 @@ def test_the_file_has_the_members_that_answer():
 
 def test_entries_that_only_lost_members_had_are_named():
     kept = replace(member("n1"), last_log_index=90)
-    plan = plan_recovery(view(kept, lost("n2", 97), lost("n3", 80)))
-    assert plan.missing_entries == 7
-    assert "n2, n3 had 7 entries that no remaining member has." in steps(plan)[2]
+    assert "had up to 7 entries more than n1." in steps(view(kept, lost("n2", 97), lost("n3", 80)))[2]
+
+
+def test_entries_that_only_a_non_voter_has_are_a_loss_too():
+    kept, reader = replace(member("n1"), last_log_index=90), replace(READER, last_log_index=95)
+    assert "up to 5 entries" in steps(view(kept, reader, lost("n2", 90), lost("n3", 90)))[2]
+
+
+def test_an_unknown_log_is_not_complete():
+    kept = replace(member("n1"), last_log_index=None)
+    assert "can't compare the logs" in steps(view(kept, lost("n2"), lost("n3")))[2]
+
+
+def test_a_file_always_has_a_voter():
+    found = view(READER, lost("n1"), lost("n2"), lost("n3"), system="nomad")
+    assert file_of(found) == [{"id": "n4", "address": "10.0.0.1:7000", "non_voter": False}]
+    assert "n4 must vote: remove non_voting_server" in steps(found)[3]
+
+
+@pytest.mark.parametrize(("system", "file"), [("consul", "file node-id"), ("nomad", "file server/node-id")])
+def test_an_address_is_no_id_in_consul_and_nomad(system, file):
+    kept = member("10.0.0.1:7000")
+    step = steps(view(kept, lost("n2"), lost("n3"), system=system))[4]
+    assert file in step
+    assert step.endswith(":\n\n- 10.0.0.1:7000, voter\n")
+    assert "{" not in step
+    answered = view(replace(kept, raft_id="7f3a"), lost("n2"), lost("n3"), system=system)
+    assert file_of(answered)[0]["id"] == "7f3a"
+
+
+def test_an_address_is_an_id_in_rqlite():
+    found = view(member("10.0.0.1:7000"), lost("n2"), lost("n3"), system="rqlite")
+    assert file_of(found)[0]["id"] == "10.0.0.1:7000"
+
+
+def test_the_old_protocol_has_a_list_of_addresses():
+    found = view(member("10.0.0.1:7000"), lost("n2"), lost("n3"), system="nomad")
+    assert file_of(replace(found, node=replace(found.node, protocol_version=2))) == ["10.0.0.1:7000"]
+
+
+@pytest.mark.parametrize(
+    ("directory", "path"), [("/srv/raft", "to /srv/raft/raft/peers.json:"), ("data", "in its data_dir")]
+)
+def test_the_path_is_the_one_that_the_server_reports(directory, path):
+    found = view(member("n1"), lost("n2"), lost("n3"), system="nomad")
+    assert path in steps(replace(found, node=replace(found.node, server_dir=directory)))[4]
+
+
+def test_a_sealed_server_is_not_lost(requests_mock):
+    sealed = replace(lost("n2"), sealed=True)
+    found = view(member("n1"), sealed, lost("n3"), system="vault")
+    result = command(requests_mock, found)
+    assert "1. Unseal n2." in result.stdout
+    assert "peers.json" not in result.stdout
+    assert "n2 still answers" in command(requests_mock, found, "n2").stderr
+    alone = view(sealed, lost("n1"), lost("n3"), system="vault")
+    assert [each["id"] for each in file_of(alone)] == ["n2"]
+
+
+def test_a_stalled_voter_is_no_basis_for_a_recovery():
+    stalled = member("n2", State.STALLED, Reason.MAIN_LOOP_SILENT)
+    found = view(member("n1"), stalled, lost("n3"), lost("n4"), lost("n5"))
+    assert "would need the stalled voters n2" in steps(found)[0]
+
+
+def test_stalled_voters_need_a_repair(requests_mock):
+    stalled = [member(peer, State.STALLED, Reason.MAIN_LOOP_SILENT) for peer in ("n2", "n3")]
+    output = command(requests_mock, view(member("n1"), *stalled)).stdout
+    assert "Enough voters run, but the cluster accepts no writes" in output
+    assert "needs no recovery" not in output
+
+
+def test_the_sidecar_of_a_removed_node_offers_no_recovery(requests_mock):
+    found = view(member("n1"), lost("n2"), lost("n3"))
+    result = command(requests_mock, replace(found, node=replace(found.node, removed=True)))
+    assert result.exit_code == 1
+    assert "The cluster has a leader, and needs no recovery." in result.stderr
+
+
+def test_the_printed_command_accepts_an_id_with_a_dash(requests_mock):
+    isolated = view(member("n1"), lost("n2"), unclear("-3"))
+    assert "raft-exporter recovery-plan -- n2 -3" in command(requests_mock, isolated).stdout
+    assert "peers.json" in command(requests_mock, isolated, "--", "n2", "-3").stdout
 
 
 @pytest.mark.parametrize(
@@ -56,7 +145,7 @@ def test_entries_that_only_lost_members_had_are_named():
     ],
 )
 def test_each_system_has_its_own_file(system, file):
-    text = "\n".join(steps(plan_recovery(view(member("n1"), lost("n2"), lost("n3"), system=system))))
+    text = "\n".join(steps(view(member("n1"), lost("n2"), lost("n3"), system=system)))
     assert file in text
     assert ("Unseal" in text) is (system == "vault")
 

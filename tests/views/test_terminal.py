@@ -11,7 +11,6 @@ from rich.cells import cell_len
 from rich.console import Console
 
 from raft_exporter.cluster.evidence import Role
-from raft_exporter.cluster.quorum import Quorum
 from raft_exporter.cluster.states import REASONS, Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.storage.events import EntryKind
@@ -33,7 +32,7 @@ from raft_exporter.views.terminal.plain_text import printable
 from raft_exporter.views.terminal.screen import ENTRIES, Screen, Watched
 from raft_exporter.views.wording import duration
 from tests.web import fake_sidecar
-from tests.web.fake_sidecar import offline_check
+from tests.web.fake_sidecar import offline_check, quorum_view
 
 AT = 1_700_000_000.0
 FRESH = SightView(seen=True, silence_seconds=0.3, refused=False)
@@ -71,7 +70,7 @@ def view(*members, reporters=()):
     return ClusterView(
         version="1",
         node=NodeView("n1", "a:1", True, Role.FOLLOWER, 7, "n2", "b:1", 0.1, 0.1, False, 5, 5, 5),
-        quorum=QuorumView.of(Quorum.of(each.state for each in members), 1),
+        quorum=quorum_view([each.state for each in members], 1),
         members=members,
         reporters=reporters,
         thresholds_seconds=Thresholds.of(1.0).thresholds(),

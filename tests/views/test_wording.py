@@ -7,9 +7,8 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.override import FORCED, Override
 from raft_exporter.cluster.states import REASONS, Reason, State
-from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.checks import CHECKS, past_summary
 from raft_exporter.storage.events import Entry, EntryKind
-from raft_exporter.views.solved import past_summary
 from raft_exporter.views.wording import local_time, sentence
 
 OVERRIDE = Override(1000.0, "n1", "offline", 8200.0, "ann", "disk swap", "n2")

@@ -16,13 +16,13 @@ from msgspec.structs import replace
 
 from raft_exporter import __version__
 from raft_exporter.cluster.evidence import Report, Role, Server, Suffrage
-from raft_exporter.cluster.quorum import Quorum
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config import Config
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.restart import RestartAdvice
+from raft_exporter.health.voters import Quorum
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.report import encode
 from raft_exporter.storage.event_recorder import EventRecorder
@@ -94,6 +94,14 @@ def offline_check(peer: str) -> CheckView:
     )
 
 
+def quorum_view(states, configuration_index):
+    """Return the quorum of voters in these states."""
+    online, unknown, needed = states.count(State.ONLINE), states.count(State.UNKNOWN), len(states) // 2 + 1
+    tolerance = None if unknown else online - needed
+    quorum = Quorum(len(states), needed, online, unknown, tolerance, lost=online + unknown < needed)
+    return QuorumView.of(quorum, configuration_index)
+
+
 def cluster(*members: MemberView) -> ClusterView:
     """Return a cluster. The first member is the own node and the leader."""
     own, rest = replace(members[0], own=True, role=Role.LEADER), members[1:]
@@ -123,7 +131,7 @@ def cluster(*members: MemberView) -> ClusterView:
             applied_index=345678,
             has_leader=True,
         ),
-        quorum=QuorumView.of(Quorum.of(each.state for each in members), 7),
+        quorum=quorum_view([each.state for each in members], 7),
         members=(own, *rest),
         reporters=tuple(
             ReporterView(each.id, 0.2, isolated=False, credible=True, sees=sees) for each in members

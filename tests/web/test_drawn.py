@@ -9,17 +9,16 @@ from msgspec.structs import replace
 from playwright.sync_api import expect
 
 from raft_exporter.cluster.evidence import Role, Suffrage
-from raft_exporter.cluster.quorum import Quorum
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.config import Config
 from raft_exporter.config.schema import ClusterConfig
 from raft_exporter.storage.events import EntryKind, EventLog
-from raft_exporter.views.cluster_view import BlindSpot, HealthView, QuorumView
+from raft_exporter.views.cluster_view import BlindSpot, HealthView
 from raft_exporter.views.discovery import TargetGroup
 from raft_exporter.views.wording import duration, margin
 from raft_exporter.web import stream
 from tests.e2e.browser import CONNECTION_ERRORS, appearance_faults
-from tests.web.fake_sidecar import TOKEN, cluster, member, offline_check, overridden
+from tests.web.fake_sidecar import TOKEN, cluster, member, offline_check, overridden, quorum_view
 
 LONG = "raft-server-of-the-third-rack-in-a-place-whose-name-is-too-lo"
 MARKUP = "<img src=x onerror=alert(1)>"
@@ -348,7 +347,7 @@ def test_the_page_has_the_same_words_as_the_terminal(show):
     for seconds in (None, 0, 0.004, 9.99, 9.996, 10, 59.4, 59.6, 60, 3599.4, 3599.6, 3600, 90_061.0):
         assert words("duration", seconds) == duration(seconds), seconds
     for states in itertools.combinations_with_replacement((State.ONLINE, State.OFFLINE, State.UNKNOWN), 5):
-        quorum = QuorumView.of(Quorum.of(states), 7)
+        quorum = quorum_view(list(states), 7)
         voters, tolerance = (words(name, msgspec.to_builtins(quorum)) for name in ("voters", "tolerance"))
         assert (voters, tolerance if quorum.lost else f"failure tolerance {tolerance}") == margin(quorum)
     assert [words("list", list("abc"[:count])) for count in range(4)] == ["", "a", "a and b", "a, b and c"]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass
 from enum import Enum, StrEnum, auto
 from functools import cached_property
@@ -13,11 +13,11 @@ from msgspec import Struct
 from raft_exporter.cluster.evidence import NodeStatus
 from raft_exporter.cluster.leadership import Leadership, leadership
 from raft_exporter.cluster.member import Member
-from raft_exporter.cluster.quorum import Quorum
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.trends import SidecarStatus, Trends
+from raft_exporter.health.voters import Quorum, Voter, quorum_of
 
 RUNBOOK: Final = "https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md"
 """It has a section for each alert."""
@@ -46,6 +46,16 @@ class Subject(Enum):
     """The node beside the sidecar. Other sidecars can't check it, and an isolated sidecar still can."""
 
 
+class Restart(Enum):
+    """What an active check means for restarts."""
+
+    ANY = auto()
+    FIRST = auto()
+    """Its member must be restarted before all others."""
+    NO_OTHER = auto()
+    """Only the voters that are missing may be restarted."""
+
+
 @dataclass(frozen=True)
 class Seen:
     """What a sidecar knows at the observed time ``now``."""
@@ -54,8 +64,10 @@ class Seen:
     now: float
     sidecar: SidecarStatus
     trends: Trends
+    voters: Mapping[str, Voter]
+    """The standing of each voter, and of each removed member."""
     without_entries: Collection[str] = ()
-    """The online members that receive no log entries. They can't confirm a write."""
+    """The members for which an active check says that they store no log entries."""
 
     @cached_property
     def status(self) -> NodeStatus | None:
@@ -70,13 +82,17 @@ class Seen:
     @cached_property
     def quorum(self) -> Quorum | None:
         """The quorum, or None if the members are unknown."""
-        return self.state.quorum(self.without_entries)
+        return quorum_of(self.state, self.voters)
 
     @cached_property
     def failing(self) -> dict[str, Member]:
-        """The members that are not online, by id."""
-        members = self.state.members.items()
-        return {peer: member for peer, member in members if member.detected.state is not State.ONLINE}
+        """The members that are not online, by id. One that is replaced at its address does not count."""
+        members = self.state.members
+        return {
+            peer: member
+            for peer, member in members.items()
+            if member.detected.state is not State.ONLINE and not members.successor(peer)
+        }
 
     @property
     def disk_is_full(self) -> bool:
@@ -101,6 +117,10 @@ class Found(NamedTuple):
     """Seconds, if they are not those of the check."""
     progress: float = 0.0
     """A number that grows while the situation improves. If it grows, the time starts anew."""
+    abandoned: bool = False
+    """It is about a member without which the cluster was recovered."""
+    hold: float = 0.0
+    """More seconds for which it does not become active, because it is about to end."""
 
 
 class Need(Struct, frozen=True):
@@ -126,6 +146,8 @@ class Check(Struct, frozen=True):
     raise_after: Callable[[Thresholds], float]
     summary: str
     """What is wrong. ``{member}`` is the name of the member, here and in ``action``."""
+    solved: str
+    """The summary in the past tense."""
     action: str
     """The first thing to do."""
     condition: Callable[[Seen], Iterable[Found]]
@@ -141,6 +163,11 @@ class Check(Struct, frozen=True):
     """It is shown while it is being confirmed. Others are true for moments in a healthy cluster, too."""
     keep_minutes: int = 1
     """How long its alert stays after the check was cleared. A cause stays longer than its consequences."""
+    abandoned_action: str = ""
+    """Replaces ``action`` if the cluster was recovered without the member: it can form a second cluster."""
+    replaces: tuple[str, ...] = ()
+    """The checks, of the cluster or of the same member, that are part of this problem, or a milder form."""
+    restart: Restart = Restart.ANY
 
     @property
     def runbook_url(self) -> str:
@@ -175,6 +202,19 @@ class Problem(NamedTuple):
     progress: float = 0.0
     reported: bool = False
     """Another sidecar detected the problem. This one can't."""
+    abandoned: bool = False
+    hold: float = 0.0
+    replaced_by: str = ""
+    """The check that it turned into, if it was cleared without being solved."""
+
+    def action(self, name: str) -> str:
+        """Return the first thing to do. ``name`` is that of its member."""
+        text = self.check.abandoned_action if self.abandoned else self.check.action
+        return text.format(member=name or "this node")
+
+    def replaces(self, other: Problem) -> bool:
+        """Return whether the other problem is part of this one, or a milder form of it."""
+        return other.check.name in self.check.replaces and other.peer in {"", self.peer}
 
 
 def after(multiple: float) -> Callable[[Thresholds], float]:
@@ -187,6 +227,19 @@ def seconds(number: float) -> Callable[[Thresholds], float]:
     return lambda _: number
 
 
+def in_words(seconds: float) -> str:
+    """Return a duration in its largest unit."""
+    for unit, length in (("days", 86_400), ("hours", 3_600), ("minutes", 60)):
+        if seconds >= 2 * length:
+            return f"{seconds / length:.0f} {unit}"
+    return "a minute"
+
+
+def recovery_time(thresholds: Thresholds) -> float:
+    """Return the seconds from the first answer of a member that was offline until it is online."""
+    return thresholds.rise_span + thresholds.suspect_after
+
+
 def problems(check: Check, seen: Seen) -> Iterable[Problem]:
     """Yield a problem for each member, or for the cluster, for which the check is true."""
     for found in check.condition(seen):
@@ -194,4 +247,6 @@ def problems(check: Check, seen: Seen) -> Iterable[Problem]:
         summary = found.summary or check.summary.format(member=seen.name(peer))
         since = seen.now if found.since is None else found.since
         wait = check.raise_after(seen.state.thresholds) if found.raise_after is None else found.raise_after
-        yield Problem(check, since, wait, summary, peer, found.progress)
+        yield Problem(
+            check, since, wait, summary, peer, found.progress, abandoned=found.abandoned, hold=found.hold
+        )

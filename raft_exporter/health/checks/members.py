@@ -6,10 +6,29 @@ from collections.abc import Collection, Iterator
 from typing import Final
 
 from raft_exporter.cluster.evidence import EXPIRES_SOON, Role
-from raft_exporter.cluster.states import REASONS, State
-from raft_exporter.health.checks.check import NO_WRITES, Check, Found, Seen, Severity, Subject, after, seconds
-from raft_exporter.health.checks.needs import COMMIT_TIMES, COMMITS, EXPECTED_VOTERS, LOGS, MAIN_LOOPS
-from raft_exporter.health.trends import has_answered
+from raft_exporter.cluster.states import REASONS, Reason, State
+from raft_exporter.health.checks.check import (
+    NO_WRITES,
+    Check,
+    Found,
+    Seen,
+    Severity,
+    Subject,
+    after,
+    in_words,
+    recovery_time,
+    seconds,
+)
+from raft_exporter.health.checks.needs import (
+    CERTIFICATES,
+    COMMIT_TIMES,
+    COMMITS,
+    EXPECTED_VOTERS,
+    LOGS,
+    MAIN_LOOPS,
+    TERMS,
+)
+from raft_exporter.health.logs import CATCH_UP_TIME, has_answered
 
 _W: Final = Severity.WARNING
 
@@ -29,8 +48,18 @@ def _in_state(seen: Seen, states: Collection[State]) -> Iterator[Found]:
     for peer, member in seen.failing.items():
         detected = member.detected
         if detected.state in states:
-            summary = f"{seen.name(peer)} is {detected.state}: {REASONS[detected.reason]}."
-            yield Found(summary, peer, detected.since)
+            why = "it is sealed" if seen.state.is_sealed(peer, seen.now) else REASONS[detected.reason]
+            summary = f"{seen.name(peer)} is {detected.state}: {why}."
+            if detected.reason is Reason.MAIN_LOOP_SILENT:
+                summary += _snapshot(seen, peer)
+            hold = recovery_time(seen.state.thresholds) if detected.state is State.RECOVERING else 0.0
+            yield Found(summary, peer, detected.since, abandoned=member.abandoned, hold=hold)
+
+
+def _snapshot(seen: Seen, peer: str) -> str:
+    """Return a sentence for a member that stores no entries, if it has not caught up since it returned."""
+    installs = seen.trends.log.may_install_snapshot(peer)
+    return " It has not caught up since it started, so it probably installs a snapshot." if installs else ""
 
 
 PEER_OFFLINE: Final = Check(
@@ -39,12 +68,16 @@ PEER_OFFLINE: Final = Check(
     _W,
     lambda thresholds: thresholds.join_grace,
     "{member} is offline.",
+    "{member} was offline.",
     "Start or restart the node on {member}, and unseal it if it is sealed. If its host does not answer, "
     "check the host first.",
     lambda seen: _in_state(seen, {State.OFFLINE, State.RECOVERING}),
     Subject.MEMBER,
     evident=True,
     keep_minutes=2,
+    abandoned_action="The cluster was recovered without {member}, so it must never run with its old data. "
+    "Add a server with an empty data directory instead.",
+    replaces=("peer_stalled", "peer_unreachable", "replication_stalled", "follower_lagging"),
 )
 PEER_STALLED: Final = Check(
     "peer_stalled",
@@ -52,11 +85,14 @@ PEER_STALLED: Final = Check(
     _W,
     after(10),
     "{member} runs, but its Raft main loop does not answer.",
-    "Check the disk of {member} and its log, then restart the node.",
+    "{member} ran, but its Raft main loop did not answer.",
+    "Read the log of {member}. If it installs a snapshot, wait: a restart begins that anew. Otherwise, check "
+    "its disk, then restart the node.",
     lambda seen: (each for each in _in_state(seen, {State.STALLED}) if each.peer != seen.leader.id),
     Subject.MEMBER,
     evident=True,
     needs=(MAIN_LOOPS,),
+    replaces=("replication_stalled", "follower_lagging"),
 )
 
 
@@ -66,7 +102,8 @@ def _replication_stalled(seen: Seen) -> Iterator[Found]:
         exceeded_at = seen.trends.log.exceeded_at(member.last_log_index, seen.now)
         since = max(exceeded_at, member.log_changed_at, member.returned_at)
         if member.log_at - since >= _WITHOUT_ENTRIES and has_answered(seen.state, peer, seen.now):
-            yield Found(peer=peer, since=since)
+            summary = REPLICATION_STALLED.summary.format(member=seen.name(peer))
+            yield Found(summary + _snapshot(seen, peer), peer, since)
 
 
 REPLICATION_STALLED: Final = Check(
@@ -75,9 +112,12 @@ REPLICATION_STALLED: Final = Check(
     _W,
     seconds(_WITHOUT_ENTRIES),
     "{member} answers, but receives no log entries.",
-    "Check free disk space and the log of {member}. If its disk works, transfer the leadership.",
+    "{member} answered, but received no log entries.",
+    "Read the log of {member}. If it installs a snapshot, wait. Otherwise, check its free disk space, and if "
+    "its disk works, transfer the leadership.",
     _replication_stalled,
     Subject.MEMBER,
+    replaces=("follower_lagging",),
     needs=(LOGS,),
 )
 
@@ -97,6 +137,7 @@ COMMIT_STALLED: Final = Check(
     _W,
     after(60),
     "The leader appends entries but commits none.",
+    "The leader appended entries but committed none.",
     "Check whether a majority of the voters is online, and whether their disks are slow.",
     _commit_stalled,
     effect=NO_WRITES,
@@ -117,6 +158,7 @@ COMMIT_SLOW: Final = Check(
     _W,
     seconds(60),
     "Commits take much longer than usual.",
+    "Commits took much longer than usual.",
     "Check the disks and the network of the leader and its followers.",
     _commit_slow,
     one_sidecar=True,
@@ -139,6 +181,7 @@ VOTERS_MISSING: Final = Check(
     _W,
     after(60),
     "The cluster has fewer voters than expected.",
+    "The cluster had fewer voters than expected.",
     "Add the missing voters. If a member stays a non-voter, find out why it is not promoted.",
     _voters_missing,
     needs=(EXPECTED_VOTERS,),
@@ -157,6 +200,7 @@ PEER_FLAPPING: Final = Check(
     _W,
     seconds(0),
     "{member} goes offline again and again.",
+    "{member} went offline again and again.",
     "Look in the log of {member} for the reason of its restarts.",
     _flapping,
     Subject.MEMBER,
@@ -168,6 +212,7 @@ PEER_UNREACHABLE: Final = Check(
     _W,
     after(5.5),
     "{member} is unreachable from another node, but not from all.",
+    "{member} was unreachable from another node, but not from all.",
     "Find the broken connection with raft-exporter status --details. Then check network and firewalls.",
     lambda seen: _in_state(seen, {State.ASYMMETRIC}),
     Subject.MEMBER,
@@ -180,8 +225,16 @@ def _follower_lagging(seen: Seen) -> Iterator[Found]:
     state = seen.state
     if state.role(seen.now) is not Role.LEADER:
         return
-    for peer, behind in seen.trends.log.lagging(seen.now):
-        if behind > _BEHIND and peer not in seen.without_entries:
+    lagging = dict(seen.trends.log.lagging(seen.now))
+    for peer, member in state.members.items():
+        behind, tried = lagging.get(peer, 0.0), seen.trends.log.catches_up_for(peer, seen.now)
+        if peer in seen.without_entries or member.detected.state is not State.ONLINE:
+            continue
+        if member.detected.reason is Reason.INSTALLING_SNAPSHOT and tried > CATCH_UP_TIME:
+            yield Found(
+                f"{seen.name(peer)} installs a snapshot, and has not caught up for {tried:.0f} s.", peer
+            )
+        elif behind > _BEHIND:
             yield Found(f"{seen.name(peer)} is {behind:.0f} s behind the log of the leader.", peer)
 
 
@@ -191,7 +244,8 @@ FOLLOWER_LAGGING: Final = Check(
     _W,
     seconds(15),
     "{member} lags behind the leader and does not catch up.",
-    "Check disk, CPU and network of {member}.",
+    "{member} lagged behind the leader and did not catch up.",
+    "Check disk, CPU and network of {member}. If it installs a snapshot, do not restart it.",
     _follower_lagging,
     Subject.MEMBER,
     one_sidecar=True,
@@ -214,15 +268,17 @@ TERM_TOO_HIGH: Final = Check(
     _W,
     after(30),
     "The term of {member} is higher than the leader's.",
+    "The term of {member} was higher than the leader's.",
     "Check the network of {member}: it starts elections that it can't win.",
     _term_too_high,
     Subject.MEMBER,
+    needs=(TERMS,),
 )
 
 
 def _leader_unstable(seen: Seen) -> Iterator[Found]:
     changes = seen.trends.leader_changes
-    if changes > len(seen.state.members.voters) > 0:
+    if changes > seen.trends.most_voters > 0:  # a rolling restart can change the leader once for each voter
         yield Found(f"The leader changed {changes} times in the last 15 minutes.")
 
 
@@ -232,6 +288,7 @@ LEADER_UNSTABLE: Final = Check(
     _W,
     seconds(0),
     "The leader changes again and again.",
+    "The leader changed again and again.",
     "Find the node that starts the elections, then check CPU, disk and network of the last leader.",
     _leader_unstable,
 )
@@ -240,8 +297,9 @@ LEADER_UNSTABLE: Final = Check(
 def _certificate_expiring(seen: Seen) -> Iterator[Found]:
     for peer, member in seen.state.members.items():
         if member.certificate_end is not None and member.certificate_end - seen.now < EXPIRES_SOON:
-            days = (member.certificate_end - seen.now) / 86400
-            yield Found(f"The certificate of {seen.name(peer)} expires in {days:.0f} days.", peer)
+            left = member.certificate_end - seen.now
+            when = f"expires in {in_words(left)}" if left > 0 else "has expired"
+            yield Found(f"The certificate of {seen.name(peer)} {when}.", peer)
 
 
 CERTIFICATE_EXPIRING: Final = Check(
@@ -250,7 +308,9 @@ CERTIFICATE_EXPIRING: Final = Check(
     _W,
     seconds(60),
     "The certificate of {member} expires soon.",
+    "The certificate of {member} was about to expire.",
     "Renew the certificate of {member}. Without a valid one, the other members reject its connections.",
     _certificate_expiring,
     Subject.MEMBER,
+    needs=(CERTIFICATES,),
 )

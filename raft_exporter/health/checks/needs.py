@@ -37,6 +37,21 @@ def _timers(seen: Seen) -> bool:
     return heard or not _leads(seen)
 
 
+def _terms(seen: Seen) -> bool:
+    status = seen.state.node.status
+    return (
+        status is not None
+        and status.term is not None
+        and all(each.term is not None for each in _healthy(seen))
+    )
+
+
+def _certificates(seen: Seen) -> bool:
+    """Return whether each port answers Raft probes: it has no certificate, or the probe sees it."""
+    evidence = (each.evidence for each in seen.state.members.values())
+    return all(seen.now - max(each.opaque_at, each.process_at) >= _RECENT for each in evidence)
+
+
 MAIN_LOOPS: Final = Need(
     "main_loop",
     "whether the main loop of each member works",
@@ -47,7 +62,7 @@ MAIN_LOOPS: Final = Need(
 LOGS: Final = Need(
     "log",
     "which log entries each member has",
-    "give the sidecar a token that can read the state of autopilot",
+    "give each sidecar a token for the API of its node, and let the sidecars reach each other",
     lambda seen: all(seen.now - each.log_at < _RECENT for each in _healthy(seen)),
     without_api=_PROBE_ALL,
 )
@@ -67,6 +82,24 @@ REQUESTS: Final = Need(
     "give the sidecar a token for the API of the node",
     lambda seen: seen.state.node.requested_at > NEVER or not _leads(seen),
     without_api="add the status endpoint of the service (node.api.kind: json)",
+)
+TERMS: Final = Need(
+    "terms",
+    "the term of each member",
+    "give each sidecar a token for the API of its node, or use its observer",
+    _terms,
+)
+SNAPSHOTS: Final = Need(
+    "snapshots",
+    "when the node takes snapshots",
+    "give the sidecar a token for the API of the node, or use its observer",
+    lambda seen: seen.state.node.status is not None and seen.state.node.status.snapshot_index is not None,
+)
+CERTIFICATES: Final = Need(
+    "certificates",
+    "when the certificates of the Raft ports expire",
+    "set probe.tls, which needs the key of a server (docs/security.md), or monitor them in another way",
+    _certificates,
 )
 DISK: Final = Need(
     "disk",

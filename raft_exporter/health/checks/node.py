@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from typing import Final
 
 from raft_exporter.cluster.states import DOWN, Reason, State
-from raft_exporter.health.checks.check import Check, Found, Seen, Severity, Subject, after, seconds
-from raft_exporter.health.checks.needs import DISK
+from raft_exporter.health.checks.check import Check, Found, Seen, Severity, Subject, after, in_words, seconds
+from raft_exporter.health.checks.needs import DISK, SNAPSHOTS
 
 _W: Final = Severity.WARNING
 
@@ -21,19 +21,24 @@ NODE_ISOLATED: Final = Check(
     _W,
     after(10),
     "{member} does not reach a majority of the voters.",
+    "{member} did not reach a majority of the voters.",
     "Check the network of its host. Or check whether the other voters are down.",
-    lambda seen: [Found()] if seen.state.isolated else [],
+    lambda seen: [Found()] if seen.state.isolated and seen.state.current_members is None else [],
     Subject.NODE,
     evident=True,
 )
+
+
 NODE_REMOVED: Final = Check(
     "node_removed",
     "RaftNotInConfiguration",
     _W,
     after(60),
     "{member} runs, but it is not a member of the cluster.",
-    "Check the list of members on another server. Then let {member} join the cluster again, or stop it.",
-    lambda seen: [Found()] if seen.status and seen.state.configuration and seen.state.own is None else [],
+    "{member} ran, but it was not a member of the cluster.",
+    "Check the list of members on another server. Then stop {member}, or let it join the cluster again with "
+    "an empty data directory.",
+    lambda seen: [Found()] if seen.status and seen.state.is_member is False else [],
     Subject.NODE,
     evident=True,
 )
@@ -68,6 +73,7 @@ ADDRESS_CHANGED: Final = Check(
     _W,
     after(15),
     "{member} has another address than in the Raft configuration.",
+    "{member} had another address than in the Raft configuration.",
     "Give {member} its old address, or add it to the cluster again with the new one.",
     _address_changed,
     Subject.NODE,
@@ -90,9 +96,11 @@ LOG_GROWING: Final = Check(
     _W,
     seconds(600),
     "{member} takes no snapshots, and its log grows.",
+    "{member} took no snapshots, and its log grew.",
     "Look for failed snapshots in the log of {member}, and check its free disk space.",
     _log_growing,
     Subject.NODE,
+    needs=(SNAPSHOTS,),
 )
 DISK_FULL: Final = Check(
     "disk_full",
@@ -100,11 +108,13 @@ DISK_FULL: Final = Check(
     _W,
     seconds(5),
     "The disk of {member} is full.",
+    "The disk of {member} was full.",
     "Free disk space on the host of {member}, then check in its log that the node stores entries again.",
     lambda seen: [Found()] if seen.disk_is_full else [],
     Subject.NODE,
     evident=True,
     needs=(DISK,),
+    replaces=("disk_full_soon",),
 )
 DISK_FULL_SOON: Final = Check(
     "disk_full_soon",
@@ -112,8 +122,9 @@ DISK_FULL_SOON: Final = Check(
     _W,
     seconds(60),
     "The disk of {member} will soon be full.",
+    "The disk of {member} would soon be full.",
     "Free disk space on the host of {member}. A node stops when its disk is full.",
-    lambda seen: [Found(seen.trends.disk)] if seen.trends.disk and not seen.disk_is_full else [],
+    lambda seen: [Found(seen.trends.disk)] if seen.trends.disk else [],
     Subject.NODE,
     needs=(DISK,),
 )
@@ -125,7 +136,8 @@ def _down_sources(seen: Seen) -> list[str]:
 
 def _source_down(seen: Seen) -> Iterator[Found]:
     own, down = seen.state.own, _down_sources(seen)
-    if down and not (own is not None and own.detected.state in DOWN):  # then its sources are, too
+    is_gone = seen.state.current_members is not None or (own is not None and own.detected.state in DOWN)
+    if down and not is_gone:  # then its sources are, too
         why = f": {seen.sidecar.node_error}" if seen.sidecar.node_error else ""
         yield Found(f"The sidecar is not connected to its source {', '.join(down)}{why}.")
 
@@ -136,6 +148,7 @@ SOURCE_DOWN: Final = Check(
     _W,
     seconds(60),
     "The sidecar of {member} is not connected to one of its sources.",
+    "The sidecar of {member} was not connected to one of its sources.",
     "Run raft-exporter doctor on the host of {member}.",
     _source_down,
     Subject.NODE,
@@ -146,7 +159,9 @@ TOKEN_REFUSED: Final = Check(
     _W,
     seconds(60),
     "The API of {member} refuses the token of its sidecar.",
-    "Create a new token, and write it to the file of the sidecar (node.api.token_file).",
+    "The API of {member} refused the token of its sidecar.",
+    "Write a new token to the file of the sidecar (node.api.token_file), or correct its login "
+    "(node.api.login).",
     lambda seen: [Found(seen.sidecar.refused_token)] if seen.sidecar.refused_token else [],
     Subject.NODE,
 )
@@ -155,15 +170,8 @@ TOKEN_REFUSED: Final = Check(
 def _token_expiring(seen: Seen) -> Iterator[Found]:
     left = seen.sidecar.token_ends_in
     if left is not None:
-        yield Found(f"The token of the sidecar ends in {_whole(left)}, and can't be renewed.")
-
-
-def _whole(seconds: float) -> str:
-    """Return a duration in its largest unit."""
-    for unit, length in (("days", 86_400), ("hours", 3_600), ("minutes", 60)):
-        if seconds >= 2 * length:
-            return f"{seconds / length:.0f} {unit}"
-    return "a minute"
+        when = f"ends in {in_words(left)}" if left > 0 else "has ended"
+        yield Found(f"The token of the sidecar {when}, and can't be renewed.")
 
 
 TOKEN_EXPIRING: Final = Check(
@@ -172,6 +180,7 @@ TOKEN_EXPIRING: Final = Check(
     _W,
     seconds(60),
     "The token of the sidecar of {member} ends soon, and can't be renewed.",
+    "The token of the sidecar of {member} was about to end, and could not be renewed.",
     "Create a new token, and write it to the file of the sidecar (node.api.token_file).",
     _token_expiring,
     Subject.NODE,
@@ -179,7 +188,7 @@ TOKEN_EXPIRING: Final = Check(
 
 
 def _state_unknown(seen: Seen) -> Iterator[Found]:
-    if _down_sources(seen):
+    if _down_sources(seen) or seen.state.current_members is not None:
         return  # this is the cause
     if not seen.state.knows_members:
         yield Found("The sidecar does not know the members of the cluster.")
@@ -203,6 +212,7 @@ STATE_UNKNOWN: Final = Check(
     _W,
     seconds(60),
     "The sidecar of {member} can't tell the state of all members.",
+    "The sidecar of {member} could not tell the state of all members.",
     "Run raft-exporter doctor on the host of {member}. It names the missing or wrong setting.",
     _state_unknown,
     Subject.NODE,
@@ -213,6 +223,7 @@ OBSERVATIONS_DROPPED: Final = Check(
     _W,
     seconds(300),
     "The observer of {member} drops observations.",
+    "The observer of {member} dropped observations.",
     "Give the sidecar of {member} more CPU time.",
     lambda seen: [Found()] if seen.trends.dropped else [],
     Subject.NODE,
@@ -222,6 +233,7 @@ RELOAD_FAILED: Final = Check(
     "RaftExporterReloadFailed",
     _W,
     seconds(0),
+    "The sidecar of {member} could not load its new configuration.",
     "The sidecar of {member} could not load its new configuration.",
     "Run raft-exporter check-config on the host of {member}, and correct the errors.",
     lambda seen: [Found()] if seen.sidecar.reload_failed else [],
@@ -233,6 +245,7 @@ STORE_FAILING: Final = Check(
     _W,
     seconds(0),
     "The sidecar of {member} can't read or write its database.",
+    "The sidecar of {member} could not read or write its database.",
     "Check free disk space and permissions of the database of the sidecar.",
     lambda seen: [Found()] if seen.trends.store_errors else [],
     Subject.NODE,
@@ -243,6 +256,7 @@ TEST_ALERT: Final = Check(
     Severity.CRITICAL,
     seconds(0),
     "This is a test. Nothing is wrong.",
+    "This was a test. Nothing was wrong.",
     "Do nothing. Someone on the host of {member} ran raft-exporter test-alert.",
     lambda seen: [Found()] if seen.sidecar.test_alert else [],
     Subject.NODE,

@@ -17,8 +17,6 @@ from raft_exporter.config.schema import Kind, NodeConfig
 from raft_exporter.config.types import parse_address, same_host_key
 from raft_exporter.health.checks import needs
 from raft_exporter.health.checks.check import Need
-from raft_exporter.health.checks.members import TERM_TOO_HIGH
-from raft_exporter.health.checks.node import LOG_GROWING
 from raft_exporter.runtime.errors import ConfigError, NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.this_host import is_this_host
@@ -51,7 +49,14 @@ class Condition(StrEnum):
     TELEMETRY = "telemetry"
     DATA_DIR = "`--data-dir`"
     EXPECTED_VOTERS = "`cluster.expected_voters`"
+    PROBE_TLS = "`probe.tls`"
     NEVER = "no"
+
+
+class OptionalHint(str):
+    """A hint about an endpoint that no health check needs. Without it, nothing fails."""
+
+    __slots__ = ()
 
 
 class Adapter(ABC):
@@ -102,12 +107,12 @@ class Adapter(ABC):
         needs.REQUESTS: Condition.ALWAYS,
         needs.DISK: Condition.TOKEN,
         needs.EXPECTED_VOTERS: Condition.EXPECTED_VOTERS,
+        needs.TERMS: Condition.TOKEN,
+        needs.SNAPSHOTS: Condition.TOKEN,
+        needs.CERTIFICATES: Condition.PROBE_TLS,
     }
     """When the sidecar sees what the health checks need. docs/systems.md has the table."""
-    exceptions: ClassVar[dict[str, Condition]] = {
-        TERM_TOO_HIGH.name: Condition.TOKEN,
-        LOG_GROWING.name: Condition.TOKEN,
-    }
+    exceptions: ClassVar[dict[str, Condition]] = {}
     """The health checks that work under another condition than their needs, by name."""
 
     metrics_path: ClassVar[str] = ""
@@ -123,6 +128,9 @@ class Adapter(ABC):
         "peers.json, and let your service pass it to raft.ReadConfigJSON and raft.RecoverCluster"
     )
     """The file from which a node reads the new members when it starts, to recover from a lost quorum."""
+    id_file: ClassVar[str] = ""
+    """The file with the id of a server, if its API names servers by their addresses without a token."""
+    non_voter_setting: ClassVar[str] = "the setting that lets it join without a vote"
     unseal: ClassVar[str] = ""
     """What a node needs after each start."""
 
@@ -133,6 +141,8 @@ class Adapter(ABC):
         """A sentence that names the system if it refuses the token as invalid or expired, else empty."""
         self.data_dir = ""
         """The data directory that the node reports. It can be on another host, or in another container."""
+        self.server_dir = ""
+        """The directory with the folder ``raft``, as the node reports it."""
         self._node = node
         self._heartbeat_timeout = node.heartbeat_timeout or self.default_heartbeat_timeout
         self._turns = Turns()
@@ -172,6 +182,13 @@ class Adapter(ABC):
         if answer.status == 403 or (answer.status == 500 and b"token" in answer.body[:1024]):
             return f"{' or '.join(self.names)} refuses the token of the sidecar (node.api.token_file)."
         return "" if answer.status == 200 else None
+
+    @classmethod
+    def unreported(cls) -> frozenset[str]:
+        """Return the names of the needs that no setting meets on this system."""
+        return frozenset(
+            need.name for need, condition in cls.delivers.items() if condition is Condition.NEVER
+        )
 
     @classmethod
     def environment_token(cls) -> Secret | None:

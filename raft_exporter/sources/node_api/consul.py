@@ -61,6 +61,8 @@ class ConsulAdapter(Agent):
     auth_header = "X-Consul-Token"
     configuration_permission = "operator:read"
     peers_file = "raft/peers.json in its data_dir"
+    id_file = "the file node-id in its data_dir"
+    non_voter_setting = "read_replica from its configuration"
 
     @staticmethod
     def recognizes(answer: object) -> bool:
@@ -78,5 +80,6 @@ class ConsulAdapter(Agent):
             found.stats.consul.leader_addr,
             found.stats.raft,
             parse_heartbeat_timeout(SELF, found.debug_config.consul_raft_heartbeat_timeout),
-            found.debug_config.data_dir,
+            data_dir=found.debug_config.data_dir,
+            server_dir=found.debug_config.data_dir,
         )

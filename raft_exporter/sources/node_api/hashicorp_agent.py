@@ -32,6 +32,7 @@ from raft_exporter.sources.node_api.adapter import (
     NO_CONFIG,
     OPTIONAL_SHARE,
     Adapter,
+    OptionalHint,
     address_of,
     configuration,
     id_at,
@@ -65,6 +66,9 @@ class OwnServer(Struct, frozen=True):
     stats: RaftStats
     heartbeat_timeout: float | None = None
     data_dir: str = ""
+    server_dir: str = ""
+    name: str = ""
+    """Its name, if the names of all servers need more permissions than the example has."""
 
 
 class _Member(
@@ -96,7 +100,7 @@ class Agent(Adapter):
     """
 
     whoami_path = "/v1/acl/token/self?stale=true"
-    raft_port_hint = "if the port uses TLS, set probe.tls with the server's own certificate"
+    raft_port_hint = "if the port uses TLS, let the sidecars reach each other: each reports its own server"
     configuration_permission: ClassVar[str]
     """The permission to read the Raft configuration."""
 
@@ -170,7 +174,7 @@ class Agent(Adapter):
             return None
         self.hints.pop(SELF, None)
         self.refused_token = ""
-        self.data_dir = own.data_dir
+        self.data_dir, self.server_dir = own.data_dir, own.server_dir
         return own
 
     async def _leader_address(self, api: Api) -> str:
@@ -181,7 +185,11 @@ class Agent(Adapter):
         printed = None if own is None else own.stats.configuration()
         new = [] if printed is None else [each.id for each in printed.servers if each.id not in self._names]
         self._names |= dict.fromkeys(new, "")
+        if own is not None and own.name and own.id in self._names:
+            self._names[own.id] = self._names[own.id] or own.name
         named = await self._ask_configuration(api) if printed is None or due or new else None
+        if printed is not None and own is not None and own.name and CONFIGURATION in self._refused:
+            self.hints[CONFIGURATION] = OptionalHint(self.hints[CONFIGURATION])  # each sidecar reports a name
         if named is not None:
             self._names |= {each.id: each.name or self._names.get(each.id, "") for each in named.servers}
         if found := printed or named:

@@ -103,4 +103,5 @@ class Intervals:
             return []
         age = now - self._ended_at
         works = self._main_loop.at == self._ended_at
-        return [*([MainLoopWorked(age, within=_SECONDS)] if works else []), TelemetryHeard(age)]
+        worked = MainLoopWorked(age, within=_SECONDS, installs_snapshot=self._main_loop.installs_snapshot)
+        return [*([worked] if works else []), TelemetryHeard(age)]

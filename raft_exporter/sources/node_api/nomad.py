@@ -20,6 +20,7 @@ class _Tags(Struct, frozen=True):
 
 
 class _Member(Struct, frozen=True, rename="pascal"):
+    name: Address = ""
     tags: _Tags | None = None
 
 
@@ -35,6 +36,7 @@ class _Stats(Struct, frozen=True):
 
 class _Server(Struct, frozen=True, rename="pascal"):
     raft_multiplier: Annotated[int, Meta(ge=0, le=10)] | None = None
+    data_dir: str = ""
 
 
 class _Config(Struct, frozen=True, rename="pascal"):
@@ -67,7 +69,9 @@ class NomadAdapter(Agent):
     metrics_permission = "Nomad needs no token here: check the proxy in front of it"
     auth_header = "X-Nomad-Token"
     configuration_permission = "a management token"
-    peers_file = "server/raft/peers.json in its data_dir"
+    peers_file = "server/raft/peers.json in its data_dir (raft/peers.json in server.data_dir, if that is set)"
+    id_file = "the file server/node-id in its data_dir (node-id in server.data_dir, if that is set)"
+    non_voter_setting = "non_voting_server from its configuration"
 
     @staticmethod
     def recognizes(answer: object) -> bool:
@@ -84,4 +88,13 @@ class NomadAdapter(Agent):
         own_id = None if found.member.tags is None else found.member.tags.id
         # Without a configured raft_multiplier, or with 0, Nomad uses 1.
         heartbeat_timeout = 1.0 * (found.config.server.raft_multiplier or 1)
-        return OwnServer(own_id, nomad.leader_addr, raft, heartbeat_timeout, found.config.data_dir)
+        data_dir, own_dir = found.config.data_dir, found.config.server.data_dir
+        return OwnServer(
+            own_id,
+            nomad.leader_addr,
+            raft,
+            heartbeat_timeout,
+            data_dir=own_dir or data_dir,
+            server_dir=own_dir or (data_dir and f"{data_dir}/server"),
+            name=found.member.name,
+        )

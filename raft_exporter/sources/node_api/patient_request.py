@@ -8,6 +8,7 @@ from typing import Final
 
 from raft_exporter.cluster.evidence import RequestServed
 from raft_exporter.runtime.errors import NodeError
+from raft_exporter.runtime.tasks import start_once
 from raft_exporter.sources.node_api.client import Answer, Api
 
 PATIENT: Final = "patient request"
@@ -28,7 +29,9 @@ class PatientRequest:
         self._path = path
         self._sent: asyncio.Task[Answer] | None = None
         self._served: bool | None = None
-        """Whether the last answer was a success. None if it proves nothing, such as a refused token."""
+        """Whether the server answered the last request. None if that is unknown, as with a closed port."""
+        self._sent_at = 0.0
+        self._unread: tuple[Answer, float] | None = None
         self._waiting = 0.0
         """The time since the first request that was not served, at the time ``_counted_at``."""
         self._counted_at = 0.0
@@ -36,12 +39,14 @@ class PatientRequest:
     async def get(self, api: Api, now: float) -> Answer:
         """Return the answer to a request of the turn at ``now``. NodeError if the request fails.
 
-        The caller limits the time. The request goes on after that.
+        The caller limits the time. The request goes on after that, and :meth:`late` has its answer.
         """
         self._count(now)
         while self._sent is not None:  # it is of an earlier turn, so its answer can be old
             await asyncio.wait({self._sent})
-        return await asyncio.shield(self.send(api, now))
+        answer = await asyncio.shield(self.send(api, now))
+        self._unread = None
+        return answer
 
     def send(self, api: Api, now: float) -> asyncio.Task[Answer]:
         """Send the request, unless the last one is not answered yet. Return its task."""
@@ -51,9 +56,14 @@ class PatientRequest:
                 self._waiting = 0.0
             api = copy.copy(api)
             api.timeout = _PATIENCE
-            self._sent = asyncio.create_task(api.get(self._path), name=PATIENT)
+            self._sent, self._sent_at = start_once(PATIENT, api.get(self._path)), now
             self._sent.add_done_callback(self._done)
         return self._sent
+
+    def late(self, now: float) -> tuple[Answer, float] | None:
+        """Return once the last answer that came too late for its turn, and the seconds since its request."""
+        unread, self._unread = self._unread, None
+        return None if unread is None else (unread[0], now - unread[1])
 
     def result(self, now: float) -> RequestServed | None:
         """Return whether the server answers at ``now``. None if that is unknown."""
@@ -72,7 +82,7 @@ class PatientRequest:
             return
         error = sent.exception()
         if error is None:
-            status = sent.result().status
-            self._served = True if status == 200 else False if status >= 500 else None
+            # The server also writes a request that it refuses to its audit log, before it answers.
+            self._served, self._unread = sent.result().status < 500, (sent.result(), self._sent_at)
         else:
             self._served = False if isinstance(error, NodeError) and error.reason == "timeout" else None

@@ -79,6 +79,7 @@ class RqliteAdapter(Adapter):
         FOLLOWER_LAGGING.name: Condition.TOKEN,
         APPLY_STALLED.name: Condition.NEVER,
     }
+    non_voter_setting = "the flag -raft-non-voter"
     peers_file = "raft/peers.json in its data directory"
 
     @staticmethod
@@ -106,7 +107,7 @@ class RqliteAdapter(Adapter):
             raise NodeError("permission", f"{error}; it needs a user with the permission 'status'") from None
         if store.raft is None:
             raise NodeError("status", f"{STATUS}: expected an open store, got one that is not open yet")
-        self.data_dir = store.dir
+        self.data_dir = self.server_dir = store.dir
         members, servers = None, list[Server]()
         if store.nodes is not None:
             servers = [

@@ -13,7 +13,7 @@ from msgspec import Struct
 from raft_exporter.cluster.evidence import Evidence, NodeStatus, RequestServed, Role, StatusLost
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.config.schema import ApiConfig, Kind, NodeConfig
-from raft_exporter.runtime.errors import NodeError
+from raft_exporter.runtime.errors import NodeError, SealedError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.node_api.adapter import Adapter
@@ -68,6 +68,7 @@ class NodeSource(Poller):
         self._slow: PatientRequest | None = None
         """Shows whether a leader whose answers are late answers at all. None while they are in time."""
         self._leads = False
+        self._sealed = False
         self.token: Secret | None = None
         """The token in use: of the login, the file or the environment."""
         self.keeper = TokenKeeper(config.api.login, self._connect, lambda: self.token)
@@ -87,11 +88,15 @@ class NodeSource(Poller):
         return self._timing().interval
 
     async def _request(self) -> None:
-        patience = self._timing().timeout
+        patience, self._sealed = self._timing().timeout, False
         try:
             async with asyncio.timeout(patience):
                 adapter = await self._adapter(patience)
                 evidence = await adapter.ask(await self._connect(patience, self.token))
+        except SealedError:
+            self._sealed = True
+            self._lost()
+            raise
         except (TimeoutError, NodeError) as error:
             if isinstance(error, NodeError) and error.reason != "timeout":
                 raise
@@ -133,4 +138,4 @@ class NodeSource(Poller):
             self._slow.send(await self._connect(patience, self.token), now)
 
     def _lost(self) -> None:
-        self._take(StatusLost())
+        self._take(StatusLost(sealed=self._sealed))

@@ -16,6 +16,7 @@ import asyncio
 import re
 from collections import Counter
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import Annotated, Final, TypeVar
 
@@ -35,15 +36,15 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.health.checks import needs
-from raft_exporter.health.checks.members import PEER_STALLED, TERM_TOO_HIGH
-from raft_exporter.health.checks.node import LOG_GROWING
-from raft_exporter.runtime.errors import NodeError
+from raft_exporter.health.checks.members import PEER_STALLED
+from raft_exporter.runtime.errors import NodeError, SealedError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.node_api.adapter import (
     NO_CONFIG,
     OPTIONAL_SHARE,
     Adapter,
     Condition,
+    OptionalHint,
     configuration,
     decode,
     read,
@@ -82,6 +83,10 @@ _MISSING: Final = 2 * _REPORT_INTERVAL
 
 A former leader whose disk is full answers heartbeats, but sends no reports.
 """
+
+_NO_ACTIVE: Final = "no_active_node"
+_LATE, _TOO_LATE = 3.0, 30.0
+"""Seconds after its request until which the answer of a busy server names the leader, and the members."""
 
 _Index = Annotated[int, Meta(ge=0, le=2**63 - 1)]
 _T = TypeVar("_T")
@@ -194,6 +199,7 @@ class VaultAdapter(Adapter):
     raft_port = 8201
     raft_port_hint = "the node is sealed or not started"
     peers_file = "raft/peers.json in the path of its Raft storage"
+    non_voter_setting = "retry_join_as_non_voter from its configuration"
     unseal = "Unseal them."
     auth_header = "X-Vault-Token"
     whoami_path = "/v1/sys/internal/ui/mounts"
@@ -205,19 +211,18 @@ class VaultAdapter(Adapter):
         needs.COMMITS: Condition.NEVER,
         needs.REQUESTS: Condition.TOKEN,
         needs.DISK: Condition.DATA_DIR,
+        needs.TERMS: Condition.NEVER,
+        needs.SNAPSHOTS: Condition.NEVER,
+        needs.CERTIFICATES: Condition.NEVER,
     }
-    # A standby of Vault refuses its metrics, whatever the token. No endpoint reports the terms and snapshots.
-    exceptions = Adapter.exceptions | {
-        PEER_STALLED.name: Condition.TELEMETRY,
-        TERM_TOO_HIGH.name: Condition.NEVER,
-        LOG_GROWING.name: Condition.NEVER,
-    }
+    # A standby of Vault refuses its metrics, whatever the token.
+    exceptions = Adapter.exceptions | {PEER_STALLED.name: Condition.TELEMETRY}
     metrics_path = METRICS
     metrics_setting = "set telemetry.prometheus_retention_time above 0 in the server's configuration"
     metrics_permission = (
         "the token needs read on sys/metrics, or the listener unauthenticated_metrics_access = true"
     )
-    metrics_redirect = (
+    metrics_redirect = OptionalHint(
         "a Vault standby needs unauthenticated_metrics_access = true in the telemetry block of its listener"
     )
 
@@ -229,6 +234,9 @@ class VaultAdapter(Adapter):
         """The reason why an endpoint failed in this turn."""
         self._address = ""
         self._members = PatientRequest(CONFIGURATION)
+        self._forwarded = PatientRequest(CONFIGURATION)
+        self._names_active = False
+        """Whether ``sys/leader`` has named another node. With ``redact_addresses``, it never does."""
         self._intervals = Intervals()
         self._logs_due = NEVER
         self._has_prometheus = True
@@ -267,25 +275,17 @@ class VaultAdapter(Adapter):
             self._intervals.ask(api, METRICS, began),
             self._ask_logs(api),
         )
-        # With another storage, there is no committed index. With Raft only as ha_storage, there are members.
-        has_index = leader is not None and leader.raft_committed_index > 0
-        self._has_raft = self._has_raft or has_index or servers is not None
-        if not self._has_raft and (await read(api, SEAL_STATUS, _SEAL_STATUS)).storage_type != "raft":
-            needs = "or, if only ha_storage is Raft, a token that can read the members"
-            raise NodeError("not_found", f"{SEAL_STATUS}: expected the storage_type 'raft', {needs}")
-        self._has_raft = True
-        if servers is None and health.replication_dr_mode == "secondary":
-            self.hints[CONFIGURATION] = (
-                "a DR secondary does not report its members, whatever the token: name them with --peer"
-            )
+        late, late_age = (None, 0.0) if servers is not None else self._late_servers(loop.time())
+        servers = servers or late
+        await self._check_storage(api, health, leader, servers)
         entered = None if metrics is None else self._entries.last(metrics.entered)
         metrics = metrics or Metrics()
         own_address = leader.address if leader is not None and leader.is_self else ""
         own = None if servers is None else self._own(servers, metrics.node_id, own_address, api.host)
         own_id = metrics.node_id if own is None else own.node_id
         self._address = (own_address if own is None else own.address) or self._address
-        named = None if servers is None else servers.leader
-        names_leader = servers is not None
+        names_leader = servers is not None and late_age < _LATE
+        named = servers.leader if servers is not None and names_leader else None
         if named is not None and health.performance_standby and named.node_id == own_id:
             # It can mark itself as leader. An ordinary standby does so only if it has just been elected.
             named, names_leader = None, False
@@ -299,7 +299,8 @@ class VaultAdapter(Adapter):
             names_leader
             or role is Role.CANDIDATE
             or (self._failed.get(CONFIGURATION) == "redirect" and health.replication_dr_mode != "secondary")
-            or (leader is not None and not leader.is_self and not leader.address)
+            or self._failed.get(CONFIGURATION) == _NO_ACTIVE
+            or self._names_no_active(leader, health)
             or health.ha_connection_healthy is False
         )
         status = NodeStatus(
@@ -328,6 +329,37 @@ class VaultAdapter(Adapter):
         is_current = logs is not None and named is not None and logs.leader == named.node_id
         known = _member_logs(logs, loop.time() - began) if logs is not None and is_current else []
         return [*news, *main_loop, *known, *([] if served is None else [served]), status]
+
+    async def _check_storage(
+        self, api: Api, health: _Health, leader: _Leader | None, servers: _Servers | None
+    ) -> None:
+        """NodeError if the node does not use Raft. Add a hint if it never reports its members."""
+        # With another storage, there is no committed index. With Raft only as ha_storage, there are members.
+        has_index = leader is not None and leader.raft_committed_index > 0
+        self._has_raft = self._has_raft or has_index or servers is not None
+        if not self._has_raft and (await read(api, SEAL_STATUS, _SEAL_STATUS)).storage_type != "raft":
+            needs = "or, if only ha_storage is Raft, a token that can read the members"
+            raise NodeError("not_found", f"{SEAL_STATUS}: expected the storage_type 'raft', {needs}")
+        self._has_raft = True
+        if servers is None and health.replication_dr_mode == "secondary":
+            self.hints[CONFIGURATION] = (
+                "a DR secondary does not report its members, whatever the token: name them with --peer"
+            )
+
+    def _names_no_active(self, leader: _Leader | None, health: _Health) -> bool:
+        """Return whether ``sys/leader`` proves that there is no active node."""
+        if leader is None or leader.is_self:
+            return False
+        self._names_active |= bool(leader.address)
+        return self._names_active and not leader.address and not health.ha_connection_healthy
+
+    def _late_servers(self, now: float) -> tuple[_Servers | None, float]:
+        """Return the members in an answer that came too late for its turn, and its age."""
+        for found in (self._members.late(now), self._forwarded.late(now)):
+            if found is not None and found[1] < _TOO_LATE:
+                with suppress(NodeError):
+                    return _servers(found[0]), found[1]
+        return None, 0.0
 
     async def _scrape(self, api: Api, *, is_full: bool) -> Metrics | None:
         """Request the metrics. Each request is in the audit log, so a disabled endpoint gets only a few."""
@@ -392,7 +424,7 @@ class VaultAdapter(Adapter):
         except NodeError as error:
             if error.reason != "redirect":
                 raise
-        return _servers(await forwarding.get(CONFIGURATION))
+        return _servers(await self._forwarded.get(forwarding, asyncio.get_running_loop().time()))
 
 
 async def _ask_health(api: Api) -> _Health:
@@ -410,7 +442,7 @@ async def _ask_health(api: Api) -> _Health:
     if health.removed_from_cluster:
         raise NodeError("sealed", "the node was removed from the cluster: it can't be unsealed")
     if health.sealed:
-        raise NodeError("sealed", "the node is sealed: its Raft does not run until it is unsealed")
+        raise SealedError
     return health
 
 
@@ -437,6 +469,8 @@ def _member_logs(found: _Autopilot, age: float) -> list[MemberLog]:
 
 def _servers(answer: Answer) -> _Servers:
     """Return the members in a response. NodeError if there are none."""
+    if answer.status == 500 and b"active cluster node not found" in answer.body[:1024]:
+        raise NodeError(_NO_ACTIVE, f"{CONFIGURATION}: the cluster has no active node")
     if answer.status != 200:
         reason = {403: "permission", 404: "not_found"}.get(answer.status, "status")
         raise NodeError(reason, f"{CONFIGURATION}: expected status 200, got {answer.status}")

@@ -8,6 +8,7 @@ import socket
 import struct
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import Any, Final, Generic, TypeAlias, TypeVar, cast
 
 from raft_exporter.cluster.evidence import Outcome
@@ -148,6 +149,19 @@ class Connection(ABC, asyncio.Protocol, Generic[R]):
             except WireError as error:
                 self._abort(error)
         return self._reply
+
+    def knock(self) -> None:
+        """End the input of the other side without a request. A process that runs then closes the connection.
+
+        :meth:`reply` raises WireError when it does. A frozen process leaves the connection open.
+        """
+        loop = asyncio.get_running_loop()
+        self._reply, self._asked_at = loop.create_future(), loop.time()
+        if self.closed.done():
+            self._fail(self._close_reason)
+        else:
+            with suppress(OSError):  # the other side has closed it already
+                self._transport.write_eof()
 
     async def reply(self, patience: float) -> R | None:
         """Return the result of :meth:`ask`, or None if it is still missing after ``patience`` seconds."""

@@ -29,8 +29,8 @@ Before that, the node may just be shutting down.
 _SILENT_PORT_INTERVAL: Final = 60.0
 """The time in seconds between two requests to a port that never answered one.
 
-Such a port may need TLS, and logs each request. Between the requests, the prober only opens and closes a
-connection, to see whether the port is open.
+Such a port may need TLS, and logs each request. Between the requests, the prober only opens a connection and
+ends its input, to see whether a process closes it.
 """
 
 
@@ -43,6 +43,7 @@ class Channel(Protocol[_R_co]):
     opened_at: float
 
     def ask(self) -> object: ...  # noqa: D102
+    def knock(self) -> None: ...  # noqa: D102
     async def reply(self, patience: float) -> _R_co | None: ...  # noqa: D102
     def host_silence(self) -> float | None: ...  # noqa: D102
     async def closes_before(self, due: float) -> bool: ...  # noqa: D102
@@ -114,12 +115,11 @@ class Prober(ABC, Generic[R]):
             connection = await self._connect()
             if connection is None:
                 return False
-            if self._is_silent_port():
-                await self._disconnect()
-                self._report(Outcome.BAD_ANSWER, host_age=0.0)
-                return False
-        self._asked_at = self.clock.now()
-        connection.ask()
+        if is_new and self._is_silent_port():
+            connection.knock()
+        else:
+            self._asked_at = self.clock.now()
+            connection.ask()
         try:
             while (result := await connection.reply(self.timing.timeout)) is None:
                 self._report(Outcome.TIMEOUT, host_age=connection.host_silence(), waiting=connection.waiting)
@@ -203,6 +203,7 @@ class Prober(ABC, Generic[R]):
         last_log_index: int | None = None,
         certificate_left: float | None = None,
         other_id: str = "",
+        answered_id: str = "",
     ) -> None:
         self._schedule.add(outcome, self.clock.now(), self.timing)
         if outcome is Outcome.OK:
@@ -220,5 +221,6 @@ class Prober(ABC, Generic[R]):
                 last_log_index=last_log_index,
                 certificate_left=certificate_left,
                 other_id=other_id,
+                answered_id=answered_id,
             )
         )

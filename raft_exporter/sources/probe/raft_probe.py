@@ -16,7 +16,7 @@ from typing import Final, Self
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import EXPIRES_SOON, Outcome, ProbeKind, ProbeResult
-from raft_exporter.config.types import parse_address, shown
+from raft_exporter.config.types import is_text, parse_address, shown
 from raft_exporter.runtime.errors import ConfigError, TlsError, WireError
 from raft_exporter.runtime.logs import event
 from raft_exporter.sources.probe.connection import Connection, connect
@@ -29,6 +29,7 @@ from raft_exporter.sources.tls import TlsLayer
 _log = logging.getLogger(__name__)
 
 
+_MAX_ID: Final = 256
 _RENEWED_WITHIN: Final = 3600.0
 """Seconds after which a connection is replaced if the certificate expires soon: there may be a new one."""
 
@@ -163,6 +164,7 @@ class RaftProber(Prober[Reply]):
             term=answer.term,
             last_log_index=answer.last_log_index,
             certificate_left=left,
+            answered_id=answer.id if self._any_id and is_text(answer.id, _MAX_ID) else "",
         )
         if left is not None and left < EXPIRES_SOON and time.monotonic() - self._opened_at > _RENEWED_WITHIN:
             await self._disconnect()

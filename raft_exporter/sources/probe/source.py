@@ -66,6 +66,8 @@ class ProbeSource:
         node = config.node
         if node.id is not None:
             self._take(NodeIdentity(id=node.id, address=node.raft or ""))
+        elif node.raft is not None and self._state.node.id is None:
+            self._take(NodeIdentity(id="", address=node.raft))
         self.apply(config)
         if (
             node.raft is not None

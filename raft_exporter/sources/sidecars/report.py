@@ -13,7 +13,15 @@ import msgspec
 from msgspec import Meta, Struct
 from msgspec.structs import astuple
 
-from raft_exporter.cluster.evidence import Configuration, Report, ReportedMember, Role, Server, Suffrage
+from raft_exporter.cluster.evidence import (
+    Configuration,
+    Report,
+    ReportedLog,
+    ReportedMember,
+    Role,
+    Server,
+    Suffrage,
+)
 from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS, MAX_TEXT, Override
 from raft_exporter.config.types import is_text
@@ -42,6 +50,13 @@ class _Version(Struct):
     version: int
 
 
+class _Log(Struct, rename={"age": "age_seconds"}):
+    # The fields are those of ReportedLog, in the same order.
+    index: _Count
+    age: _Age
+    term: _Count | None = None
+
+
 class _Node(Struct):
     id: _Id
     address: str = ""
@@ -52,6 +67,9 @@ class _Node(Struct):
     installing_snapshot: bool = False
     heartbeat_timeout_seconds: Annotated[float, Meta(gt=0, le=600)] | None = None
     leads: bool = False
+    has_leader: bool = False
+    sealed: bool = False
+    log: _Log | None = None
 
 
 class _Server(Struct, omit_defaults=True):
@@ -151,6 +169,9 @@ def encode(
             installing_snapshot=report.installing_snapshot,
             heartbeat_timeout_seconds=report.heartbeat_timeout,
             leads=report.leads,
+            has_leader=report.has_leader,
+            sealed=report.sealed,
+            log=None if report.log is None else _Log(*astuple(report.log)),
         ),
         configuration=_encode_configuration(report.configuration),
         members=members[:MAX_ENTRIES],
@@ -193,6 +214,9 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
             configuration=configuration,
             checks=tuple((each.check, each.peer) for each in document.checks),
             leads=node.leads,
+            has_leader=node.has_leader,
+            sealed=node.sealed,
+            log=None if node.log is None else ReportedLog(*astuple(node.log)),
             muted=tuple((each.id, each.seconds) for each in document.muted),
         ),
         overrides=tuple(each for each in overrides if each is not None),

@@ -180,7 +180,8 @@ class Telemetry:
             self._take(LeaderHeard(age=max(now - self._leader_at, 0.0), forgeable=self.forgeable))
         if self._main_loop.at > self._reported_main_loop_at:
             self._reported_main_loop_at = self._main_loop.at
-            self._take(MainLoopWorked(age=max(now - self._main_loop.at, 0.0), forgeable=self.forgeable))
+            age, snapshot = max(now - self._main_loop.at, 0.0), self._main_loop.installs_snapshot
+            self._take(MainLoopWorked(age, self.forgeable, installs_snapshot=snapshot))
         if is_new:
             self._reported_heard_at = self.heard_at
             self._take(TelemetryHeard(age=max(now - self.heard_at, 0.0)))

@@ -16,6 +16,8 @@ from raft_exporter.sources.telemetry.prometheus_parser import samples, suffix
 
 _BETWEEN: Final = 0.5
 """Less than the shortest time in seconds between two samples of the saturation, which is one second."""
+_SHORT_SNAPSHOT: Final = 2.0
+"""Seconds. The end of a snapshot shows only in the next sample of the saturation."""
 # The search is several times faster if the pattern begins with plain text.
 _STATSD: Final = re.compile(
     rb"raft\.(?<![^.\n]raft\.)(?:(thread\.main\.saturation[.:])|(leader\.lastContact[.:])"
@@ -49,6 +51,11 @@ class MainLoop:
         Old versions do not. There, the other metric stops when the leader steps down.
         """
         self._snapshot_at = NEVER
+
+    @property
+    def installs_snapshot(self) -> bool:
+        """Whether the latest proof is that it has been installing a snapshot for some time."""
+        return self._snapshot_at > NEVER and self.at - self._snapshot_at >= _SHORT_SNAPSHOT
 
     def add(self, signs: Signs, at: float) -> None:
         """Add the signs in telemetry that arrived ``at`` this time.

@@ -11,6 +11,7 @@ from rich.text import Text
 
 from raft_exporter.cluster.evidence import Suffrage
 from raft_exporter.cluster.states import REASONS, State
+from raft_exporter.health.assessment import QUORUM_IS_LOST
 from raft_exporter.views.cluster_view import ClusterView, MemberView
 from raft_exporter.views.terminal import COLOURS
 from raft_exporter.views.terminal.labels import labels
@@ -87,7 +88,9 @@ def if_they_fail(view: ClusterView, names: Mapping[str, str]) -> Iterator[Text]:
         if member.if_it_fails:
             answers.setdefault(member.if_it_fails, []).append(names[member.id])
     for answer, members in answers.items():
-        yield Text(f"If {' or '.join(members)} fails now: {answer}", "bold" if "lost" in answer else "")
+        yield Text(
+            f"If {' or '.join(members)} fails now: {answer}", "bold" if answer == QUORUM_IS_LOST else ""
+        )
 
 
 def member_notes(view: ClusterView, names: Mapping[str, str]) -> Iterator[Text]:
@@ -96,6 +99,8 @@ def member_notes(view: ClusterView, names: Mapping[str, str]) -> Iterator[Text]:
         name = names[member.id]
         if member.flapping:
             yield Text(f"{name} is flapping: it goes offline again and again", "bold yellow")
+        elif member.cause and member.judged_state is State.ONLINE:
+            yield Text(f"{name} {member.cause}", "yellow")
         if member.restored:
             yield Text(f"{name}: state from before this sidecar restarted, not confirmed yet", "yellow")
         if (override := member.override) is not None:

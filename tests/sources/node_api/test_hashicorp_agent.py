@@ -212,11 +212,16 @@ async def test_names_are_requested_every_tenth_turn_and_for_an_unknown_server(sy
     assert requested == [0, 5, EVERY]
 
 
+def own_name(system):
+    """Return the name that the agent reports for itself. Only that of Nomad is used."""
+    return system.names[0] if system.names[0].endswith(".global") else ""
+
+
 async def test_a_server_that_left_the_gossip_keeps_its_name(system):
     node, body = system.node(), bodies.captured(system.captures)[CONFIGURATION]
     (first,) = [each for each in body["Servers"] if each["Node"] == system.names[0]]
     async with asking(node, system.adapter()) as turns:
-        for name, expected in (("(unknown)", ""), ("a", "a"), ("(unknown)", "a"), ("b", "b")):
+        for name, expected in (("(unknown)", own_name(system)), ("a", "a"), ("(unknown)", "a"), ("b", "b")):
             first["Node"] = name
             node.answers[CONFIGURATION] = returns(body)
             assert names(await turns()) == system.all_names() | {system.addresses[0]: expected}
@@ -397,7 +402,7 @@ async def test_addresses_do_not_replace_ids(system):
 )
 async def test_without_the_configuration_only_the_names_are_missing(system, answer, words):
     turn = await system.turn({CONFIGURATION: answer})
-    assert names(turn) == dict.fromkeys(system.addresses, "")
+    assert names(turn) == dict.fromkeys(system.addresses, "") | {system.addresses[0]: own_name(system)}
     assert turn.status.term == 2
     assert words.lower() in turn.hints[hashicorp_agent.CONFIGURATION].lower()
     assert "token_file" not in turn.hints[hashicorp_agent.CONFIGURATION]

@@ -37,8 +37,8 @@ async def turn(request, server, now, answer=None):
         (OK, RequestServed(served=True)),
         (Answer(500, "application/json", b"{}"), RequestServed(served=False, waiting=0.5)),
         (NodeError("timeout", ""), RequestServed(served=False, waiting=0.5)),
-        (Answer(403, "application/json", b"{}"), None),
-        (Answer(429, "application/json", b"{}"), None),
+        (Answer(403, "application/json", b"{}"), RequestServed(served=True)),
+        (Answer(429, "application/json", b"{}"), RequestServed(served=True)),
         (NodeError("redirect", ""), None),
         (NodeError("refused", ""), None),
     ],
@@ -65,6 +65,19 @@ async def test_a_slow_server_does_not_seem_to_hang():
         server.requests[-1].set_result(OK)
         assert first == RequestServed(served=False, waiting=0.5)
         assert await turn(request, server, now + 1, OK) == RequestServed(served=True)
+
+
+async def test_an_answer_that_is_too_late_for_its_turn_is_kept_for_the_next():
+    request, server = PatientRequest("/"), Direct({})
+    await turn(request, server, 10)
+    assert request.late(10.5) is None
+    server.requests[-1].set_result(OK)
+    await turn(request, server, 11)
+    assert request.late(11.5) == (OK, 1.5)
+    assert request.late(11.5) is None
+    server.requests[-1].set_result(OK)
+    await turn(request, server, 12, OK)
+    assert request.late(12.5) is None, "this turn has a newer one"
 
 
 async def test_errors_in_a_row_add_up():

@@ -366,7 +366,7 @@ async def test_without_a_token_a_standby_reports_only_its_indices():
 
 async def test_without_permission_the_active_node_has_no_role():
     adapter = VaultAdapter()
-    (status,) = (await turn(active(configuration=DENIED, metrics=DENIED), adapter)).evidence
+    status = (await turn(active(configuration=DENIED, metrics=DENIED), adapter)).status
     assert (status.role, status.leader_id) == (Role.UNKNOWN, None)
     assert set(adapter.hints) == {CONFIGURATION, METRICS}
     assert (await turn(active(), adapter)).hints == {}
@@ -650,6 +650,24 @@ async def test_without_an_active_leader_the_logs_are_unknown(node):
     assert (found.of(MemberLog), found.hints) == ([], {})
 
 
+REDACTED = returns({"is_self": False, "leader_cluster_address": "", "raft_committed_index": 38})
+
+
+async def test_a_redacted_address_is_no_missing_leader():
+    node = standby(metrics=redirect, configuration=DENIED, leader=REDACTED)
+    assert (await turn(node, token="expired")).status.leader_id is None
+
+
+@pytest.mark.parametrize(("connected", "leader_id"), [(None, ""), (True, None)])
+async def test_an_address_that_is_gone_is_a_missing_leader_unless_the_active_node_answers(
+    connected, leader_id
+):
+    adapter = VaultAdapter()
+    await turn(standby(), adapter)
+    node = standby(configuration=DENIED, leader=REDACTED, health=health(ha_connection_healthy=connected))
+    assert (await turn(node, adapter)).status.leader_id == leader_id
+
+
 AUDIT_FAILED = returns({"errors": ["internal error"]}, 500)
 
 
@@ -660,7 +678,7 @@ AUDIT_FAILED = returns({"errors": ["internal error"]}, 500)
         (active(configuration=AUDIT_FAILED), {}, [False]),
         (active(configuration=hangs), {"within": 0.5}, [False]),
         (standby(configuration=AUDIT_FAILED), {}, []),  # it forwards to a leader that may just have died
-        (active(configuration=DENIED), {}, []),  # a refused token proves nothing
+        (active(configuration=DENIED), {}, [True]),  # it has written the refusal to its audit log
         (active(configuration=AUDIT_FAILED), {"token": None}, []),
         (active(configuration=N2_LEADS), {}, []),  # another node leads, although this one is active
         (active(health=health(429), configuration=STARTING), {}, []),  # it is not active yet, or no longer

@@ -8,7 +8,14 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Configuration, Report, ReportedMember, Server, Suffrage
+from raft_exporter.cluster.evidence import (
+    Configuration,
+    Report,
+    ReportedLog,
+    ReportedMember,
+    Server,
+    Suffrage,
+)
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS, MAX_TEXT, Override
 from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.secret import Secret
@@ -39,6 +46,9 @@ REPORT = Report(
     checks=(("quorum_at_risk", ""), ("peer_offline", "n2")),
     leads=True,
     muted=(("n3", 60.0),),
+    log=ReportedLog(42, 0.3, 3),
+    has_leader=True,
+    sealed=True,
 )
 MESSAGE = Message(REPORT, (OVERRIDE,))
 WRITTEN = encode(REPORT, (OVERRIDE,), TOKEN)
@@ -54,6 +64,9 @@ BODY = {
         "installing_snapshot": True,
         "heartbeat_timeout_seconds": 0.5,
         "leads": True,
+        "has_leader": True,
+        "sealed": True,
+        "log": {"index": 42, "age_seconds": 0.3, "term": 3},
     },
     "members": [
         {

@@ -1,0 +1,160 @@
+"""How far the log of each member is behind that of the leader."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterator
+from typing import Final
+
+from raft_exporter.cluster.leadership import leadership
+from raft_exporter.cluster.member import Member
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import NEVER, Reason, State
+
+CAUGHT_UP: Final = 3.0
+"""Seconds that the log of a member can be behind. The indexes are known to within a second or two."""
+
+CATCH_UP_TIME: Final = 75.0
+"""Seconds that a member gets to catch up, besides those for its restart. 500 MB at 100 Mbit/s take 40."""
+
+_SAMPLES: Final = 60
+"""Seconds over which a follower has to catch up with the leader."""
+
+_REPORTED: Final = 12.0
+"""Seconds. On Vault, the followers report their logs to the leader every 5 s, and the sidecar asks it."""
+
+_STARTED: Final = 15.0
+"""Seconds after its return within which a member gets entries or a snapshot: the leader waits up to 10 s."""
+
+
+class LogHistory:
+    """The last log index of the leader and of each follower in the last minute, once per second."""
+
+    def __init__(self) -> None:
+        self._samples: deque[tuple[float, int, dict[str, int]]] = deque(maxlen=_SAMPLES)
+        self._away_at: dict[str, float] = {}
+        """When each member was last down or new, or began to install a snapshot, until it has caught up."""
+        self._catching_up: set[str] = set()
+        self.behind: dict[str, float | None] = {}
+        """The seconds that each member was behind the leader at its last report, at most 60.
+
+        None if that is unknown: an old index proves nothing, and neither does one from before a restart.
+        """
+
+    def update(self, state: ClusterState, now: float) -> None:
+        """Add the logs at the observed time ``now``."""
+        leader, index = leadership(state, now).id, _last_log_index(state, now)
+        if index is None:
+            self._samples.clear()
+        elif not self._samples or now - self._samples[-1][0] >= 1:
+            followers = {
+                peer: member.last_log_index
+                for peer, member in state.members.items()
+                if peer != leader and member.last_log_index is not None and has_answered(state, peer, now)
+            }
+            self._samples.append((now, index, followers))
+        leading = state.members.get(leader or "")
+        leader_is_known = leading is None or now - leading.log_at < _REPORTED
+        away_at, self._away_at, self._catching_up, self.behind = self._away_at, {}, set(), {}
+        for peer, member in state.members.items():
+            installs = member.detected.reason is Reason.INSTALLING_SNAPSHOT
+            at = now if _is_away(member) else away_at.get(peer, now if installs else NEVER)
+            is_recent = leader_is_known and member.log_at > max(at, now - _REPORTED)
+            behind = None if not is_recent else 0.0 if peer == leader else self._behind(member, member.log_at)
+            self.behind[peer] = behind
+            if at > NEVER and not _has_caught_up(member, behind, at, now, leads=peer == leader):
+                self._away_at[peer] = at
+                if installs or self._is_behind(member, member.log_at if is_recent else now):
+                    self._catching_up.add(peer)
+
+    def is_catching_up(self, peer: str) -> bool:
+        """Return whether a member has been behind the leader since it returned or joined."""
+        return peer in self._catching_up
+
+    def may_install_snapshot(self, peer: str) -> bool:
+        """Return whether a member is not known to have caught up since it returned or joined."""
+        return peer in self._away_at
+
+    def catches_up_for(self, peer: str, now: float) -> float:
+        """Return the seconds for which a member has tried to catch up. 0 if it is not known to be behind."""
+        return now - self._away_at[peer] if peer in self._catching_up else 0.0
+
+    def lagging(self, now: float) -> Iterator[tuple[str, float]]:
+        """Yield each follower that does not catch up, with the seconds that it is behind, at most 60.
+
+        A follower that returned in the last minute can still catch up.
+        """
+        if len(self._samples) < _SAMPLES:
+            return
+        (_, first, before), (_, last, followers) = self._samples[0], self._samples[-1]
+        for peer, index in followers.items():
+            if peer in before and last - index > 0.9 * max(first - before[peer], 0):
+                yield peer, now - self.exceeded_at(index, now)
+
+    def exceeded_at(self, index: int | None, now: float) -> float:
+        """Return when the leader first had more entries than ``index``, or ``now`` if that is unknown."""
+        if index is None or not self._samples or self._samples[-1][1] <= index:
+            return now
+        return next(at for at, leader, _ in self._samples if leader > index)
+
+    @property
+    def growth(self) -> float:
+        """The new entries per second in the last minute."""
+        if len(self._samples) < 2:
+            return 0.0
+        (start, first, _), (end, last, _) = self._samples[0], self._samples[-1]
+        return max(last - first, 0) / (end - start)
+
+    def _behind(self, member: Member, at: float) -> float | None:
+        """Return how far the last known log of a member is behind that of the leader at the time ``at``."""
+        index = member.last_log_index
+        if index is None or not self._samples:
+            return None
+        behind = max(at - self.exceeded_at(index, at), 0.0)
+        # The leader had more already in the first sample, and it is unknown for how long.
+        return None if behind <= CAUGHT_UP and index < self._samples[0][1] else behind
+
+    def _is_behind(self, member: Member, at: float) -> bool:
+        return (self._behind(member, at) or 0.0) > CAUGHT_UP
+
+
+def has_answered(state: ClusterState, peer: str, now: float) -> bool:
+    """Return whether a recent answer of the member contains the last index of its log.
+
+    A member that installs a snapshot receives no entries either.
+    """
+    member = state.members[peer]
+    recent = now - member.log_at < _REPORTED
+    return recent and (member.detected.state, member.detected.reason) == (State.ONLINE, Reason.FRESH)
+
+
+def _is_away(member: Member) -> bool:
+    detected = member.detected
+    is_new = member.grace_until > NEVER and member.evidence.contact_at == NEVER
+    return detected.state is State.OFFLINE or detected.reason is Reason.REFUSED or is_new
+
+
+def _has_caught_up(member: Member, behind: float | None, away_at: float, now: float, *, leads: bool) -> bool:
+    """Return whether a member has caught up. If no source has its log, it has when it works for a while."""
+    if (member.detected.state, member.detected.reason) != (State.ONLINE, Reason.FRESH):
+        return False
+    if leads or behind is not None:
+        return (behind or 0.0) <= CAUGHT_UP
+    since = max(away_at, member.log_at, member.detected.since)
+    return now - since >= _STARTED and not member.evidence.unanswered
+
+
+def _last_log_index(state: ClusterState, now: float) -> int | None:
+    """Return the last log index of the leader, as far as it is known.
+
+    It has all entries that this node knows as committed. If no source names the leader, it is the member with
+    the longest log.
+    """
+    leader, status = leadership(state, now).id, state.recent_status(now)
+    if leader is None and (status is None or status.leader_id is None):
+        indexes = (member.last_log_index for member in state.members.values())
+        return max((each for each in indexes if each is not None), default=None)
+    if leader is None or leader not in state.members:
+        return None
+    known = [state.members[leader].last_log_index, None if status is None else status.commit_index]
+    return max((each for each in known if each is not None), default=None)

@@ -1,0 +1,187 @@
+"""Whether each voter counts, and the quorum that follows. No other module decides this.
+
+A voter counts if it can confirm a write now. It is lost only if there is evidence that it can't.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from enum import Enum, StrEnum, auto
+from typing import Final
+
+from msgspec import Struct
+
+from raft_exporter.cluster.leadership import leadership
+from raft_exporter.cluster.member import Member
+from raft_exporter.cluster.override import IGNORE
+from raft_exporter.cluster.quorum import majority
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import Reason, State
+from raft_exporter.health.logs import CAUGHT_UP, LogHistory
+
+
+class Standing(StrEnum):
+    """What the cluster can expect of a voter."""
+
+    COUNTS = "counts"
+    AT_RISK = "at_risk"
+    """It may confirm writes, but the cluster can't rely on it when another voter fails."""
+    LOST = "lost"
+    UNKNOWN = "unknown"
+
+
+class Absence(Enum):
+    """Why a voter is missing. It decides how long the cluster may be without it until there is an alert."""
+
+    REPEATED = auto()
+    FAILED = auto()
+    RECOVERING = auto()
+    CATCHING_UP = auto()
+
+
+class Voter(Struct, frozen=True):
+    """The standing of one voter, whatever its override is."""
+
+    standing: Standing
+    cause: str = ""
+    """Why it does not count. It completes a sentence that begins with its name."""
+    absence: Absence | None = None
+    """None: it is not missing, or that is not certain."""
+    confirms: bool = False
+    """The present leader can use it for a majority."""
+
+
+class Quorum(Struct, frozen=True):
+    """The quorum of a cluster. Non-voters do not count.
+
+    ``voters_online`` and ``voters_unknown`` follow the overrides. ``failure_tolerance`` is the number of
+    voters that can fail, whichever they are. It is negative only if the quorum is ``lost``, and None while
+    the state of any voter is unknown. An override can lower it, but never raises it.
+    """
+
+    voters: int
+    quorum: int
+    voters_online: int
+    voters_unknown: int
+    failure_tolerance: int | None
+    lost: bool = False
+    """The majority is lost, even if all voters that are unknown or at risk can confirm a write."""
+
+
+class Troubles(Struct, frozen=True):
+    """What the active health checks know about members that are online."""
+
+    without_entries: Mapping[str, str] = {}
+    """The members that store no log entries, each with the cause."""
+    partitioned: Collection[str] = ()
+    """The members that another node can't reach."""
+
+
+_COUNTS: Final = Voter(Standing.COUNTS, confirms=True)
+_PROBABLY_SNAPSHOT: Final = "is back, but has not caught up yet: it probably installs a snapshot"
+
+
+def voters_of(state: ClusterState, log: LogHistory, troubles: Troubles, now: float) -> dict[str, Voter]:
+    """Return the standing of each voter, by id. Removed members are lost until they are replaced."""
+    return {
+        peer: _removed(state, peer) if member.removed else _voter(state, member, log, troubles, now)
+        for peer, member in state.members.items()
+        if member.is_voter or member.removed
+    }
+
+
+def quorum_of(state: ClusterState, voters: Mapping[str, Voter]) -> Quorum | None:
+    """Return the quorum of these voters, or None if the members are unknown."""
+    if not state.knows_members:
+        return None
+    present = {peer: voter for peer, voter in voters.items() if not state.members[peer].removed}
+    needed = majority(len(present)) if present else 0
+    online = unknown = counting = possible = 0
+    for peer, voter in present.items():
+        detected, shown = state.members[peer].detected.state, state.shown_state(peer)
+        forced = peer in state.overrides and state.overrides[peer].state != IGNORE
+        works = voter.confirms or (detected is State.ONLINE and voter.standing is not Standing.LOST)
+        online += shown is State.ONLINE if forced else works
+        unknown += shown is State.UNKNOWN if forced else voter.standing is Standing.UNKNOWN
+        counting += voter.standing is Standing.COUNTS and shown is State.ONLINE
+        possible += voter.standing is not Standing.LOST
+    lost = possible < needed
+    tolerance = counting - needed if lost else max(counting - needed, 0)
+    return Quorum(len(present), needed, online, unknown, None if unknown else tolerance, lost)
+
+
+def _removed(state: ClusterState, peer: str) -> Voter:
+    if state.members.successor(peer):
+        return Voter(Standing.LOST, "is replaced by a server that has no vote yet", Absence.CATCHING_UP)
+    return Voter(Standing.LOST, "was removed from the cluster", Absence.FAILED)
+
+
+def _voter(state: ClusterState, member: Member, log: LogHistory, troubles: Troubles, now: float) -> Voter:
+    peer = member.server.id
+    voter = _failure(state, member, log, troubles, now) or _doubt(state, member, log, troubles, now)
+    if _fails_repeatedly(state, member, now):
+        if voter is _COUNTS:
+            return Voter(Standing.AT_RISK, "goes offline again and again", Absence.REPEATED, confirms=True)
+        return Voter(voter.standing, voter.cause, Absence.REPEATED, voter.confirms)
+    if voter.absence is None and log.is_catching_up(peer):
+        standing = Standing.AT_RISK if voter is _COUNTS else voter.standing
+        return Voter(standing, "is back, but has not caught up yet", Absence.CATCHING_UP)
+    return voter
+
+
+def _failure(
+    state: ClusterState, member: Member, log: LogHistory, troubles: Troubles, now: float
+) -> Voter | None:
+    """Return why a voter is lost, or None if it is not."""
+    peer, detected = member.server.id, member.detected
+    cause, absence = f"is {detected.state}", Absence.FAILED
+    without_entries = troubles.without_entries.get(peer)
+    if detected.state is State.OFFLINE:
+        cause = "is sealed" if state.is_sealed(peer, now) else cause
+    elif detected.state is State.RECOVERING:
+        absence = Absence.RECOVERING
+    elif detected.reason is Reason.INSTALLING_SNAPSHOT:
+        cause, absence = "installs a snapshot", Absence.CATCHING_UP
+    elif log.may_install_snapshot(peer) and (detected.reason is Reason.MAIN_LOOP_SILENT or without_entries):
+        cause, absence = _PROBABLY_SNAPSHOT, Absence.CATCHING_UP
+    elif detected.state is not State.STALLED:
+        if without_entries is None:
+            return None
+        cause = without_entries
+    return Voter(Standing.LOST, cause, absence)
+
+
+def _doubt(state: ClusterState, member: Member, log: LogHistory, troubles: Troubles, now: float) -> Voter:
+    """Return the standing of a voter that is not lost."""
+    peer, detected = member.server.id, member.detected.state
+    if detected is State.UNKNOWN:
+        return Voter(Standing.UNKNOWN, "is unknown")
+    if detected is State.SUSPECT:
+        return Voter(Standing.AT_RISK, "is suspect")
+    if detected is State.ASYMMETRIC:
+        # If the leader fails, the two ends of the broken connection can't vote for each other.
+        return Voter(Standing.AT_RISK, "is asymmetric", confirms=_leader_reaches(state, peer, now))
+    if peer in troubles.partitioned:
+        return Voter(Standing.AT_RISK, "is unreachable from another node", confirms=True)
+    if (behind := log.behind.get(peer) or 0.0) > CAUGHT_UP:
+        return Voter(Standing.AT_RISK, f"is {behind:.0f} s behind the log of the leader", confirms=True)
+    return _COUNTS
+
+
+def _leader_reaches(state: ClusterState, peer: str, now: float) -> bool:
+    """Return whether a member is the leader, or the sidecar of the leader has contact with it."""
+    credible = state.reports.credible(state.thresholds, now)
+    leader = leadership(state, now).id or state.reports.leader(state.thresholds, now)
+    contact = credible[leader].members.get(peer) if leader in credible else None
+    return peer == leader or (contact is not None and now - contact.contact_at < state.thresholds.gone_after)
+
+
+def _fails_repeatedly(state: ClusterState, member: Member, now: float) -> bool:
+    """Return whether a member crashes again and again, so that it is never down for long.
+
+    If all other voters restarted in the same time, these are rolling restarts, as for new certificates.
+    """
+    if not member.is_flapping(now):
+        return False
+    others = (each for each in state.members.voters if each is not member)
+    return not all(each.failed_since(member.first_failure_at) for each in others)
