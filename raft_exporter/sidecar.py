@@ -43,7 +43,7 @@ from raft_exporter.views.diagnostics import DiagnosticsInput, checkup
 from raft_exporter.views.discovery import TargetGroup, target_groups
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.web.access import HTTP_REASONS, Access, token_from
-from raft_exporter.web.alertmanager import Alertmanager, alert
+from raft_exporter.web.alertmanager import Alertmanager, alert, not_replaced
 from raft_exporter.web.api import Parts
 from raft_exporter.web.app import make_app
 from raft_exporter.web.server import FULL, WebServer
@@ -238,7 +238,7 @@ class Sidecar:
         names = {peer: member.server.name or peer for peer, member in self.state.members.items()}
         return [
             alert(problem, names.get(problem.peer, problem.peer), cluster, now - problem.since, wall)
-            for problem in self.health.agreed(self.state, now)
+            for problem in not_replaced(self.health.agreed(self.state, now))
         ]
 
     def _status(self) -> SidecarStatus:
@@ -314,6 +314,7 @@ class Sidecar:
             targets=self.targets,
             test_alert=self._set_test_alert,
             reload=self.reload,
+            store_error=lambda: self._store.error,
             wall=self._wall,
         )
         return WebServer(make_app(parts, self._access), self._rejected)

@@ -216,7 +216,7 @@ async def test_the_stored_state_of_another_node_is_not_restored(caplog: pytest.L
         assert not sidecar.overrides.active()
         assert "the stored state is of another node" in caplog.text
         sidecar._restore(Stored(Memory("n1", (member,)), wall, (override,)))
-        assert list(sidecar.overrides.active()) == [override]
+        assert [each.set_at for each in sidecar.overrides.active()] == [override.set_at]
 
 
 async def test_a_replay_of_the_served_evidence_gives_the_same_state() -> None:

@@ -55,7 +55,7 @@ def report(file: Path, seconds: float) -> None:
         health = [each.view.health for each in bundle.sidecars if each.view is not None]
         until = max([bundle.written_at, *(each[-1].at for each in events.values() if each)])
         text = incident.report(events, health, until - seconds, until)
-        if gaps := [f"- {incident._text(each)}\n" for each in _gaps(bundle, until - seconds)]:
+        if gaps := [f"- {incident.escaped(each)}\n" for each in _gaps(bundle, until - seconds)]:
             text += f"\n## Not in this report\n\n{''.join(gaps)}"
     except MemoryError as error:
         raise StoreError(f"{file}: not enough memory to read it") from error

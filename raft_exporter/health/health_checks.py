@@ -21,7 +21,7 @@ from raft_exporter.health.checks.node import DISK_FULL
 from raft_exporter.health.checks.quorum import LEADER_STALLED, QUORUM_AT_RISK
 from raft_exporter.health.logs import LogHistory
 from raft_exporter.health.trends import SidecarStatus, Trends
-from raft_exporter.health.voters import Quorum, Troubles, voters_of
+from raft_exporter.health.voters import Troubles, voters_of
 
 _START: Final = 60.0
 """Seconds after which a cluster is no longer starting, even if not all voters were online yet."""
@@ -62,7 +62,6 @@ class HealthChecks:
         self._blind: dict[Need, list[Check]] = {}
         self._started = False
         self._trends = Trends()
-        self._now = 0.0
         self.sidecar = _NOTHING
         """What the sidecar last reported about itself."""
 
@@ -114,7 +113,7 @@ class HealthChecks:
         A check is cleared when its condition has been false for one HeartbeatTimeout.
         """
         self._trends.update(state, now, sidecar)
-        self.sidecar, self._now = sidecar, now
+        self.sidecar = sidecar
         troubles = self._troubles()
         voters = voters_of(state, self.log, troubles, now)
         seen = Seen(state, now, sidecar, self._trends, voters, troubles.without_entries)
@@ -149,14 +148,6 @@ class HealthChecks:
         self._alerted &= self._active.keys()
         raised = [each for key, each in self._active.items() if key not in before]
         return raised, [each._replace(replaced_by=self._replacement(each) or "") for each in cleared.values()]
-
-    def quorum(self, state: ClusterState) -> Quorum | None:
-        """Return the quorum."""
-        return self.assessment(state, self._now).quorum
-
-    def writes(self, state: ClusterState, now: float) -> bool | None:
-        """Return whether the cluster accepts writes."""
-        return self.assessment(state, now).writes
 
     def agreed(self, state: ClusterState, now: float) -> list[Problem]:
         """Return the active checks for which there should be an alert, as the Prometheus rules decide it.

@@ -118,6 +118,7 @@ class EventRecorder:
             name=name if name != problem.peer else None,
             check=problem.check.name,
             summary=problem.summary,
+            replaced_by=problem.replaced_by or None,
             **fields,
         )
 

@@ -152,10 +152,9 @@ class Exposition:
         yield metrics.NODE_SNAPSHOT_INDEX, _one(status.snapshot_index if status else None)
         yield metrics.NODE_FSM_PENDING, _one(status.fsm_pending if status else None)
         yield metrics.NODE_DISK_FREE, _one(self._health.free_disk)
-        own = state.own
-        known = state.configuration is not None and node.id is not None
-        yield metrics.NODE_VOTER, _one((own is not None and own.is_voter) if known else None)
-        yield metrics.NODE_IN_CONFIGURATION, _one((own is not None) if known else None)
+        own, is_member = state.own, state.is_member
+        yield metrics.NODE_VOTER, _one(is_member and own is not None and own.is_voter)
+        yield metrics.NODE_IN_CONFIGURATION, _one(is_member)
         yield metrics.NODE_HAS_LEADER, _one(view.has_leader)
         yield metrics.NODE_ISOLATED, _one(view.isolated)
         yield metrics.NODE_LEADER_INFO, [((view.leader or "", view.leader_address or ""), 1)]
@@ -177,7 +176,8 @@ class Exposition:
             metrics.CLUSTER_MEMBERS,
             [((each,), suffrages.count(each) if suffrages else None) for each in Suffrage],
         )
-        quorum = self._health.quorum(state)
+        assessment = self._health.assessment(state, now)
+        quorum = assessment.quorum
         yield metrics.CLUSTER_QUORUM, _one(quorum.quorum if quorum else None)
         online = quorum.voters_online if quorum and not quorum.voters_unknown else None
         yield metrics.CLUSTER_VOTERS_ONLINE, _one(online)
@@ -194,7 +194,7 @@ class Exposition:
         yield metrics.HEALTH_CHECK, (zeros | ones).items()
         yield metrics.HEALTH_CHECK_ACTIVE, ones.items()
         yield metrics.HEALTH_CHECK_SINCE, sorted(active.items())
-        yield metrics.WRITES, _one(self._health.writes(state, now))
+        yield metrics.WRITES, _one(assessment.writes)
 
         blind = {check.name for checks in self._health.blind.values() for check in checks}
         yield metrics.BLIND_CHECK, [((name,), 1) for name in sorted(blind)]
@@ -219,6 +219,8 @@ class Exposition:
             rows[metrics.PEER_INFO].append(((peer, view.name, view.address, suffrage), 1))
             if view.name and peer in named:
                 rows[metrics.PEER_NAME].append(((peer, view.name), 1))
+            if member.abandoned:
+                rows[metrics.PEER_ABANDONED].append(((peer,), 1))
             rows[metrics.PEER_STATE] += _one_of(State, view.state, peer)
             rows[metrics.PEER_JUDGED_STATE] += _one_of(State, view.judged_state, peer)
             rows[metrics.PEER_STATE_AGE].append(((peer,), view.since_seconds))

@@ -147,7 +147,7 @@ def report(
     paragraphs = (
         "# Incident report",
         f"From {local_time(moments[0].event.at)} to {local_time(until)}, as reported by the \n"
-        f"sidecars of {', '.join(map(_text, sorted(events)))}.",
+        f"sidecars of {', '.join(map(escaped, sorted(events)))}.",
         "## Impact",
         _impact([span for span in blocked(events, periods) if span[1] >= since], until),
         "The sidecars do not detect pauses of a few seconds under the same leader.",
@@ -191,7 +191,7 @@ def _what_to_do(checks: tuple[CheckView, ...]) -> Iterator[str]:
     if checks:
         texts = problem_texts(HealthView("", checks))
         yield "## What to do"
-        yield "\n".join(f"- {_text(f'{each.stage}: {each.text} {each.step}')}" for each in texts)
+        yield "\n".join(f"- {escaped(f'{each.stage}: {each.text} {each.step}')}" for each in texts)
 
 
 def _problems(periods: Mapping[str, Sequence[Period]], since: float, until: float) -> list[str]:
@@ -218,9 +218,9 @@ def _table(titles: Sequence[str], rows: Iterable[str]) -> str:
 
 
 def _row(*cells: str) -> str:
-    return f"| {' | '.join(map(_text, cells))} |"
+    return f"| {' | '.join(map(escaped, cells))} |"
 
 
-def _text(text: str) -> str:
+def escaped(text: str) -> str:
     """Return Markdown that shows this text, without HTML, images and links."""
     return _MARKUP.sub(r"\\\g<0>", one_line(text))

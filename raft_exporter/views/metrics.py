@@ -75,11 +75,11 @@ NODE_FSM_PENDING: Final = Metric(
 NODE_DISK_FREE: Final = Metric(
     "raft_node_disk_free_bytes", _G, f"Free space on the disk of the node's data. {_UNKNOWN}"
 )
-NODE_VOTER: Final = Metric(
-    "raft_node_voter", _G, f"Whether the node is a voter in its Raft configuration. {_UNKNOWN}"
-)
+NODE_VOTER: Final = Metric("raft_node_voter", _G, f"Whether the node is a voter of the cluster. {_UNKNOWN}")
 NODE_IN_CONFIGURATION: Final = Metric(
-    "raft_node_in_configuration", _G, f"Whether the node is in its own Raft configuration. {_UNKNOWN}"
+    "raft_node_in_configuration",
+    _G,
+    f"Whether the node is in the Raft configuration of the cluster. {_UNKNOWN}",
 )
 NODE_HAS_LEADER: Final = Metric(
     "raft_node_has_leader", _G, "Whether the node has a leader. NaN without a recent status of the node."
@@ -153,8 +153,8 @@ CLUSTER_VOTERS_ONLINE: Final = Metric(
 CLUSTER_FAILURE_TOLERANCE: Final = Metric(
     "raft_cluster_failure_tolerance",
     _G,
-    "Voters that can fail before the cluster loses its quorum. Negative if the quorum is lost. NaN while "
-    "the state of any voter is unknown.",
+    "Voters that can fail, whichever they are, before the cluster loses its quorum. Negative only if the "
+    "quorum is lost. An override never raises it. NaN while the state of any voter is unknown.",
 )
 CONFIGURATION_INDEX: Final = Metric(
     "raft_configuration_index",
@@ -207,6 +207,13 @@ PEER_NAME: Final = Metric(
     "1 for each member with a name and an active health check, and for this node if it has a name and "
     "leads. With many clusters, a query reads it faster than raft_peer_info.",
     ("peer", "name"),
+)
+PEER_ABANDONED: Final = Metric(
+    "raft_peer_abandoned",
+    _G,
+    "1 if the cluster was recovered with peers.json without this member. It must never run with its old "
+    "data. The other members have no series.",
+    ("peer",),
 )
 PEER_STATE: Final = Metric(
     "raft_peer_state",

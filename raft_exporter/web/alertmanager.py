@@ -53,12 +53,21 @@ def alert(problem: Problem, name: str, cluster: str | None, age: float, wall: fl
         "labels": {label: value for label, value in labels.items() if value},
         "annotations": {
             "summary": check.headline.format(member=name),
-            "description": f"{problem.summary} {check.action.format(member=name)}",
+            "description": f"{problem.summary} {problem.action(name)}",
             "runbook_url": check.runbook_url,
         },
         "startsAt": _rfc3339(wall - age),
         "endsAt": _rfc3339(wall + _VALID_SECONDS),
     }
+
+
+def not_replaced(problems: Sequence[Problem]) -> list[Problem]:
+    """Return the problems that no other one of the same member replaces."""
+    return [
+        problem
+        for problem in problems
+        if not any(other.peer == problem.peer and other.replaces(problem) for other in problems)
+    ]
 
 
 class Alertmanager:

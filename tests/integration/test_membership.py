@@ -7,6 +7,7 @@ from tests.integration.kernel import connections_of
 from tests.integration.scrape import PATIENCE, scrape, until_healthy, until_state
 
 PEER_METRICS = {metric.name for metric in METRICS if metric.name.startswith("raft_peer_")} - {
+    "raft_peer_abandoned",
     "raft_peer_name",
     "raft_peer_override_active",
     "raft_peer_override_end_timestamp_seconds",

@@ -245,7 +245,7 @@ def test_an_active_check_is_1_unless_an_override_mutes_it() -> None:
                 blind={},
                 quorum=lambda _: None,
                 free_disk=None,
-                writes=lambda *_: True,
+                assessment=lambda *_: SimpleNamespace(quorum=None, writes=True),
             ),
         ).collect(small=small)
         return {(check, peer): bool(value) for (check, peer), value in dict(families)[metric]}
@@ -288,6 +288,20 @@ def test_peer_metrics() -> None:
     assert scrape.value("raft_peer_term", peer="n1") == 3
     assert math.isnan(scrape.value("raft_peer_term", peer="n2"))
     assert scrape.value("raft_peer_transitions_total", peer="n2", to="online") == 1
+
+
+def test_only_an_abandoned_member_has_that_series():
+    table = watched()
+    table.members["n2"].abandoned = True
+    assert re.findall(r"^raft_peer_abandoned.*", Scrape(table).text, re.MULTILINE) == [
+        'raft_peer_abandoned{peer="n2"} 1'
+    ]
+
+
+def test_a_node_that_the_cluster_has_removed_is_no_voter(monkeypatch):
+    monkeypatch.setattr(ClusterState, "is_member", False)
+    scrape = Scrape(watched())
+    assert (scrape.value("raft_node_voter"), scrape.value("raft_node_in_configuration")) == (0, 0)
 
 
 def test_exporter_metrics() -> None:
@@ -341,6 +355,7 @@ def test_unknown_values_are_nan() -> None:
 
 
 ONLY_WHEN_USED: Final = {
+    "raft_peer_abandoned",
     "raft_peer_name",
     "raft_health_check_active",
     "raft_health_check_since_timestamp_seconds",

@@ -14,10 +14,11 @@ from aiohttp.test_utils import TestServer
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
 from raft_exporter.health.checks.check import Problem
 from raft_exporter.health.checks.members import PEER_OFFLINE
+from raft_exporter.health.checks.node import DISK_FULL, DISK_FULL_SOON
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.web import alertmanager
-from raft_exporter.web.alertmanager import Alertmanager, alert
+from raft_exporter.web.alertmanager import Alertmanager, alert, not_replaced
 from tests.serving import closed_port
 from tests.waiting import until
 
@@ -85,6 +86,17 @@ def test_an_alert_has_the_labels_of_the_prometheus_rules():
 def test_an_alert_of_the_cluster_names_no_member():
     labels = alert(LOST, "", None, age=0.0, wall=0.0)["labels"]
     assert labels == {"alertname": "RaftQuorumLost", "check": "quorum_lost", "severity": "critical"}
+
+
+def test_a_problem_is_not_sent_if_another_one_of_the_same_member_replaces_it():
+    full, soon = Problem(DISK_FULL, 0.0, 0.0, "", "n1"), Problem(DISK_FULL_SOON, 0.0, 0.0, "", "n1")
+    other = soon._replace(peer="n2")
+    assert not_replaced([full, soon, other, LOST]) == [full, other, LOST]
+
+
+def test_the_alert_of_an_abandoned_member_does_not_advise_to_start_it():
+    abandoned = alert(OFFLINE._replace(abandoned=True), "web-3", None, age=0.0, wall=0.0)
+    assert "empty data directory" in abandoned["annotations"]["description"]
 
 
 async def test_a_new_alert_is_sent_immediately_and_once_to_each_url(server):
