@@ -135,8 +135,8 @@ class Member:
         return last - first < FLAPPING_SECONDS and now - last < FLAPPING_SECONDS / 3
 
     def failed_since(self, at: float) -> bool:
-        """Return whether it went offline, or had to start as a new member, after the time ``at``."""
-        return max((*self._failures, self.grace_until)) > at
+        """Return whether it went offline, closed its port, or was new after the time ``at``."""
+        return max((*self._failures, self._refused_at, self.grace_until)) > at
 
     @property
     def first_failure_at(self) -> float:

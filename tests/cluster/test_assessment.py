@@ -1,0 +1,388 @@
+"""No two conclusions of a sidecar contradict each other. The sidecar runs next to n1."""
+
+import copy
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from raft_exporter.cluster.evidence import (
+    Configuration,
+    NodeIdentity,
+    RequestServed,
+    Server,
+    StatusLost,
+    Suffrage,
+)
+from raft_exporter.cluster.override import FORCED
+from raft_exporter.cluster.states import Reason, State
+from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.checks.check import Restart
+from raft_exporter.health.recovery import Verdict, runs
+from raft_exporter.health.restart import restart_advice
+from raft_exporter.health.voters import Quorum, Standing
+from raft_exporter.views.cluster_view import cluster_view
+from raft_exporter.views.recovery import plan_of
+from tests.cluster.story import (
+    FIVE,
+    N1,
+    N2,
+    N3,
+    N4,
+    Story,
+    answered,
+    leading,
+    probe,
+    reaches,
+    refused,
+    report,
+    status,
+    unanswered,
+    unreachable,
+)
+from tests.cluster.world import PEERS, scenes
+
+ANSWERS = probe("n1"), probe("n2"), probe("n3")
+
+
+def view(story):
+    return cluster_view(story.table, story.now, 0.0, story.health)
+
+
+def advice(story, peer):
+    return restart_advice(story.table, story.health, peer, story.now)
+
+
+def healthy(*servers, own=None):
+    story = Story(*servers)
+    story.run(5.0, own or leading(), *(probe(each.id) for each in servers or (N1, N2, N3)))
+    return story
+
+
+def check_conclusions(story):
+    found = view(story)
+    quorum, health, names = found.quorum, found.health, {each.check for each in found.health.checks}
+    voters = story.assessment().voters
+    counting = {peer for peer, each in voters.items() if each.standing is Standing.COUNTS}
+    needs_nothing = plan_of(found).verdict is Verdict.NOTHING
+    if quorum.lost or "quorum_lost" in names:
+        assert health.writes is not True
+        assert not needs_nothing
+    if health.writes is False:
+        assert not needs_nothing
+        assert all(not each.if_it_fails for each in found.members)
+    if health.writes is not True:
+        assert all(each.effect != "Writes continue." for each in (*health.checks, *health.confirming))
+    if quorum.failure_tolerance is not None:
+        assert (quorum.failure_tolerance < 0) == quorum.lost
+        assert quorum.failure_tolerance <= max(len(counting) - quorum.quorum, 0)
+    if quorum.failure_tolerance:
+        assert all(each.if_it_fails != "The quorum is lost." for each in found.members) or quorum.lost
+    if "quorum_lost" in names:
+        assert "quorum_at_risk" not in {each.check for each in health.ending}
+    for member in found.members:
+        given = advice(story, member.id)
+        if given.safe and not given.urgent and member.judged_state not in {State.OFFLINE, State.STALLED}:
+            assert len(counting - {member.id}) >= quorum.quorum
+            assert member.id not in counting or not names & {"quorum_at_risk", "quorum_lost", "no_leader"}
+            assert not any(each.check.restart is Restart.FIRST for each in story.health.active)
+
+
+@settings(max_examples=60)
+@given(
+    st.sampled_from([(N1, N2, N3), (N1, N2, N3, N4)]),
+    st.lists(scenes(), min_size=1, max_size=4),
+    st.dictionaries(st.sampled_from(PEERS[:2]), st.sampled_from(FORCED), max_size=2),
+)
+def test_no_two_conclusions_contradict_each_other(servers, history, overrides):
+    story = healthy(*servers)
+    plain = copy.deepcopy(story)
+    for peer, forced in overrides.items():
+        story.override(peer, forced)
+    for scene in history:
+        for _ in range(scene.halves):
+            for each in (story, plain):
+                each.run(each.now + 0.5, probe("n1"), *scene.evidence(), every=0.5)
+            check_conclusions(story)
+            with_overrides, without = story.assessment(), plain.assessment()
+            assert (with_overrides.quorum.lost, with_overrides.writes) == (
+                without.quorum.lost,
+                without.writes,
+            )
+            assert ("quorum_lost" in story.names()) == ("quorum_lost" in plain.names())
+
+
+def test_a_check_replaces_only_checks_that_exist():
+    names = {check.name for check in CHECKS}
+    assert {each for check in CHECKS for each in check.replaces} <= names
+
+
+@pytest.mark.parametrize("forced", FORCED)
+def test_an_override_neither_hides_nor_raises_a_lost_quorum(forced):
+    story = healthy()
+    for peer in ("n2", "n3"):
+        story.override(peer, forced)
+    story.run(30.0, leading(), *ANSWERS)
+    assert (story.names(), story.assessment().writes) == (set(), True)
+    story.run(40.0, leading(), probe("n1"), refused("n2"), refused("n3"))
+    assert "quorum_lost" in story.names()
+    assert story.assessment().writes is False
+
+
+@pytest.mark.parametrize(
+    ("forced", "n3", "tolerance"), [("online", refused, 0), ("offline", probe, 0), ("ignore", probe, 1)]
+)
+def test_an_override_never_raises_the_failure_tolerance(forced, n3, tolerance):
+    story = healthy()
+    story.override("n3", forced)
+    story.run(10.0, leading(), probe("n1"), probe("n2"), n3("n3"))
+    assert story.assessment().quorum.failure_tolerance == tolerance
+
+
+def test_voters_that_the_leader_reaches_are_a_quorum_but_no_reserve():
+    """n4 is killed, n1 can't reach n2 and n3, and n5 leads."""
+    own = status(leader="n5")
+    story = healthy(*FIVE, own=own)
+    cut = unreachable("n2"), unreachable("n3"), refused("n4"), probe("n5"), reaches("n5", "n2", "n3")
+    story.run(30.0, own, probe("n1"), *cut)
+    assert story.assessment().quorum == Quorum(5, 3, 4, 0, failure_tolerance=0)
+    assert story.assessment().writes
+    assert {each.id: each.if_it_fails for each in view(story).members}["n5"] == ""
+    check_conclusions(story)
+
+
+def test_the_leader_is_not_restarted_while_its_followers_can_not_reach_each_other():
+    story = healthy()
+    story.run(10.0, leading(), *ANSWERS, report("n2", checks=(("peer_unreachable", "n3"),)))
+    assert story.assessment().quorum.failure_tolerance == 0
+    assert advice(story, "n1").reasons[0] == "n3 is unreachable from another node."
+
+
+def test_two_stalled_followers_need_a_repair_and_no_recovery():
+    story = healthy()
+    story.run(
+        20.0,
+        leading(),
+        probe("n1"),
+        *(each(peer) for each in (answered, unanswered) for peer in ("n2", "n3")),
+    )
+    assert "quorum_lost" in story.names()
+    assert plan_of(view(story)).verdict is Verdict.REPAIR
+
+
+def test_a_problem_that_got_worse_is_not_solved():
+    story = healthy()
+    story.run(30.0, leading(), probe("n1"), probe("n2"), refused("n3"))
+    cleared = []
+    while story.now < 40:
+        story.repeat(story.now + 0.5, leading(), probe("n1"), refused("n2"), refused("n3"))
+        cleared += story.health.update(story.table, story.now)[1]
+        assert view(story).health.ending == ()
+    assert [(each.check.name, each.replaced_by) for each in cleared] == [("quorum_at_risk", "quorum_lost")]
+
+
+def test_a_stalled_leader_has_one_first_step():
+    story = healthy(own=status())
+    story.run(30.0, status(), probe("n1"), unanswered("n2"), probe("n3"))
+    actions = {each.check: each.action for each in view(story).health.checks}
+    assert actions["quorum_at_risk"] == "Solve leader_stalled first."
+    assert advice(story, "n2").urgent == actions["leader_stalled"]
+
+
+@pytest.mark.parametrize("check", ["apply_stalled", "leader_unresponsive"])
+def test_a_leader_that_blocks_the_writes_comes_before_its_followers(check):
+    story = healthy(own=status())
+    story.run(10.0, status(), *ANSWERS, report("n2", checks=((check, "n2"),)))
+    assert advice(story, "n2").safe
+    assert "estart n2" in advice(story, "n2").urgent
+    assert advice(story, "n3").reasons[0].endswith("Restart it first.")
+
+
+def test_a_leader_that_may_not_answer_lets_no_member_restart():
+    story = healthy()
+    story.run(6.0, leading(), *ANSWERS, RequestServed(served=False, waiting=3.0))
+    assert advice(story, "n2").reasons == ("The leader may be stalled. Ask again in a few seconds.",)
+
+
+def restart(story, peer):
+    others = [probe(each) for each in story.table.members if each != peer]
+    story.run(story.now + 3, status(), *others, refused(peer))
+    story.run(story.now + 10, status(), *others, probe(peer))
+
+
+def test_a_voter_that_keeps_crashing_is_no_reserve():
+    story = healthy(own=status())
+    for _ in range(4):
+        restart(story, "n3")
+    assert story.assessment().quorum.failure_tolerance == 0
+    assert advice(story, "n1").reasons[0] == "n3 goes offline again and again."
+    assert advice(story, "n3").safe
+
+
+def test_rolling_restarts_are_no_crashes():
+    """New certificates take three of them."""
+    story = healthy(own=status())
+    for _ in range(5):
+        for peer in ("n3", "n1", "n2"):
+            assert advice(story, peer).safe
+            restart(story, peer)
+            assert "quorum_at_risk" not in story.names()
+
+
+def test_no_voter_restarts_while_an_alert_forbids_it():
+    story = Story(h=5.0)
+    story.run(5.0, leading(), *ANSWERS)
+    story.run(30.0, leading(), probe("n1"), probe("n2"), refused("n3"))
+    story.run(35.0, leading(), *ANSWERS)
+    assert story.state("n3") is State.ONLINE
+    assert advice(story, "n2").reasons[0].startswith("The next failure loses the quorum.")
+    story.run(40.0, leading(), *ANSWERS)
+    assert advice(story, "n2").safe
+
+
+def test_a_member_that_answers_within_15_s_raises_no_alert():
+    story = healthy()
+    raised = story.run(20.0, leading(), probe("n1"), probe("n2"), refused("n3"))
+    assert raised + story.run(40.0, leading(), *ANSWERS) == []
+
+
+def test_a_member_that_crashes_right_after_each_start_raises_the_alerts():
+    story = healthy()
+    for _ in range(8):
+        story.run(story.now + 1, leading(), probe("n1"), probe("n2"), refused("n3"))
+        story.run(story.now + 2, leading(), *ANSWERS)
+    assert story.names() == {"quorum_at_risk", "peer_offline n3"}
+
+
+def test_fewer_voters_are_no_change_of_the_leader():
+    story = healthy()
+    for term, leader in enumerate(("n2", "n3", "n1"), 4):
+        story.run(
+            story.now + 5,
+            status(leader=leader, term=term),
+            *(probe(each, term=term) for each in ("n1", "n2", "n3")),
+        )
+    story.run(30.0, Configuration((N1, N2)), leading(term=6), probe("n1", term=6), probe("n2", term=6))
+    assert story.table.node.leader_changes_total == 3
+    assert story.names() == set()
+
+
+def test_a_newer_term_ends_the_role_of_the_leader():
+    story = healthy()
+    story.detect(probe("n1", term=4))
+    assert (view(story).node.role, view(story).node.term) == ("unknown", 4)
+
+
+def test_a_node_that_has_not_answered_yet_is_a_voter():
+    story = Story.without_node(N2, N3)
+    story.run(90.0, NodeIdentity("", N1.address), probe("n2"), probe("n3"))
+    assert (story.assessment().status, story.assessment().quorum.voters) == ("unknown", 3)
+    story.take(NodeIdentity("n1", N1.address))
+    assert story.table.detect(story.now) == []
+    assert set(story.table.members) == {"n1", "n2", "n3"}
+
+
+def test_a_node_alone_knows_no_members():
+    story = Story.without_node()
+    story.detect(NodeIdentity("", N1.address))
+    assert advice(story, N1.address).reasons == ("The sidecar does not know the members of the cluster.",)
+
+
+def lost_quorum(*servers):
+    story = healthy(*servers)
+    lost = [refused(each.id) for each in (servers or (N1, N2, N3))[1:]]
+    story.run(30.0, status(leader=""), probe("n1"), *lost)
+    return story
+
+
+def test_after_a_recovery_nothing_advises_to_start_the_lost_voters():
+    story = lost_quorum()
+    assert plan_of(view(story)).verdict is Verdict.RECOVER
+    story.run(60.0, leading(), Configuration((N1,)), probe("n1"), refused("n2"), refused("n3"))
+    assert story.names() == {"quorum_at_risk", "peer_offline n2", "peer_offline n3"}
+    assert all("must never run with" in each.action for each in view(story).health.checks)
+    assert plan_of(view(story)).verdict is Verdict.NOTHING
+
+
+def test_a_server_that_the_autopilot_removed_may_start_again():
+    story = healthy()
+    story.run(10.0, leading(), probe("n1"), probe("n2"), refused("n3"))
+    story.run(40.0, leading(), Configuration((N1, N2)), probe("n1"), probe("n2"), refused("n3"))
+    assert [each.action.split()[0] for each in view(story).health.checks] == ["Bring", "Start"]
+
+
+def test_a_wiped_server_with_a_new_id_is_neither_offline_nor_cut_off():
+    story, new = healthy(), Server("new", N3.address, Suffrage.NONVOTER)
+    story.run(10.0, leading(), probe("n1"), probe("n2"), refused("n3"))
+    joins = (
+        leading(commit_index=10),
+        Configuration((N1, N2, new)),
+        probe("n1"),
+        probe("n2"),
+        probe("new"),
+        answered("n3"),
+    )
+    assert story.run(90.0, *joins) == []
+    assert story.assessment().quorum.failure_tolerance == 0
+    story.run(100.0, *joins)
+    assert story.summaries()[0].endswith("n3 is replaced by a server that has no vote yet.")
+
+
+def test_a_sealed_voter_is_named_and_is_not_lost():
+    story = healthy()
+    sealed = report("n2", sealed=True), refused("n2"), refused("n3")
+    story.run(30.0, status(leader=""), probe("n1"), *sealed)
+    assert story.summaries()[0].endswith("Lost: n2, n3. n2 is sealed.")
+    plan = plan_of(view(story))
+    assert (plan.verdict, [each.id for each in plan.lost]) == (Verdict.UNSEAL, ["n3"])
+    assert [runs(each) for each in view(story).members] == [True, True, False]
+    story.take(StatusLost(sealed=True))
+    assert story.table.report(story.now).sealed
+
+
+def test_no_member_is_removed_while_another_one_is_unclear_or_stalled():
+    story = lost_quorum(*FIVE)
+    story.run(50.0, status(leader=""), probe("n1"), *(unreachable(each.id) for each in FIVE[1:]))
+    assert story.reason("n2") is Reason.ISOLATED
+    assert plan_of(view(story)).verdict is Verdict.CLARIFY
+    story.run(56.0, status(leader=""), unanswered("n1"), *(refused(each.id) for each in FIVE[1:]))
+    assert plan_of(view(story)).verdict is Verdict.REPAIR_SURVIVORS
+
+
+GOES_ON = report("n2", has_leader=True, configuration=Configuration((N2, N4)))
+
+
+def test_the_sidecar_of_a_node_that_was_removed_while_it_was_down_judges_nothing():
+    story = healthy()
+    story.take(StatusLost())
+    down = refused("n1"), probe("n2"), refused("n3")
+    story.run(30.0, *down)
+    assert "quorum_lost" in story.names()
+    story.run(35.0, *down, GOES_ON)
+    story.run(120.0, refused("n1"), unreachable("n2"), unreachable("n3"))
+    assert (story.names(), story.table.is_member, story.assessment().writes) == (set(), False, None)
+    assert story.assessment().unknown.startswith("The cluster has removed this node.")
+    assert [advice(story, peer).safe for peer in ("n1", "n2")] == [True, False]
+    story.run(125.0, status(), *ANSWERS)
+    assert story.table.is_member, "it has joined again"
+
+
+@pytest.mark.parametrize(
+    "evidence",
+    [
+        [status(), GOES_ON],
+        [StatusLost(), report("n2", configuration=Configuration((N2, N4)))],
+        [StatusLost(), GOES_ON, report("n3", has_leader=True, configuration=Configuration((N1, N2, N3)))],
+    ],
+    ids=["it has a leader", "the other node has no leader", "the other node has an old log"],
+)
+def test_a_report_does_not_remove_a_member(evidence):
+    story = healthy()
+    story.detect(*evidence)
+    assert story.table.is_member
+
+
+def test_a_removed_node_that_runs_with_its_old_data_is_a_problem():
+    story = healthy()
+    story.run(70.0, status(leader=""), *ANSWERS, GOES_ON)
+    assert story.names() == {"node_removed n1"}

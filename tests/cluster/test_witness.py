@@ -1,0 +1,216 @@
+"""A Raft port that answers only members: the sidecar of each member reports its state and its log."""
+
+import pytest
+
+from raft_exporter.cluster.evidence import (
+    Configuration,
+    MainLoopWorked,
+    MemberLog,
+    Outcome,
+    ReportedLog,
+    Server,
+)
+from raft_exporter.cluster.states import Reason, State
+from raft_exporter.health.restart import restart_advice
+from tests.cluster.story import (
+    N1,
+    N2,
+    N3,
+    Story,
+    answered,
+    leading,
+    probe,
+    refused,
+    report,
+    row,
+    status,
+    unanswered,
+    unreachable,
+)
+
+
+def closed(peer, **more):
+    """A probe that the port closes without an answer."""
+    return probe(peer, Outcome.BAD_ANSWER, **more)
+
+
+def witness(peer, index=10, age=0.5, **more):
+    """The report of a sidecar whose node has sent its status."""
+    return report(peer, row(peer, silence=age, heartbeat=age), log=ReportedLog(index, age, 3), **more)
+
+
+OTHERS = status(), closed("n1"), closed("n2"), witness("n2")
+N3_WORKS = closed("n3"), witness("n3")
+
+
+@pytest.fixture
+def story():
+    """Return the sidecar of the follower n1 in a healthy cluster of three, without the key of a server."""
+    story = Story()
+    story.run(70.0, *OTHERS, *N3_WORKS)
+    return story
+
+
+def advice(story, peer):
+    return restart_advice(story.table, story.health, peer, story.now)
+
+
+def test_an_open_port_and_the_report_of_its_sidecar_make_a_member_online(story):
+    assert (story.assessment().status, story.assessment().quorum.failure_tolerance) == ("ok", 1)
+    assert (story.table.members["n3"].last_log_index, story.table.members["n3"].term) == (10, 3)
+    assert advice(story, "n2").safe
+
+
+def test_a_killed_member_is_offline_at_once_and_online_after_its_restart(story):
+    assert story.repeat(72.0, *OTHERS, refused("n3")) == [(70.5, State.SUSPECT), (71.0, State.OFFLINE)]
+    assert [state for _, state in story.repeat(80.0, *OTHERS, *N3_WORKS)] == [State.RECOVERING, State.ONLINE]
+
+
+def test_a_frozen_member_is_stalled_and_then_offline(story):
+    frozen = story.repeat(85.0, *OTHERS, unanswered("n3"))
+    assert frozen == [(72.0, State.STALLED), (80.0, State.OFFLINE)]
+    assert story.repeat(90.0, *OTHERS, *N3_WORKS)[-1][1] is State.ONLINE
+
+
+def test_a_broken_link_is_no_failure_of_the_member(story):
+    leader = report("n2", row("n2", heartbeat=0.1), row("n3", heartbeat=0.1))
+    story.repeat(80.0, *OTHERS, leader, unreachable("n3"))
+    assert story.state("n3") is State.ASYMMETRIC
+
+
+@pytest.mark.parametrize("before", [N3_WORKS, (refused("n3"),)], ids=["online", "offline"])
+def test_an_open_port_alone_proves_nothing(story, before):
+    story.run(75.0, *OTHERS, *before)
+    story.run(100.0, *OTHERS, closed("n3"))
+    assert story.result("n3") == (State.UNKNOWN, Reason.BAD_ANSWER)
+    assert story.names() == set()
+
+
+def test_a_slow_api_does_not_interrupt_the_contact(story):
+    assert story.repeat(74.0, *OTHERS, closed("n3")) == []
+
+
+def test_sidecars_do_not_confirm_each_other(story):
+    story.run(80.0, *OTHERS, closed("n3"))
+    assert "n3" not in story.rows()
+
+
+def test_another_server_at_the_address_is_not_the_member(story):
+    story.run(80.0, *OTHERS, closed("n3", other_id="x"), witness("n3"))
+    assert story.state("n3") is not State.ONLINE
+
+
+def test_a_port_that_refuses_the_old_certificate_is_no_failure():
+    story = Story()
+    story.run(5.0, status(), probe("n1"), probe("n2"), probe("n3"))
+    assert story.run(60.0, *OTHERS, *N3_WORKS) == []
+    assert story.assessment().quorum.failure_tolerance == 1
+
+
+def test_an_unknown_log_is_not_safe(story):
+    without_log = closed("n3"), report("n3", row("n3", heartbeat=0.1))
+    story.run(85.0, *OTHERS, *without_log)
+    assert advice(story, "n2").reasons == ("The sidecar can't see the log of n3, so it may be behind.",)
+    story.run(110.0, *OTHERS, *without_log)
+    assert "doctor" in advice(story, "n2").reasons[0]
+    assert advice(story, "n3").safe
+
+
+def test_a_member_whose_probe_is_open_is_not_ready(story):
+    story.detect(unanswered("n3"))
+    assert advice(story, "n2").reasons[0] == "n3 has not answered the last probe."
+
+
+def test_a_member_names_itself_and_keeps_the_name(story):
+    named = Configuration((N1, Server("n2", N2.address, name="x"), Server("n3", N3.address, name="c.global")))
+    story.detect(witness("n3", configuration=named), Configuration((N1, N2, N3)))
+    assert story.table.names() == {"n1": "n1", "n2": "n2", "n3": "c.global"}
+
+
+def busy(story, until, n3):
+    """Let the leader n1 store ten entries per second. ``n3`` returns the evidence for the leader's index."""
+    raised = []
+    while story.now < until:
+        index = 100 + int(10 * story.now)
+        own = leading(last_log_index=index, commit_index=index)
+        raised += story.run(
+            story.now + 0.5, own, closed("n1"), closed("n2"), witness("n2", index, 0), *n3(index)
+        )
+    return raised
+
+
+def level(index):
+    return closed("n3"), witness("n3", index, 0)
+
+
+def test_the_age_of_a_report_is_no_lag():
+    """On Vault, the leader knows the log of a follower every five seconds."""
+    story = Story()
+
+    def reports(_):
+        at = story.now // 5 * 5
+        return closed("n3"), answered("n3"), MemberLog("n3", 100 + int(10 * at), story.now - at)
+
+    busy(story, 10.0, reports)
+    while story.now < 40:
+        busy(story, story.now + 0.5, reports)
+        assert advice(story, "n2").safe
+
+
+def test_the_log_that_a_member_reports_comes_before_what_the_leader_knows(story):
+    story.detect(MemberLog("n3", 7))
+    assert story.table.members["n3"].last_log_index == 10
+
+
+INSTALLS = {
+    "its sidecar sees the snapshot": (closed("n3"), witness("n3", 300, installing_snapshot=True)),
+    "its log stands still": (closed("n3"), witness("n3", 300)),
+    "its main loop hangs": (closed("n3"), report("n3", row("n3", heartbeat=0.1, raft=3.0, unanswered=True))),
+}
+
+
+@pytest.mark.parametrize("evidence", INSTALLS.values(), ids=INSTALLS)
+def test_a_voter_that_installs_a_snapshot_is_missing_and_has_time_for_it(evidence):
+    story = Story()
+    busy(story, 20.0, level)
+    busy(story, 30.0, lambda _: [refused("n3")])
+    while story.now < 108:
+        busy(story, story.now + 0.5, lambda _: evidence)
+        assert story.assessment().quorum.failure_tolerance == 0
+        assert not advice(story, "n2").safe
+        assert "quorum_at_risk" not in story.names()
+    busy(story, 125.0, lambda _: evidence)
+    risk, warning = story.summaries()
+    assert "installs a snapshot" in risk
+    assert "installs a snapshot" in warning
+    busy(story, 130.0, level)
+    assert (story.names(), advice(story, "n2").safe) == (set(), True)
+
+
+def test_a_majority_may_install_a_snapshot_for_a_short_time():
+    story = Story()
+    story.run(5.0, *OTHERS, *N3_WORKS)
+    installs = [
+        each for peer in ("n2", "n3") for each in (closed(peer), witness(peer, installing_snapshot=True))
+    ]
+    assert story.run(24.0, leading(), closed("n1"), *installs) == []
+    assert story.assessment().writes is None
+    assert story.run(30.0, leading(), closed("n1"), *installs) == [(25.25, "quorum_lost")]
+
+
+def test_a_member_without_a_known_log_has_caught_up_after_some_time():
+    story, alive = Story(), (closed("n3"), report("n3", row("n3", heartbeat=0.1)))
+    busy(story, 20.0, level)
+    busy(story, 30.0, lambda _: [refused("n3")])
+    busy(story, 40.0, lambda _: alive)
+    assert story.assessment().quorum.failure_tolerance == 0
+    assert busy(story, 200.0, lambda _: alive) == []
+    assert story.assessment().quorum.failure_tolerance == 1
+
+
+def test_telemetry_shows_a_snapshot_until_the_log_grows(story):
+    installs = MainLoopWorked(within=10.0, installs_snapshot=True)
+    story.detect(installs)
+    assert story.reason("n1") is Reason.INSTALLING_SNAPSHOT
+    story.detect(status(snapshot_index=500), at=71.0)
+    assert (story.reason("n1"), story.table.members["n1"].last_log_index) == (Reason.FRESH, 500)
