@@ -2,6 +2,7 @@
 
 import pytest
 
+from raft_exporter.runtime.errors import UnknownMemberError
 from raft_exporter.views.cluster_view import HealthView
 from tests.cli.commands import API, answer, run
 from tests.web.fake_sidecar import cluster, member, offline_check
@@ -105,3 +106,13 @@ def test_the_leader_is_restarted_last(requests_mock, clock, members, expected):
     advise(requests_mock, "n2")
     advise(requests_mock, "n3")
     assert ask("--next", *members).stdout == f"{expected}\n"
+
+
+def test_an_unknown_name_is_not_waited_for(clock):
+    def unknown():
+        raise UnknownMemberError("n9 is no member")
+
+    began = safe_to_restart.time.monotonic()
+    with pytest.raises(UnknownMemberError):
+        safe_to_restart.wait_until_safe(unknown, 600.0)
+    assert safe_to_restart.time.monotonic() == began

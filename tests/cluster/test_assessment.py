@@ -20,6 +20,7 @@ from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.recovery import Verdict, runs
 from raft_exporter.health.restart import restart_advice
+from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.health.voters import Quorum, Standing
 from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.recovery import plan_of
@@ -386,3 +387,29 @@ def test_a_removed_node_that_runs_with_its_old_data_is_a_problem():
     story = healthy()
     story.run(70.0, status(leader=""), *ANSWERS, GOES_ON)
     assert story.names() == {"node_removed n1"}
+
+
+def test_a_non_voter_does_not_count():
+    story = healthy(N1, N2, N3, Server("n4", N4.address, Suffrage.NONVOTER))
+    reader = view(story).members[3]
+    assert (reader.standing, reader.if_it_fails) == (None, "Writes continue.")
+
+
+def test_a_node_whose_id_is_its_address_is_one_member():
+    story = Story.without_node(N2, N3)
+    story.detect(NodeIdentity("", N1.address), NodeIdentity(N1.address, N1.address))
+    assert set(story.table.members) == {N1.address, "n2", "n3"}
+
+
+@pytest.mark.parametrize(("left", "text"), [(-3 * 86400, "has expired"), (7200, "expires in 2 hours")])
+def test_the_end_of_a_certificate_is_named_in_words(left, text):
+    story = healthy()
+    story.run(70.0, status(), probe("n1"), probe("n2"), probe("n3", certificate_left=left))
+    assert story.summaries() == [f"The certificate of n3 {text}."]
+
+
+def test_a_token_that_has_ended_is_not_about_to_end():
+    story = healthy()
+    story.sidecar = SidecarStatus(token_ends_in=-3 * 86400)
+    story.run(70.0, status(), *ANSWERS)
+    assert story.summaries() == ["The token of the sidecar has ended, and can't be renewed."]

@@ -9,11 +9,14 @@ from raft_exporter.cluster.evidence import (
     ProbeKind,
     ProbeResult,
     Report,
+    ReportedMember,
     Server,
 )
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.checks import needs
+from raft_exporter.health.checks.members import TERM_TOO_HIGH
+from raft_exporter.sources.node_api.adapter import OptionalHint
 from raft_exporter.views.api_responses import Check
 from raft_exporter.views.diagnostics import DiagnosticsInput, checkup
 
@@ -184,3 +187,20 @@ def test_a_service_that_has_only_the_observer_is_not_asked_for_a_token(need, up,
     made = table("n1")
     made.inputs.up = up
     assert ("token" in checks(made, blind={need: []})["can't see"].hint) is token
+
+
+def test_a_port_for_members_only_is_no_fault_if_the_sidecar_there_reports():
+    known = table("n1", "n2")
+    known.take(Report("n2", (ReportedMember("n2", 0.1, heartbeat=0.1),)), NOW - 1)
+    known.detect(NOW - 1)
+    probed(known, "n2", Outcome.BAD_ANSWER)
+    assert checks(known)["Raft port of n2"].ok
+
+
+def test_an_endpoint_that_no_check_needs_is_no_fault():
+    assert checks(table(), hints={"/x": OptionalHint("add it")})["/x"].ok is None
+
+
+def test_no_setting_is_advised_for_what_the_system_does_not_report():
+    found = checks(table(), kind="vault", blind={needs.TERMS: [TERM_TOO_HIGH]})
+    assert found["can't see"].hint == "no setting adds it: the server does not report it"

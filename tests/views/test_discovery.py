@@ -9,7 +9,7 @@ import pytest
 import yaml
 from aiohttp import UnixConnector
 
-from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Server, Suffrage
+from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Report, Server, Suffrage
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config import Config, ReportsConfig, SidecarConfig, WebConfig
@@ -158,3 +158,9 @@ def test_prometheus_accepts_the_documented_job(name, need, tmp_path):
         command = [promtool, "check", "config", "--syntax-only", str(file)]
         result = subprocess.run(command, capture_output=True, text=True, check=False)
         assert result.returncode == 0, result.stderr
+
+
+def test_the_sidecar_of_a_removed_node_lists_only_the_members_that_remain():
+    known = table()
+    known.take(Report("n2", (), has_leader=True, configuration=Configuration(SERVERS[2:])), 0.0)
+    assert targets(known, URLS) == ["n2.example:443"]

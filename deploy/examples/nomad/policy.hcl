@@ -1,5 +1,4 @@
-# The permissions that the sidecar's token needs, to read ids, terms and log indices. Only a management token can also read
-# the names of the servers.
+# The permissions that the sidecar's token needs, to read ids, names, terms and log indices.
 agent {
   policy = "read"
 }

@@ -6,7 +6,7 @@ from msgspec import Struct
 from raft_exporter.cluster.evidence import NodeIdentity, Role, Server
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.sources.node_api import hashicorp_agent
-from raft_exporter.sources.node_api.adapter import EVERY
+from raft_exporter.sources.node_api.adapter import EVERY, OptionalHint
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.consul import ConsulAdapter
 from raft_exporter.sources.node_api.hashicorp_agent import SETTLED, Agent
@@ -506,3 +506,19 @@ async def test_a_nomad_server_without_its_id_tag_is_found_by_its_address(monkeyp
     body = NOMAD.own()
     own_id = body["member"]["Tags"].pop("id")
     assert (await NOMAD.turn({SELF: returns(body)})).identity == NodeIdentity(own_id, "127.0.3.1:4647", 1.0)
+
+
+@pytest.mark.parametrize(
+    ("own", "data_dir", "server_dir"), [("", "/opt/nomad", "/opt/nomad/server"), ("/raft", "/raft", "/raft")]
+)
+async def test_a_server_of_nomad_can_have_a_directory_of_its_own(own, data_dir, server_dir):
+    body, adapter = NOMAD.own(), NomadAdapter()
+    body["config"]["DataDir"], body["config"]["Server"]["DataDir"] = "/opt/nomad", own
+    await ask_once(NOMAD.node({SELF: returns(body)}), adapter)
+    assert (adapter.data_dir, adapter.server_dir) == (data_dir, server_dir)
+
+
+async def test_nomad_needs_no_management_token():
+    turn = await NOMAD.turn({CONFIGURATION: denied()})
+    assert names(turn)[NOMAD.addresses[0]] == NOMAD.names[0]
+    assert [type(each) for each in turn.hints.values()] == [OptionalHint]

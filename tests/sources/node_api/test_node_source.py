@@ -268,3 +268,10 @@ def test_a_file_without_one_token_is_an_error(content, tmp_path):
     file.write_bytes(content)
     with pytest.raises(NodeError, match="expected"):
         TokenFile(str(file)).read()
+
+
+@pytest.mark.parametrize(("removed", "evidence"), [(False, [StatusLost(sealed=True)]), (True, [])])
+async def test_a_sealed_server_is_reported_in_each_turn(removed, evidence):
+    health = {"initialized": True, "sealed": True, "standby": True, "removed_from_cluster": removed}
+    async with beside(Node({"/v1/sys/health": returns(health, 503)}), kind="vault") as source:
+        assert [await source.update() for _ in range(2)] == [evidence] * 2

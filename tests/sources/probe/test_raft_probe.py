@@ -286,6 +286,27 @@ async def test_a_port_that_never_answers_gets_few_requests():
     assert node.requests == [PROBE] * 3
 
 
+async def test_a_port_that_never_answers_still_shows_whether_its_process_runs():
+    frozen, holds, thawed = asyncio.Event(), asyncio.Event(), asyncio.Event()
+
+    async def requires_tls(reader, writer):
+        await reader.read(1)
+        if frozen.is_set():
+            holds.set()
+            await thawed.wait()
+        writer.close()
+
+    async with serving(requires_tls) as port, probing(port, FAST) as results:
+        await until(lambda: len(results) > 5)
+        frozen.set()
+        await holds.wait()
+        results.clear()
+        await time_out(results, 3)
+        assert (results[-1].outcome, results[-1].host_age is not None) == (Outcome.TIMEOUT, True)
+        thawed.set()
+        await until(lambda: results[-1].outcome is Outcome.BAD_ANSWER)
+
+
 async def test_a_single_probe():
     async with serving(once(answer())) as port:
         assert (await ask_once("127.0.0.1", port, 5)).answer.id == "n2"

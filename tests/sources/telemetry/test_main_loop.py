@@ -92,3 +92,18 @@ def test_a_healthy_node_shows_its_main_loop_every_two_seconds(name):
         main_loop.add(in_packet(packet), at)
         longest = max(longest, at - main_loop.at if main_loop.at > NEVER else 0.0)
     assert 0 < longest < 2
+
+
+@pytest.mark.parametrize(
+    ("added", "installs"),
+    [
+        ([(5, SNAPSHOT), (6, HEARTBEAT)], False),
+        ([(5, SNAPSHOT), (7, HEARTBEAT)], True),
+        ([(5, SNAPSHOT), (7, HEARTBEAT), (8, SATURATION)], False),
+    ],
+)
+def test_a_snapshot_that_takes_some_time_is_known(added, installs):
+    main_loop = MainLoop()
+    for at, signs in [(1, SATURATION), *added]:
+        main_loop.add(signs, at)
+    assert main_loop.installs_snapshot is installs
