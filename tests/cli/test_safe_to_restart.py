@@ -2,6 +2,7 @@
 
 import pytest
 
+from raft_exporter.cli.safe_to_restart import wait_until_safe
 from raft_exporter.runtime.errors import UnknownMemberError
 from raft_exporter.views.cluster_view import HealthView
 from tests.cli.commands import API, answer, run
@@ -112,7 +113,7 @@ def test_an_unknown_name_is_not_waited_for(clock):
     def unknown():
         raise UnknownMemberError("n9 is no member")
 
-    began = safe_to_restart.time.monotonic()
+    began = clock.monotonic()
     with pytest.raises(UnknownMemberError):
-        safe_to_restart.wait_until_safe(unknown, 600.0)
-    assert safe_to_restart.time.monotonic() == began
+        wait_until_safe(unknown, 600.0)
+    assert clock.monotonic() == began
