@@ -53,6 +53,15 @@ exam: setup ## Examine routine work and faults on a secured cluster (root): SYST
 		$(if $(SECONDS),--seconds $(SECONDS)) $(if $(VARIANT),--variant $(VARIANT)) $(if $(STEPS),--steps "$(STEPS)") \
 		$(if $(EXPORTER),--exporter "$(EXPORTER)") $(if $(LOGS),--logs "$(LOGS)")
 
+# Both run at the same time. Their steps cause no alerts that stay for minutes.
+.PHONY: exam-short
+exam-short: setup build/nomad ## Run a short examination of OpenBao and of Nomad (root, micromamba; four minutes)
+	export PATH="$$PATH:$(CURDIR)/build/nomad/bin"; \
+	examine() { $(PYTHON_BIN) -m tests.exam --variant example --system $$1 --steps $$2 2>&1 | sed -u "s/^/$$1: /"; }; \
+	examine nomad snapshot-install,rolling-restart,transfer & nomad=$$!; \
+	examine openbao rolling-restart,slow-import,tolerance || failed=1; \
+	wait $$nomad && [ -z "$${failed:-}" ]
+
 .PHONY: lint
 lint: setup ## Run all linters
 	$(VENV)/bin/ruff check
@@ -138,6 +147,9 @@ clean: ## Remove what was built and cached, but for .venv
 build/raftnode: setup
 	@mkdir -p build
 	cd observer && go build -o ../build/raftnode ./cmd/raftnode
+
+build/nomad:
+	micromamba create --yes --quiet --prefix "$(CURDIR)/build/nomad" --channel conda-forge nomad
 
 # The rules are tested with this version and with the installed one. Without service discovery, it builds much faster.
 build/promtool:

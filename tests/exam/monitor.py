@@ -85,9 +85,10 @@ class Monitor:
         return {key[0] for each in self._cluster.servers for key in self._checks.get(each.name, ())}
 
     def pending(self):
-        """Return whether an alert with a receiver waits for its ``for``."""
+        """Return whether an alert with a receiver waits for its ``for``, unless that takes a day."""
+        selector = 'alertstate="pending", severity!="info", alertname!="RaftOverrideTooOld"'
         with suppress(requests.RequestException):
-            return bool(self._programs.query('ALERTS{alertstate="pending", severity!="info"}'))
+            return bool(self._programs.query(f"ALERTS{{{selector}}}"))
         return True
 
     def next_decisive_scrape(self, server, alert):

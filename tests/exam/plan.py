@@ -31,7 +31,7 @@ def read_plan(output):
     steps = _first(r"(?ms)^(1\. .*)", output)
     command = _first(r"raft-exporter (recovery-plan .*)", steps) if "Do not recover" in output else ""
     loss = _first(r"(?:up to|had) (\d+) entr", steps)
-    unknown_loss = re.search(r"last writes (can|may) be lost", steps)
+    unknown_loss = re.search(r"(last|later) writes,? can be lost", steps)
     entries = re.findall(r"(?m)^\s*- (\S+), (voter|non-voter)\s*$", steps)
     return Plan(
         next_command=shlex.split(command),
@@ -39,7 +39,7 @@ def read_plan(output):
         content=_first(r"(?ms)^(\[\n.*?^\])", steps),
         id_file=_first(r"([\w./-]*node-id)", steps),
         entries=[(address, suffrage == "voter") for address, suffrage in entries],
-        announced_loss=int(loss) if loss else inf if unknown_loss else 0,
+        announced_loss=inf if unknown_loss else int(loss or 0),
         stops_sidecars=bool(re.search(r"Stop the sidecars? of", steps)),
         unseals="unseal" in steps.lower(),
     )

@@ -46,7 +46,12 @@ def test_only_the_numbered_steps_count():
 
 @pytest.mark.parametrize(
     ("text", "writes"),
-    [("You lose up to 7 entries.", 7), ("The last writes can be lost.", inf), ("Nothing is lost.", 0)],
+    [
+        ("You lose up to 7 entries.", 7),
+        ("The last writes can be lost.", inf),
+        ("They had up to 7 entries more. These, and later writes, can be lost.", inf),
+        ("Nothing is lost.", 0),
+    ],
 )
 def test_the_announced_loss(text, writes):
     assert read_plan(f"1. {text}\n").announced_loss == writes
