@@ -169,8 +169,9 @@ HEALTH_CHECK: Final = Metric(
     "Whether the health check is active and not muted. peer is the member that it is about, or empty.",
     ("check", "peer"),
 )
+# The name begins with raft_cluster_, because released lists of the metrics to keep have that pattern.
 HEALTH_CHECK_ACTIVE: Final = Metric(
-    "raft_health_check_active",
+    "raft_cluster_check_active",
     _G,
     "1 for each active health check that is not muted. After its end, 0 for five minutes, and then no "
     "series. With many clusters, a query reads it faster than raft_health_check.",

@@ -25,7 +25,7 @@ ON_NO_PANEL = {
     "raft_peer_state",  # the panels show the detected state
     "raft_peer_override_active",  # the panels show raft_peer_override
     "raft_peer_override_end_timestamp_seconds",
-    "raft_health_check_active",
+    "raft_cluster_check_active",
     "raft_peer_abandoned",
     "raft_peer_transitions_total",  # it draws the marks of the state changes
     "raft_health_check_blind",  # raft-exporter doctor explains it

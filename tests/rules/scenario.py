@@ -9,8 +9,24 @@ import yaml
 
 RULES = Path(__file__).parents[2] / "rules"
 RUNBOOK = "https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md"
-ORDER = ["raft.rules", "raft.prometheus", "raft.leaders", "raft.members", "raft.health", "raft.nodes"]
-OTHER_ORDER = ["raft.members", "raft.leaders", "raft.prometheus", "raft.rules", "raft.health", "raft.nodes"]
+ORDER = [
+    "raft.older",
+    "raft.rules",
+    "raft.prometheus",
+    "raft.leaders",
+    "raft.members",
+    "raft.health",
+    "raft.nodes",
+]
+OTHER_ORDER = [
+    "raft.older",
+    "raft.members",
+    "raft.leaders",
+    "raft.prometheus",
+    "raft.rules",
+    "raft.health",
+    "raft.nodes",
+]
 """Prometheus evaluates each group on its own, so any group can be the first that sees a scrape."""
 
 
@@ -87,7 +103,6 @@ class Cluster:
             self.set(node, "raft_node_isolated", 0)
             self.set(node, "raft_node_in_configuration", 1)
             self.set(node, "raft_cluster_quorum", size // 2 + 1)
-            self.set(node, "raft_health_check", 0, check="node_isolated", peer=node)
             for peer in self.nodes:
                 member = f"{names}{peer}" if names else ""
                 self.set(
@@ -108,14 +123,14 @@ class Cluster:
     def vote(self, check, peer="", **votes):
         """Set what the sidecars report for a health check, by node."""
         for node, values in votes.items():
-            self.set(node, "raft_health_check", values, check=check, peer=peer)
+            self.set(node, "raft_cluster_check_active", values, check=check, peer=peer)
 
     def override(self, node, peer, start, expires, cleared=None):
         """Let one sidecar ignore a member until the override expires or is cleared."""
         end = cleared or expires
         ended = {end: 0, end + 300: None}
         self.set(node, "raft_peer_override_active", {start: 1} | ended, peer=peer, state="ignore")
-        expiry = "raft_peer_override_expiry_timestamp_seconds"
+        expiry = "raft_peer_override_end_timestamp_seconds"
         self.set(node, expiry, {start: expires} | ended, peer=peer)
 
     def stop(self, node, outage):

@@ -504,7 +504,7 @@ def test_a_removed_node_with_an_override_proves_no_lost_quorum(scenario, cluster
 
 
 def test_an_override_that_a_sidecar_lost_in_a_restart_ends_after_two_minutes(scenario, cluster, run):
-    expiry = "raft_peer_override_expiry_timestamp_seconds"
+    expiry = "raft_peer_override_end_timestamp_seconds"
     cluster.set("n1", expiry, {20: 1000, 100: None}, peer="n3")
     cluster.stop("n1", range(100, 110))
     down(cluster, "n3", 60, "n2 n3")
@@ -518,4 +518,16 @@ def test_an_override_does_not_mute_a_lost_quorum(scenario, cluster, run):
         cluster.override("n1", peer, 0, 1000)
     cluster.vote("quorum_lost", n1=ON, n2=ON)
     scenario.fires(30, "RaftQuorumLost", alert(BY_NAME["quorum_lost"]))
+    run(scenario)
+
+
+@pytest.mark.parametrize("version", ["0.1.0", "0.2.0"])
+def test_the_metrics_with_zeros_count_only_for_older_sidecars(version, scenario, cluster, run):
+    for node in cluster.nodes:
+        cluster.set(node, "raft_exporter_build_info", 1, version=version)
+        cluster.set(node, "raft_health_check", {0: 0, 30: 1, 400: 0}, check="peer_offline", peer="n3")
+    cluster.set("n1", "raft_peer_override_expiry_timestamp_seconds", {0: 0, 100: 9000, 250: 0}, peer="n3")
+    offline = [alert(BY_NAME["peer_offline"], peer="n3", name="n3")] if version == "0.1.0" else []
+    for at, expected in ((25, []), (95, offline), (245, []), (320, offline), (600, [])):
+        scenario.fires(at, "RaftPeerOffline", *expected)
     run(scenario)

@@ -17,7 +17,7 @@ DOCS = Path(__file__).parents[2] / "docs"
 LABELS = {metric.name: {"cluster", "job", "instance", *metric.labels} for metric in METRICS} | {
     "up": {"cluster", "job", "instance"}
 }
-MAX_LINES = 196
+MAX_LINES = 205
 
 every_rule = pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.name)
 every_alert = pytest.mark.parametrize("rule", ALERTS.values(), ids=lambda rule: rule.name)
@@ -33,13 +33,13 @@ def test_the_rules_are_short():
 
 
 def test_the_fastest_rules_read_only_problems_and_overrides_of_the_sidecars():
-    """Each series costs time also while nothing is wrong. Together, these have about one per sidecar."""
+    """Each series costs time also while nothing is wrong. Then these have one per cluster."""
     fastest = [rule["expr"] for group in GROUPS if group["interval"] == "2s" for rule in group["rules"]]
     read = {selector.name for each in fastest for selector in selectors(parse(each))}
-    assert read - RECORDS.keys() == {
-        "raft_health_check",
+    assert read & LABELS.keys() == {
+        "raft_cluster_check_active",
         "raft_peer_name",
-        "raft_peer_override_expiry_timestamp_seconds",
+        "raft_peer_override_end_timestamp_seconds",
     }
 
 
@@ -69,7 +69,7 @@ def test_rules_keep_the_cluster_label(rule):
 
 def test_rules_read_the_clock_of_a_sidecar_only_for_the_end_of_an_override():
     found = [rule.name for rule in RULES if "_timestamp_seconds" in rule.source["expr"]]
-    assert found == ["instance_peer:raft_override_expiry:last"]
+    assert found == ["instance_peer:raft_override_expiry:last", "raft_peer_override_end_timestamp_seconds"]
 
 
 @every_alert
@@ -85,7 +85,9 @@ def test_alerts_have_texts_and_a_runbook_link(rule):
 
 def test_documentation_lists_all_recorded_series():
     text = (DOCS / "development" / "rules.md").read_text()
-    assert re.findall(r"^\| `(\w+:\w+:\w+)` \|", text, re.MULTILINE) == list(RECORDS)
+    assert re.findall(r"^\| `(\w+:\w+:\w+)` \|", text, re.MULTILINE) == [
+        each for each in RECORDS if each not in LABELS
+    ]
 
 
 def test_each_group_has_a_name_of_its_own_and_at_most_twenty_rules():

@@ -357,7 +357,7 @@ def test_unknown_values_are_nan() -> None:
 ONLY_WHEN_USED: Final = {
     "raft_peer_abandoned",
     "raft_peer_name",
-    "raft_health_check_active",
+    "raft_cluster_check_active",
     "raft_health_check_since_timestamp_seconds",
     "raft_peer_override_active",
     "raft_peer_override_end_timestamp_seconds",

@@ -4,7 +4,7 @@ metadata:
   name: raft-exporter
 spec:
   # Recording rules of raft-exporter, and the alerts that only Prometheus can judge. raft.alerts.yml has the other alerts.
-  # Each sidecar exports its health checks as raft_health_check. These rules count the votes of all sidecars of a cluster.
+  # Each sidecar exports its health checks as raft_cluster_check_active. These rules count the votes of all sidecars of a cluster.
   # All aggregations keep the label `cluster`. One cluster needs no such label. Several clusters in one Prometheus do.
   # Requires Prometheus 2.42 (keep_firing_for). Do not raise the intervals. docs/development/rules.md explains the rules.
   groups:
@@ -15,17 +15,17 @@ spec:
         - record: instance_peer:raft_override_expiry:last
           expr: >
             max by (cluster, job, instance, peer) (
-              raft_peer_override_expiry_timestamp_seconds > 0
+              raft_peer_override_end_timestamp_seconds > 0
               or on (cluster, peer) instance_peer:raft_override_expiry:last > time()
-              unless on (cluster, job, instance, peer) raft_peer_override_expiry_timestamp_seconds
-              and on (cluster, job, instance) (instance:raft_target_down:group or last_over_time(raft_peer_override_expiry_timestamp_seconds[2m]) > 0)
+              unless on (cluster, job, instance, peer) raft_peer_override_end_timestamp_seconds
+              and on (cluster, job, instance) (instance:raft_target_down:group or last_over_time(raft_peer_override_end_timestamp_seconds[2m]) > 0)
             )
 
         # When each sidecar last reported each problem. A problem ends with a 0, and stays while the sidecar does not answer.
         - record: instance:raft_health_check:last
           expr: >
             max by (cluster, job, instance, check, peer) (
-              time() * raft_health_check
+              time() * raft_cluster_check_active
               or on (cluster, job, instance, check, peer) instance:raft_health_check:last > time() - 15
               or on (cluster, job, instance, check, peer) instance:raft_health_check:last and on (cluster, job, instance) instance:raft_target_down:group
               unless on (cluster, job, instance) instance:raft_former_member:group
@@ -199,6 +199,15 @@ spec:
             summary: "Prometheus scrapes no sidecar of {{ $labels.peer }}."
             description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Its vote is missing. Add the sidecar to the targets."
             runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftreportermissing
+
+    # Sidecars of version 0.1.0 lack these two metrics. Their replacements have many zeros, so they are read rarely.
+    - name: raft.older
+      interval: 1m
+      rules:
+        - record: raft_cluster_check_active
+          expr: raft_health_check == 1 and on (cluster, job, instance) raft_exporter_build_info{version="0.1.0"}
+        - record: raft_peer_override_end_timestamp_seconds
+          expr: raft_peer_override_expiry_timestamp_seconds and on (cluster, job, instance) raft_exporter_build_info{version="0.1.0"}
 
   # Generated from raft_exporter/health/checks by `make rules`: an alert for each health check.
   # They need raft.rules.yml, which counts the votes. docs/alerts.md explains each alert.
