@@ -228,7 +228,8 @@ class Sidecar:
         self._events.cleared(ended, names, now)
         if self.state.isolated is not isolated:
             self._events.record(EntryKind.REJOINED if isolated else EntryKind.ISOLATED)
-        self.overrides.update(members_known=self.state.configuration is not None)
+        known = self.state.configuration is not None
+        self.overrides.update(members_known=known, returning=self.health.log.returning)
         self._probing.update()
         self._peers.update(now)
 

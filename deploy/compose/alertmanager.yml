@@ -41,6 +41,9 @@ inhibit_rules:
   - source_matchers: [alertname = RaftNodeStalled]
     target_matchers: [alertname =~ "RaftFollowerLagging|RaftReportersDisagree|RaftPartialPartition|RaftSourceDown"]
     equal: [cluster, peer]
+  - source_matchers: [alertname = RaftDiskFull]
+    target_matchers: [alertname = RaftDiskFullSoon]
+    equal: [cluster, peer]
   # Notify once about a flapping member, not each time it goes offline.
   - source_matchers: [alertname = RaftPeerFlapping]
     target_matchers: [alertname =~ "RaftPeerOffline|RaftSourceDown"]

@@ -61,7 +61,7 @@ def start(
     """Wait until MEMBER can be stopped without a risk for the quorum, and mute its alerts.
 
     MEMBER is its id, name, address or host. Default: the server of this sidecar. If several members wait, the
-    first one is next. The maintenance ends by itself when the member was down and is online again. The exit
+    first one is next. The maintenance ends by itself when the member was down and has caught up. The exit
     code is 1 if it was not safe in time. An override of the member that lasts longer stays as it is.
     """
     peer = client.restart_advice(member).id

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from typing import Final
 
 from raft_exporter.cluster.leadership import leadership
@@ -71,9 +71,10 @@ class LogHistory:
         """Return whether a member has been behind the leader since it returned or joined."""
         return peer in self._catching_up
 
-    def may_install_snapshot(self, peer: str) -> bool:
-        """Return whether a member is not known to have caught up since it returned or joined."""
-        return peer in self._away_at
+    @property
+    def returning(self) -> Collection[str]:
+        """The members that are not known to have caught up since they were down or new."""
+        return self._away_at.keys()
 
     def catches_up_for(self, peer: str, now: float) -> float:
         """Return the seconds for which a member has tried to catch up. 0 if it is not known to be behind."""

@@ -78,7 +78,7 @@ class Troubles(Struct, frozen=True):
 
 
 _COUNTS: Final = Voter(Standing.COUNTS, confirms=True)
-_PROBABLY_SNAPSHOT: Final = "is back, but has not caught up yet: it probably installs a snapshot"
+_PROBABLY_SNAPSHOT: Final = "is back, but its log has not caught up: it probably installs a snapshot"
 
 
 def voters_of(state: ClusterState, log: LogHistory, troubles: Troubles, now: float) -> dict[str, Voter]:
@@ -125,7 +125,7 @@ def _voter(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
         return Voter(voter.standing, voter.cause, Absence.REPEATED, voter.confirms)
     if voter.absence is None and log.is_catching_up(peer):
         standing = Standing.AT_RISK if voter is _COUNTS else voter.standing
-        return Voter(standing, "is back, but has not caught up yet", Absence.CATCHING_UP)
+        return Voter(standing, "is back, but its log has not caught up", Absence.CATCHING_UP)
     return voter
 
 
@@ -142,7 +142,7 @@ def _failure(
         absence = Absence.RECOVERING
     elif detected.reason is Reason.INSTALLING_SNAPSHOT:
         cause, absence = "installs a snapshot", Absence.CATCHING_UP
-    elif log.may_install_snapshot(peer) and (detected.reason is Reason.MAIN_LOOP_SILENT or without_entries):
+    elif peer in log.returning and (detected.reason is Reason.MAIN_LOOP_SILENT or without_entries):
         cause, absence = _PROBABLY_SNAPSHOT, Absence.CATCHING_UP
     elif detected.state is not State.STALLED:
         if without_entries is None:

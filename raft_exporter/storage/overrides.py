@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from typing import Final
 
 from raft_exporter.cluster.override import Override
@@ -40,7 +40,7 @@ class OverrideService:
         self._complete_since = wall()
         """The Unix time since which no cleared override is missing here."""
         self._down: dict[str, float] = {}
-        """The Unix time at which each member was last down or recovering during its maintenance."""
+        """The Unix time at which each member was last down or behind during its maintenance."""
 
     def entries(self) -> tuple[Override, ...]:
         """Return all overrides, including cleared ones, for the other sidecars and the database."""
@@ -66,7 +66,7 @@ class OverrideService:
     ) -> Override:
         """Override the state of a member, or ignore the member, for a number of seconds.
 
-        With ``until_online``, the override ends earlier if the member was down and is online again.
+        With ``until_online``, the override ends earlier if the member was down and has caught up again.
         """
         set_at = self._overrides.next_time(peer, self._wall())
         override = Override(
@@ -112,10 +112,13 @@ class OverrideService:
                 ended = EntryKind.OVERRIDE_CLEARED if each.cleared else EntryKind.OVERRIDE_EXPIRED
                 self._events.record_override(ended, each, names[each.peer])
 
-    def update(self, *, members_known: bool) -> None:
-        """End expired overrides. If the members are known, remove the overrides of members that have left."""
+    def update(self, *, members_known: bool, returning: Collection[str] = ()) -> None:
+        """End expired overrides. If the members are known, remove the overrides of members that have left.
+
+        The ``returning`` members have not caught up since they were down.
+        """
         self._end_expired()
-        self._end_returned()
+        self._end_returned(returning)
         if self._overrides.drop(self._wall(), self._state.members if members_known else None):
             self._complete_since = self._wall()
 
@@ -131,14 +134,15 @@ class OverrideService:
             if peer not in active and peer in self._state.members:
                 self._events.record_override(EntryKind.OVERRIDE_EXPIRED, each, self._state.names()[peer])
 
-    def _end_returned(self) -> None:
-        """End the maintenance of each member that was down, and has been online for a few seconds."""
+    def _end_returned(self, returning: Collection[str]) -> None:
+        """End the maintenance of each member that was down, and has been up to date for a few seconds."""
         wall = self._wall()
         waiting = {peer for peer, override in self._state.overrides.items() if override.until_online}
         self._down = {peer: at for peer, at in self._down.items() if peer in waiting}
         for peer in waiting & self._state.members.keys():
             detected = self._state.members[peer].detected
-            if detected.state in DOWN or detected.reason is Reason.REFUSED:
+            is_down = detected.state in DOWN or detected.reason is Reason.REFUSED
+            if is_down or (peer in self._down and peer in returning):
                 self._down[peer] = wall
             elif detected.state is State.ONLINE and wall - self._down.get(peer, wall) > _SETTLED:
                 self.clear(peer, _AUTHOR, "online again")

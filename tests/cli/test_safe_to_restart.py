@@ -113,7 +113,7 @@ def test_an_unknown_name_is_not_waited_for(clock):
     def unknown():
         raise UnknownMemberError("n9 is no member")
 
-    began = clock.monotonic()
+    began = clock.now
     with pytest.raises(UnknownMemberError):
         wait_until_safe(unknown, 600.0)
-    assert clock.monotonic() == began
+    assert clock.now == began

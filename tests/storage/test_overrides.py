@@ -76,6 +76,19 @@ def test_a_maintenance_ends_when_the_member_was_down_and_is_online_again(sidecar
     assert kinds(sidecar) == [EntryKind.OVERRIDE_SET, EntryKind.OVERRIDE_CLEARED]
 
 
+def test_a_maintenance_lasts_until_the_member_has_caught_up(sidecar):
+    sidecar.overrides.set("n2", "ignore", HOUR, "ann", "new disk", until_online=True)
+    for state, returning, active in (
+        (State.OFFLINE, ["n2"], True),
+        (State.ONLINE, ["n2"], True),
+        (State.ONLINE, [], False),
+    ):
+        sidecar.state.members["n2"].detected = Detected(state, Reason.FRESH, since=0.0)
+        sidecar.wall += 60
+        sidecar.overrides.update(members_known=True, returning=returning)
+        assert ("n2" in sidecar.state.overrides) is active
+
+
 def test_a_usual_override_stays_when_the_member_returns(sidecar):
     sidecar.overrides.set("n2", "ignore", HOUR, "ann", "several restarts")
     for state in (State.OFFLINE, State.ONLINE):

@@ -58,7 +58,7 @@ def _in_state(seen: Seen, states: Collection[State]) -> Iterator[Found]:
 
 def _snapshot(seen: Seen, peer: str) -> str:
     """Return a sentence for a member that stores no entries, if it has not caught up since it returned."""
-    installs = seen.trends.log.may_install_snapshot(peer)
+    installs = peer in seen.trends.log.returning
     return " It has not caught up since it started, so it probably installs a snapshot." if installs else ""
 
 
