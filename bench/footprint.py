@@ -47,7 +47,7 @@ _WARM_UP: Final = 15.0
 _SETTLE: Final = 5.0
 """Seconds until a new sidecar exports all series."""
 _SCRAPES: Final = {3: 50, 8: 50, 36: 10}
-"""Scrapes in a row by number of members, to measure one. They have about 300, 550 and 2,000 series."""
+"""Scrapes in a row by number of members, to measure one. They have about 600, 1,250 and 5,000 series."""
 _REQUESTS: Final = 1000
 """Scrapes before the memory is measured."""
 _IDLE: Final = 1.0
