@@ -13,6 +13,8 @@ GRACE = 15.0
 """Seconds for which a server can be away without a page (docs/operations.md)."""
 ALERT_DELAY = 45.0
 """Seconds from the end of a problem to the start of its alert, at most."""
+_IN_FLIGHT = 15.0
+"""The same for a problem of the previous step, which has waited for its alerts."""
 OUTAGE = 30.0
 NOTIFIED_WITHIN = 60.0
 """Seconds after the first 30 s of an outage."""
@@ -84,9 +86,9 @@ def _away(history, now):
     return merged
 
 
-def _seconds_before(span, alert):
+def _seconds_before(span, alert, step):
     """Return for how long a problem had lasted when the alert began, 0 if it can't be its cause."""
-    recent = span.overlaps(alert.began - ALERT_DELAY, alert.began)
+    recent = span.overlaps(max(alert.began - ALERT_DELAY, step.began - _IN_FLIGHT), alert.began)
     return min(span.ended, alert.began) - span.began if recent else 0.0
 
 
@@ -97,16 +99,16 @@ def _false_pages(history, now):
         if alert.notified == inf or not (says_blocked or alert.severity == "critical"):
             continue
         step = history.step_at(alert.began)
-        longest = max((_seconds_before(each, alert) for each in blocked), default=0.0)
+        longest = max((_seconds_before(each, alert, step) for each in blocked), default=0.0)
         if alert.name == _AT_RISK:
-            missing = {each.name for each in away if _seconds_before(each, alert) >= GRACE}
+            missing = {each.name for each in away if _seconds_before(each, alert, step) >= GRACE}
             missing -= {each.name for each in history.maintenances if each.overlaps(alert.began, alert.began)}
             if len(missing) >= step.tolerance or is_about_the_past(history, alert, alert.began):
                 continue
             why = f"only {len(missing)} servers were away for {GRACE:g} s without a maintenance"
         elif alert.name == "RaftSplitBrain":
             why = "the examination runs one cluster"
-        elif longest < BLOCKED:
+        elif says_blocked and longest < BLOCKED:
             why = "writes were not blocked"
         elif step.routine and alert.severity == "critical" and longest < GRACE:
             why = f"this is routine work, and writes paused for only {longest:.1f} s"

@@ -19,8 +19,6 @@ from tests.systems.server import SNAPSHOT_INTERVAL, SNAPSHOT_THRESHOLD, TRAILING
 _LARGE = 50_000
 """Bytes of a large value. Nomad allows 64 KiB."""
 _IMPORT_SECONDS = 40
-_CACHED_LOGS = 512
-"""A leader still sends so many entries from its memory after it has deleted them."""
 _INSTALL_GRACE = 90.0
 """Seconds for which a server that is back can catch up without a page."""
 
@@ -123,7 +121,6 @@ def snapshot_install(exam):
     with exam.away(server):
         with cluster.network.slow(number_of(server), server.raft_port, 240):
             exam.say(f"the link to {server.name} is slow, and it falls behind the log of the leader")
-            fill(leader, "large", 20, _LARGE)
             _outrun_log(leader)
             server.kill()
             exam.start(server)
@@ -165,7 +162,8 @@ def maintenance(exam):
 
 def _outrun_log(leader):
     """Write more entries than the leader keeps, and wait until it has deleted the first ones."""
-    fill(leader, "small", max(TRAILING_LOGS, _CACHED_LOGS) + SNAPSHOT_THRESHOLD, 10)
+    fill(leader, "large", 25, _LARGE)  # more than a segment of the log of Consul
+    fill(leader, "small", TRAILING_LOGS + SNAPSHOT_THRESHOLD, 10)
     time.sleep(2 * SNAPSHOT_INTERVAL)
 
 

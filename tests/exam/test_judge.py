@@ -70,6 +70,17 @@ def test_a_ticket_about_writes_needs_blocked_writes_too():
     assert broken(history(alerts=[ticket("RaftCommitSlow", 120)])) == []
 
 
+def test_an_outage_of_the_previous_step_excuses_no_page():
+    found = history((SERVERS, 10, 30), alerts=[page("RaftQuorumLost", 70, summary=NO_WRITES)])
+    assert broken(found) == [Rule.NO_FALSE_PAGE]
+
+
+@pytest.mark.parametrize("routine", [True, False])
+def test_only_a_fault_may_page_while_writes_work(routine):
+    found = history(routine=routine, alerts=[page("RaftLeaderUnresponsive", 120, summary="Its API hangs.")])
+    assert broken(found) == ([Rule.NO_FALSE_PAGE] if routine else [])
+
+
 def test_an_inhibited_alert_is_no_page():
     assert broken(history(alerts=[Alert("RaftNoLeader", 120, severity="critical")])) == []
 

@@ -48,6 +48,8 @@ class ConsulServer(AgentServer):
             return {}
         defaults = asdict(self.tls) | {"verify_incoming": True, "verify_outgoing": True}
         return SHORT_LOG | {
+            # With a large segment, the leader still sends entries that it has deleted.
+            "raft_logstore": {"wal": {"segment_size_mb": 1}},
             "encrypt": GOSSIP_KEY,
             "ports": {"http": -1, "https": self.api_port},
             "tls": {"defaults": defaults, "internal_rpc": {"verify_server_hostname": True}},
