@@ -92,7 +92,11 @@ def _texts() -> list[ValueMapping]:
 def _steps() -> list[ValueMapping]:
     """Show the beginning of the advice instead of the name of the check."""
     advice = {check.name: check.action.format(member="the member") for check in CHECKS}
-    return states.plain({name: f"{text.partition('. ')[0].strip('.')}." for name, text in advice.items()})
+    steps = {name: f"{text.partition('. ')[0].strip('.')}." for name, text in advice.items()}
+    for check in CHECKS:
+        if check.abandoned_action:
+            steps[check.name] += " After a recovery, add new servers instead."
+    return states.plain(steps)
 
 
 def problems(size: Size, *, one_cluster: bool = False) -> table.Panel:

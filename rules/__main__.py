@@ -70,11 +70,12 @@ def _where(check: Check) -> str:
     if check in {QUORUM_LOST, QUORUM_AT_RISK}:
         promql = (
             "topk by (peer) (1, raft_peer_info{cluster=%q}) and on (peer) "
-            'raft_peer_state{cluster=%q, state=~"offline|stalled|recovering"} == 1'
+            '(raft_peer_state{cluster=%q, state=~"offline|stalled|recovering"} == 1 '
+            "unless on (cluster, job, instance) raft_node_in_configuration{cluster=%q} == 0)"
         )
         each = "{{ with .Labels.name }}{{ . }} at {{ end }}{{ .Labels.address }}"
         members = '{{ range $i, $_ := sortByLabel "address" . }}{{ if $i }},{{ end }} ' + each + "{{ end }}"
-        return f"{{{{ with {_query(promql, 'cluster', 'cluster')} }}}} Down:{members}{{{{ end }}}}"
+        return f"{{{{ with {_query(promql, *['cluster'] * 3)} }}}} Down:{members}{{{{ end }}}}"
     if check.subject is Subject.MEMBER and check.severity is Severity.CRITICAL:
         found = _query("raft_peer_info{cluster=%q, peer=%q}", "cluster", "peer")
         return f"{{{{ with {found} }}}} Address: {{{{ (first .).Labels.address }}}}{{{{ end }}}}"

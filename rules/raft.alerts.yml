@@ -12,7 +12,7 @@ groups:
         annotations:
           summary: The cluster has lost its quorum. No writes are possible.
           description: >-
-            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Start the voters that are down, and unseal them if they are sealed. Do not remove members, and do not delete any data.{{ with printf `topk by (peer) (1, raft_peer_info{cluster=%q}) and on (peer) raft_peer_state{cluster=%q, state=~"offline|stalled|recovering"} == 1` $labels.cluster $labels.cluster | query }} Down:{{ range $i, $_ := sortByLabel "address" . }}{{ if $i }},{{ end }} {{ with .Labels.name }}{{ . }} at {{ end }}{{ .Labels.address }}{{ end }}{{ end }}
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Start the voters that are down, and unseal them if they are sealed. Do not remove members, and do not delete any data.{{ with printf `topk by (peer) (1, raft_peer_info{cluster=%q}) and on (peer) (raft_peer_state{cluster=%q, state=~"offline|stalled|recovering"} == 1 unless on (cluster, job, instance) raft_node_in_configuration{cluster=%q} == 0)` $labels.cluster $labels.cluster $labels.cluster | query }} Down:{{ range $i, $_ := sortByLabel "address" . }}{{ if $i }},{{ end }} {{ with .Labels.name }}{{ . }} at {{ end }}{{ .Labels.address }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftquorumlost
 
       - alert: RaftNoLeader
@@ -62,7 +62,7 @@ groups:
         annotations:
           summary: The next failure loses the quorum.
           description: >-
-            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}{{ if printf `raft_peer_abandoned{cluster=%q}` $labels.cluster | query }}The cluster was recovered without the lost voters, so they must never run with their old data. Add servers with empty data directories. Do not restart any other voter before that.{{ else }}Bring the lost voters back, or replace them. Do not restart any other voter before that.{{ end }}{{ with printf `topk by (peer) (1, raft_peer_info{cluster=%q}) and on (peer) raft_peer_state{cluster=%q, state=~"offline|stalled|recovering"} == 1` $labels.cluster $labels.cluster | query }} Down:{{ range $i, $_ := sortByLabel "address" . }}{{ if $i }},{{ end }} {{ with .Labels.name }}{{ . }} at {{ end }}{{ .Labels.address }}{{ end }}{{ end }}
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}{{ if printf `raft_peer_abandoned{cluster=%q}` $labels.cluster | query }}The cluster was recovered without the lost voters, so they must never run with their old data. Add servers with empty data directories. Do not restart any other voter before that.{{ else }}Bring the lost voters back, or replace them. Do not restart any other voter before that.{{ end }}{{ with printf `topk by (peer) (1, raft_peer_info{cluster=%q}) and on (peer) (raft_peer_state{cluster=%q, state=~"offline|stalled|recovering"} == 1 unless on (cluster, job, instance) raft_node_in_configuration{cluster=%q} == 0)` $labels.cluster $labels.cluster $labels.cluster | query }} Down:{{ range $i, $_ := sortByLabel "address" . }}{{ if $i }},{{ end }} {{ with .Labels.name }}{{ . }} at {{ end }}{{ .Labels.address }}{{ end }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftquorumatrisk
 
       - alert: RaftPeerOffline

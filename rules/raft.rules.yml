@@ -187,7 +187,7 @@ groups:
       - alert: RaftReporterMissing
         expr: >
           group by (cluster, peer) (cluster_peer_name:raft_member:last unless on (cluster, peer) instance:raft_sidecar:last)
-          unless on (cluster, peer) raft_peer_info{suffrage="removed"}
+          unless on (cluster, peer) raft_peer_info{suffrage="removed"} and on (cluster, peer) (raft_peer_info and on (cluster, job, instance) instance:raft_voting_sidecar:group)
         for: 10m
         labels: {severity: info}
         annotations:

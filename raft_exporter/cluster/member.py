@@ -34,6 +34,9 @@ It ends when the member has not failed for a third of that time.
 
 FLAPPING_SECONDS = 900.0
 
+_PROBED_LOG: Final = 2.0
+"""Seconds for which the log index in the answer to a probe comes before a lower one of its own sidecar."""
+
 
 class HeartbeatSource(Struct, frozen=True):
     """The source that reports the heartbeats of this node.
@@ -117,7 +120,7 @@ class Member:
         self.witnessed_log_at = NEVER
         """When its own sidecar last knew ``last_log_index``."""
         self._probe_failed = False
-        self._refused_at = NEVER
+        self._probed_log_at = self._refused_at = NEVER
         self._first_bad_answer_at = NEVER
 
     def move(self, server: Server, now: float) -> None:
@@ -216,7 +219,9 @@ class Member:
         """Add the last index of its log and its term, as the node itself reports them."""
         if term is not None and at >= self.log_at:
             self.term = term
-        self.add_log(last_log_index, at)
+        # Some nodes report only what is committed.
+        if last_log_index >= (self.last_log_index or 0) or at - self._probed_log_at >= _PROBED_LOG:
+            self.add_log(last_log_index, at)
         self.witnessed_log_at = max(self.witnessed_log_at, at)
 
     def add_probe(self, result: ProbeResult, now: float, thresholds: Thresholds) -> None:
@@ -405,6 +410,7 @@ class Member:
             self.term = result.term
             if result.last_log_index is not None:
                 self.add_log(result.last_log_index, at)
+                self._probed_log_at = at
             self.certificate_end = None if result.certificate_left is None else at + result.certificate_left
         self._add_contact(at, thresholds)
 

@@ -283,6 +283,12 @@ def test_a_node_that_has_not_answered_yet_is_a_voter():
     assert set(story.table.members) == {"n1", "n2", "n3"}
 
 
+def test_the_last_configuration_counts_for_a_node_that_names_itself_late():
+    story = Story.without_node()
+    story.detect(Configuration((N1, N2, N3)), NodeIdentity("n1", N1.address))
+    assert set(story.table.members) == {"n1", "n2", "n3"}
+
+
 def test_a_node_alone_knows_no_members():
     story = Story.without_node()
     story.detect(NodeIdentity("", N1.address))

@@ -162,6 +162,11 @@ def test_the_log_that_a_member_reports_comes_before_what_the_leader_knows(story)
     assert story.table.members["n3"].last_log_index == 10
 
 
+def test_the_answer_to_a_probe_comes_before_a_report_of_the_committed_entries(story):
+    story.detect(probe("n3", last_log_index=12), witness("n3", 10, age=0))
+    assert story.table.members["n3"].last_log_index == 12
+
+
 INSTALLS = {
     "its sidecar sees the snapshot": (closed("n3"), witness("n3", 300, installing_snapshot=True)),
     "its log stands still": (closed("n3"), witness("n3", 300)),

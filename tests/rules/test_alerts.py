@@ -471,6 +471,18 @@ def test_a_host_that_left_the_cluster_has_no_alerts_although_it_stays_a_target(
     run_in_any_order(scenario)
 
 
+def test_the_old_members_of_a_removed_node_are_in_no_alert(run):
+    scenario = Scenario(seconds=900)
+    cluster = scenario.cluster()
+    cluster.set("n3", "raft_node_in_configuration", 0)
+    cluster.set("n3", "raft_peer_info", 1, peer="old", address="old:7000", suffrage="voter")
+    cluster.set("n3", "raft_peer_state", 1, peer="old", state="offline")
+    cluster.vote("quorum_at_risk", n1=ON, n2=ON)
+    scenario.fires(60, "RaftQuorumAtRisk", alert(BY_NAME["quorum_at_risk"]))
+    scenario.fires(800, "RaftReporterMissing")
+    run(scenario)
+
+
 def test_no_alert_advises_to_start_a_member_after_a_recovery_without_it(scenario, cluster, run):
     cluster.set("n1", "raft_peer_abandoned", 1, peer="n3")
     for name, peer in (("peer_offline", "n3"), ("quorum_at_risk", "")):

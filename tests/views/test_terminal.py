@@ -226,6 +226,10 @@ def test_ignored_member_shows_its_detected_state_and_reason():
     assert "n1: override ignore by eve, expires in 1m00s (test)" in " ".join(lines)
 
 
+def test_an_online_member_that_does_not_count_has_its_cause():
+    assert "n1 receives no log entries" in text(view(member(cause="receives no log entries")))
+
+
 def test_flapping_and_restored_members_are_marked():
     notes = text(view(member(flapping=True), member("n2", restored=True)))
     assert "n1 is flapping" in notes

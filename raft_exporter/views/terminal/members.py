@@ -10,7 +10,7 @@ from rich.table import Table
 from rich.text import Text
 
 from raft_exporter.cluster.evidence import Suffrage
-from raft_exporter.cluster.states import REASONS, State
+from raft_exporter.cluster.states import REASONS, Reason, State
 from raft_exporter.health.assessment import QUORUM_IS_LOST
 from raft_exporter.views.cluster_view import ClusterView, MemberView
 from raft_exporter.views.terminal import COLOURS
@@ -99,7 +99,7 @@ def member_notes(view: ClusterView, names: Mapping[str, str]) -> Iterator[Text]:
         name = names[member.id]
         if member.flapping:
             yield Text(f"{name} is flapping: it goes offline again and again", "bold yellow")
-        elif member.cause and member.judged_state is State.ONLINE:
+        elif member.cause and member.reason is Reason.FRESH:
             yield Text(f"{name} {member.cause}", "yellow")
         if member.restored:
             yield Text(f"{name}: state from before this sidecar restarted, not confirmed yet", "yellow")

@@ -61,7 +61,8 @@ function drawRow(row, member, reasons, change) {
   const mark = override ? (override.state === "ignore" ? " (ignored)" : " (override)") : "";
   setAttribute(state, "data-state", member.state);
   setText(state, `${glyph(member.state)} ${member.state}${mark}`);
-  const detected = reasonText(member, reasons);
+  const cause = member.reason === "fresh" && !member.flapping && member.cause;
+  const detected = reasonText(member, reasons) + (cause ? `; it ${cause}` : "");
   const [why, consequence] = reason.children;
   setText(why, override
     ? `override by ${override.author}, expires in ${wholeDuration(override.expires_in_seconds)}: ${override.reason}. ` +
