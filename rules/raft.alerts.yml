@@ -40,7 +40,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The leader {{ $labels.name }} answers no requests, although its Raft works. No writes are possible."
+          summary: "The leader {{ $labels.name }} answers no requests, although its Raft works. Writes may be blocked."
           description: >-
             {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check the disk of the audit log on {{ $labels.name }}, if it has one: Vault and OpenBao answer no requests while it is full or hangs, also after a restart. Otherwise, restart {{ $labels.name }}.{{ with printf `raft_peer_info{cluster=%q, peer=%q}` $labels.cluster $labels.peer | query }} Address: {{ (first .).Labels.address }}{{ end }}
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftleaderunresponsive

@@ -160,7 +160,7 @@ groups:
           description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}It may serve old data. Restart {{ $labels.peer }}."
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftstaleleader
 
-  - name: raft.members
+  - name: raft.former_members
     interval: 30s
     rules:
       # The sidecars without a vote whose node the others do not list as a member. Prometheus can keep such a target for ever.
@@ -169,6 +169,9 @@ groups:
           (instance:raft_voteless_node:last and on (cluster) cluster:raft_voting_sidecar:count > 0 or instance:raft_voteless_node:last and instance:raft_former_member:group)
           unless on (cluster, peer) (raft_peer_info unless on (cluster, job, instance) instance:raft_voteless_sidecar:max)
 
+  - name: raft.members
+    interval: 1m
+    rules:
       # The name of each member, or its id where the system has no names. It stays while a check of the member is active.
       - record: cluster_peer_name:raft_member:last
         expr: >

@@ -127,10 +127,14 @@ class StatusLost(Struct, frozen=True, tag=True):
 
 
 class Configuration(Struct, frozen=True, tag=True):
-    """The latest Raft configuration of the node. ``index`` is its log index, None if unknown."""
+    """The latest Raft configuration of the node. ``index`` is its log index, None if unknown.
+
+    ``needs_leader``: the node can report it only while there is a leader.
+    """
 
     servers: tuple[Server, ...]
     index: int | None = None
+    needs_leader: bool = False
 
 
 class RoleChanged(Struct, frozen=True, tag=True):
@@ -312,6 +316,7 @@ class Report(Struct, frozen=True, tag=True):
     with the member that it is about. ``leads``: that node is the leader. ``muted`` are the members with an
     override that only that sidecar has, each with the seconds until it ends. ``has_leader``: that node leads
     or follows a leader, so its configuration is current. ``sealed``: it waits to be unsealed.
+    ``api_down``: its API does not answer its sidecar.
     """
 
     reporter: str
@@ -327,6 +332,7 @@ class Report(Struct, frozen=True, tag=True):
     log: ReportedLog | None = None
     has_leader: bool = False
     sealed: bool = False
+    api_down: bool = False
 
 
 Evidence = (

@@ -66,12 +66,14 @@ class Members(dict[str, Member]):
         *,
         grace: float | None = None,
         configured: Collection[str] = (),
+        left: Collection[str] = (),
     ) -> None:
         """Add and remove members so that they match ``servers``. ``own`` is the id of this node.
 
         ``grace`` is the time in seconds that a new member has to start. None means that the members did not
         just join: this sidecar only learns who they are. The sidecar reaches the ``configured`` members at an
-        address of its own configuration, whatever Raft's is.
+        address of its own configuration, whatever Raft's is. The members in ``left`` may have stopped only
+        after their removal.
         """
         wanted = {server.id: self._named(server) for server in servers}
         voters = len(self.voters)
@@ -83,7 +85,7 @@ class Members(dict[str, Member]):
                     self._forget(peer)  # it joins again
             elif not member.removed:
                 self.changes.append(Transition(member.server, before=member.detected, after=None))
-                if peer != own and member.has_failed(thresholds, now):
+                if peer != own and member.has_failed(thresholds, now) and (recovered or peer not in left):
                     member.voters_before_removal, member.abandoned = voters, recovered
                 else:
                     self._forget(peer)

@@ -55,6 +55,7 @@ class Node:
     latest: dict[Timer, float] = field(default_factory=dict)
     """The mean of the latest samples of each timer."""
     _last_leader_id: str = ""
+    _former_leader_id: str = ""
     _last_leader_term: int | None = None
 
     @property
@@ -98,6 +99,10 @@ class Node:
         """Whether its last status or observation named a leader."""
         return bool(self.leader_id or self.leader_address)
 
+    def leader_before(self, at: float) -> str:
+        """Return the id of the last known leader, or that of the one before if it is newer than ``at``."""
+        return self._former_leader_id if self.leader_id and self.leader_since > at else self._last_leader_id
+
     def set_role(self, role: Role) -> bool:
         """Set the role, and return whether it changed."""
         if role is self.role:
@@ -110,6 +115,8 @@ class Node:
         """Set the leader, with an empty id for none, and return whether it changed."""
         self.leader_address = address
         self.leader_reported_at = max(self.leader_reported_at, at)
+        if leader_id and leader_id != self._last_leader_id:
+            self._former_leader_id = self._last_leader_id
         if leader_id:
             self._count_leader_change(leader_id, term)
         if leader_id == self.leader_id:

@@ -178,6 +178,7 @@ class ClusterState:
             log=self._own_log(now),
             has_leader=self.node_up(now) and self.node.has_leader,
             sealed=self.is_sealed(self.node.id, now),
+            api_down=self.is_api_down(self.node.id, now),
         )
 
     def remember(self, now: float) -> Memory:
@@ -272,6 +273,13 @@ class ClusterState:
             return now - self.node.sealed_at < 3 * self.thresholds.unit
         received = self.reports.credible(self.thresholds, now).get(peer)
         return received is not None and received.report.sealed
+
+    def is_api_down(self, peer: str, now: float) -> bool:
+        """Return whether the API of a member does not answer its own sidecar."""
+        if peer == self.node.id:
+            return self.inputs.up.get("node") is False
+        received = self.reports.credible(self.thresholds, now).get(peer)
+        return received is not None and received.report.api_down
 
     def _own_log(self, now: float) -> ReportedLog | None:
         status = self.recent_status(now)
@@ -522,7 +530,11 @@ class ClusterState:
     def _update_members(self, now: float, grace: float | None = None) -> None:
         """Use the Raft configuration, or else the static members, or else those before the restart."""
         configured: set[str] = set()
+        left: set[str] = set()
         if self.configuration is not None:
+            if self.configuration.needs_leader:
+                # A leader that removes itself stops before the next one can report this.
+                left = {self.node.leader_before(now - self.thresholds.suspect_after)}
             servers = self.configuration.servers
             configured = {server.id for server in self._static}
         else:
@@ -532,7 +544,9 @@ class ClusterState:
                 servers = (Server(id=own, address=address), *servers)
             elif own is None and address and all(server.address != address for server in servers):
                 servers = (Server(id=address, address=address), *servers)  # until the node answers
-        self.members.change(servers, self.node.id, self.thresholds, now, grace=grace, configured=configured)
+        self.members.change(
+            servers, self.node.id, self.thresholds, now, grace=grace, configured=configured, left=left
+        )
 
 
 def _has_grown(member: Member, term: int | None) -> bool:

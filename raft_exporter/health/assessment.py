@@ -12,7 +12,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks.check import Problem, Severity
 from raft_exporter.health.checks.node import STATE_UNKNOWN, TEST_ALERT
-from raft_exporter.health.checks.quorum import NO_LEADER
+from raft_exporter.health.checks.quorum import LEADER_UNRESPONSIVE, NO_LEADER
 from raft_exporter.health.voters import Quorum, Standing, Voter, quorum_of
 
 OK: Final = "ok"
@@ -75,9 +75,7 @@ def assess(
     writes: bool | None = None
     if quorum is not None and state.speaks_for_cluster:
         if stopping:
-            # Without contact to the leader, this node can't tell if another sidecar has it.
-            elsewhere = state.reports.leader(state.thresholds, now) is not None
-            writes = None if elsewhere and all(each.check is NO_LEADER for each in stopping) else False
+            writes = False if any(_blocks_all(state, each, now) for each in stopping) else None
         elif leader.exists and unconfirmed is None:
             writes = sum(each.confirms for each in voters.values()) >= quorum.quorum or None
     unknown = _unknown(state, quorum, unconfirmed, node_error)
@@ -88,6 +86,14 @@ def assess(
         (each for each in active if each.check is STATE_UNKNOWN and not each.reported), None
     )
     return Assessment(voters, quorum, writes, status, unknown, same.check.name if same else "", leader.id)
+
+
+def _blocks_all(state: ClusterState, problem: Problem, now: float) -> bool:
+    """Return whether it is certain that a problem blocks the writes through all servers."""
+    if problem.check is NO_LEADER:  # another node can have contact with one
+        return state.reports.leader(state.thresholds, now) is None
+    # The other servers forward their writes to another port than that of the API.
+    return not (problem.check is LEADER_UNRESPONSIVE and state.is_api_down(problem.peer, now))
 
 
 def _unknown(state: ClusterState, quorum: Quorum | None, unconfirmed: Problem | None, node_error: str) -> str:

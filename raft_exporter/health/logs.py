@@ -54,7 +54,7 @@ class LogHistory:
             }
             self._samples.append((now, index, followers))
         leading = state.members.get(leader or "")
-        leader_is_known = leading is None or now - leading.log_at < _REPORTED
+        leader_is_known = leading is None or has_recent_log(leading, now)
         away_at, self._away_at, self._catching_up, self.behind = self._away_at, {}, set(), {}
         for peer, member in state.members.items():
             installs = member.detected.reason is Reason.INSTALLING_SNAPSHOT
@@ -125,8 +125,13 @@ def has_answered(state: ClusterState, peer: str, now: float) -> bool:
     A member that installs a snapshot receives no entries either.
     """
     member = state.members[peer]
-    recent = now - member.log_at < _REPORTED
-    return recent and (member.detected.state, member.detected.reason) == (State.ONLINE, Reason.FRESH)
+    is_fresh = (member.detected.state, member.detected.reason) == (State.ONLINE, Reason.FRESH)
+    return is_fresh and has_recent_log(member, now)
+
+
+def has_recent_log(member: Member, now: float) -> bool:
+    """Return whether any source has reported the log of a member lately."""
+    return now - member.log_at < _REPORTED
 
 
 def _is_away(member: Member) -> bool:

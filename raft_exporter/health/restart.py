@@ -14,7 +14,7 @@ from raft_exporter.health.assessment import REMOVED, Assessment
 from raft_exporter.health.checks.check import Problem, Restart
 from raft_exporter.health.checks.needs import LOGS
 from raft_exporter.health.health_checks import HealthChecks
-from raft_exporter.health.voters import Standing
+from raft_exporter.health.voters import UNSEEN_LOG, Standing
 
 _TRAILING_LOGS: Final = 10_240
 """The log entries that hashicorp/raft keeps after a snapshot (``Config.TrailingLogs``)."""
@@ -117,6 +117,6 @@ def _risk(state: ClusterState, health: HealthChecks, assessment: Assessment, pee
 def _doubt(state: ClusterState, assessment: Assessment, peer: str) -> str:
     """Return why a voter can't replace another one now, or an empty text."""
     voter, member = assessment.voters[peer], state.members[peer]
-    if voter.standing is not Standing.COUNTS:
+    if voter.standing is not Standing.COUNTS and voter is not UNSEEN_LOG:
         return voter.cause
     return "has not answered the last probe" if member.evidence.unanswered or member.evidence.refusals else ""

@@ -17,7 +17,7 @@ from raft_exporter.cluster.override import IGNORE
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.health.logs import CAUGHT_UP, LogHistory
+from raft_exporter.health.logs import CAUGHT_UP, LogHistory, has_recent_log
 
 
 class Standing(StrEnum):
@@ -56,7 +56,7 @@ class Quorum(Struct, frozen=True):
 
     ``voters_online`` and ``voters_unknown`` follow the overrides. ``failure_tolerance`` is the number of
     voters that can fail, whichever they are. It is negative only if the quorum is ``lost``, and None while
-    the state of any voter is unknown. An override can lower it, but never raises it.
+    it depends on a voter whose state or log is unknown. An override can lower it, but never raises it.
     """
 
     voters: int
@@ -78,6 +78,7 @@ class Troubles(Struct, frozen=True):
 
 
 _COUNTS: Final = Voter(Standing.COUNTS, confirms=True)
+UNSEEN_LOG: Final = Voter(Standing.UNKNOWN, "has a log that the sidecar can't see", confirms=True)
 _PROBABLY_SNAPSHOT: Final = "is back, but its log has not caught up: it probably installs a snapshot"
 
 
@@ -96,18 +97,20 @@ def quorum_of(state: ClusterState, voters: Mapping[str, Voter]) -> Quorum | None
         return None
     present = {peer: voter for peer, voter in voters.items() if not state.members[peer].removed}
     needed = majority(len(present)) if present else 0
-    online = unknown = counting = possible = 0
+    online = unknown = counting = unseen = possible = 0
     for peer, voter in present.items():
         detected, shown = state.members[peer].detected.state, state.shown_state(peer)
         forced = peer in state.overrides and state.overrides[peer].state != IGNORE
         works = voter.confirms or (detected is State.ONLINE and voter.standing is not Standing.LOST)
         online += shown is State.ONLINE if forced else works
-        unknown += shown is State.UNKNOWN if forced else voter.standing is Standing.UNKNOWN
+        unknown += shown is State.UNKNOWN
         counting += voter.standing is Standing.COUNTS and shown is State.ONLINE
+        unseen += voter is UNSEEN_LOG and shown is State.ONLINE
         possible += voter.standing is not Standing.LOST
     lost = possible < needed
-    tolerance = counting - needed if lost else max(counting - needed, 0)
-    return Quorum(len(present), needed, online, unknown, None if unknown else tolerance, lost)
+    tolerance = counting + unseen - needed if lost else max(counting + unseen - needed, 0)
+    is_known = not unknown and not (unseen and tolerance > 0)
+    return Quorum(len(present), needed, online, unknown, tolerance if is_known else None, lost)
 
 
 def _removed(state: ClusterState, peer: str) -> Voter:
@@ -120,11 +123,11 @@ def _voter(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
     peer = member.server.id
     voter = _failure(state, member, log, troubles, now) or _doubt(state, member, log, troubles, now)
     if _fails_repeatedly(state, member, now):
-        if voter is _COUNTS:
+        if voter in {_COUNTS, UNSEEN_LOG}:
             return Voter(Standing.AT_RISK, "goes offline again and again", Absence.REPEATED, confirms=True)
         return Voter(voter.standing, voter.cause, Absence.REPEATED, voter.confirms)
     if voter.absence is None and log.is_catching_up(peer):
-        standing = Standing.AT_RISK if voter is _COUNTS else voter.standing
+        standing = Standing.AT_RISK if voter in {_COUNTS, UNSEEN_LOG} else voter.standing
         return Voter(standing, "is back, but its log has not caught up", Absence.CATCHING_UP)
     return voter
 
@@ -165,7 +168,7 @@ def _doubt(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
         return Voter(Standing.AT_RISK, "is unreachable from another node", confirms=True)
     if (behind := log.behind.get(peer) or 0.0) > CAUGHT_UP:
         return Voter(Standing.AT_RISK, f"is {behind:.0f} s behind the log of the leader", confirms=True)
-    return _COUNTS
+    return _COUNTS if has_recent_log(member, now) else UNSEEN_LOG
 
 
 def _leader_reaches(state: ClusterState, peer: str, now: float) -> bool:

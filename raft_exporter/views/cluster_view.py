@@ -55,7 +55,7 @@ class NodeView(Struct, frozen=True):
 class QuorumView(Struct, frozen=True):
     """The quorum. ``failure_tolerance`` is the number of voters that can still fail.
 
-    It is null while the state of any voter is unknown, and negative only if the quorum is lost.
+    It is null while the state or the log of a voter is unknown, and negative only if the quorum is lost.
     """
 
     voters: int | None

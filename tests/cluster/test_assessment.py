@@ -419,3 +419,21 @@ def test_a_token_that_has_ended_is_not_about_to_end():
     story.sidecar = SidecarStatus(token_ends_in=-3 * 86400)
     story.run(70.0, status(), *ANSWERS)
     assert story.summaries() == ["The token of the sidecar has ended, and can't be renewed."]
+
+
+@pytest.mark.parametrize(("listed_for", "stays"), [(0.0, False), (5.0, True)])
+def test_a_leader_of_vault_that_removes_itself_is_not_a_dead_server(listed_for, stays):
+    story = healthy(N1, N2, N3, N4, own=status(leader="n4"))
+    stopped = *ANSWERS, refused("n4")
+    story.run(15.0, status(leader=""), *stopped)
+    story.run(15.0 + listed_for, status(term=4), *stopped)
+    story.run(21.0, Configuration((N1, N2, N3), needs_leader=True), status(term=4), *stopped)
+    assert ("n4" in story.table.members) is stays
+
+
+@pytest.mark.parametrize(("api_down", "writes"), [(False, False), (True, None)])
+def test_other_servers_may_still_write_if_only_the_api_of_the_leader_is_down(api_down, writes):
+    story = healthy(own=status())
+    unresponsive = report("n2", checks=(("leader_unresponsive", "n2"),), api_down=api_down)
+    story.run(10.0, status(), *ANSWERS, unresponsive)
+    assert story.assessment().writes is writes

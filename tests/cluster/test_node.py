@@ -168,6 +168,7 @@ def test_quorum_arithmetic(states, expected, lost):
     story = Story(*(Server(f"n{number}", f"10.0.0.{number}:7000") for number in range(1, len(states) + 1)))
     for member, state in zip(story.table.members.values(), states, strict=True):
         member.detected = replace(member.detected, state=state)
+        member.add_log(10, story.now)
     assert story.assessment().quorum == replace(expected, lost=lost)
 
 

@@ -114,6 +114,9 @@ def test_an_unknown_log_is_not_safe(story):
     story.run(110.0, *OTHERS, *without_log)
     assert "doctor" in advice(story, "n2").reasons[0]
     assert advice(story, "n3").safe
+    assert story.assessment().quorum.failure_tolerance is None
+    story.run(115.0, leading(), closed("n1"), refused("n2"), *without_log)
+    assert story.assessment().quorum.failure_tolerance == 0
 
 
 def test_a_member_whose_probe_is_open_is_not_ready(story):
@@ -210,7 +213,7 @@ def test_a_member_without_a_known_log_has_caught_up_after_some_time():
     busy(story, 40.0, lambda _: alive)
     assert story.assessment().quorum.failure_tolerance == 0
     assert busy(story, 200.0, lambda _: alive) == []
-    assert story.assessment().quorum.failure_tolerance == 1
+    assert (story.assessment().status, story.assessment().quorum.failure_tolerance) == ("ok", None)
 
 
 def test_telemetry_shows_a_snapshot_until_the_log_grows(story):

@@ -15,12 +15,14 @@ ORDER = [
     "raft.prometheus",
     "raft.leaders",
     "raft.members",
+    "raft.former_members",
     "raft.health",
     "raft.nodes",
 ]
 OTHER_ORDER = [
     "raft.older",
     "raft.members",
+    "raft.former_members",
     "raft.leaders",
     "raft.prometheus",
     "raft.rules",

@@ -17,7 +17,7 @@ DOCS = Path(__file__).parents[2] / "docs"
 LABELS = {metric.name: {"cluster", "job", "instance", *metric.labels} for metric in METRICS} | {
     "up": {"cluster", "job", "instance"}
 }
-MAX_LINES = 205
+MAX_LINES = 208
 
 every_rule = pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.name)
 every_alert = pytest.mark.parametrize("rule", ALERTS.values(), ids=lambda rule: rule.name)

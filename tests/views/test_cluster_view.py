@@ -54,7 +54,8 @@ def test_each_member_shows_what_happens_if_it_fails_now(down, expected):
         for peer in peers:
             outcome = Outcome.REFUSED if peer in down else Outcome.OK
             trip = None if peer in down else 0.001
-            table.take(ProbeResult(peer, ProbeKind.RAFT, outcome, trip, host_age=0.0), float(tick))
+            result = ProbeResult(peer, ProbeKind.RAFT, outcome, trip, host_age=0.0, term=1, last_log_index=9)
+            table.take(result, float(tick))
         table.detect(float(tick))
     members = cluster_view(table, now=8.0, wall=0.0).members
     assert {each.id: each.if_it_fails for each in members} == expected

@@ -165,7 +165,7 @@ spec:
             description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}It may serve old data. Restart {{ $labels.peer }}."
             runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftstaleleader
 
-    - name: raft.members
+    - name: raft.former_members
       interval: 30s
       rules:
         # The sidecars without a vote whose node the others do not list as a member. Prometheus can keep such a target for ever.
@@ -174,6 +174,9 @@ spec:
             (instance:raft_voteless_node:last and on (cluster) cluster:raft_voting_sidecar:count > 0 or instance:raft_voteless_node:last and instance:raft_former_member:group)
             unless on (cluster, peer) (raft_peer_info unless on (cluster, job, instance) instance:raft_voteless_sidecar:max)
 
+    - name: raft.members
+      interval: 1m
+      rules:
         # The name of each member, or its id where the system has no names. It stays while a check of the member is active.
         - record: cluster_peer_name:raft_member:last
           expr: >
@@ -250,7 +253,7 @@ spec:
           keep_firing_for: 1m
           labels: {severity: critical}
           annotations:
-            summary: "The leader {{ $labels.name }} answers no requests, although its Raft works. No writes are possible."
+            summary: "The leader {{ $labels.name }} answers no requests, although its Raft works. Writes may be blocked."
             description: >-
               {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Check the disk of the audit log on {{ $labels.name }}, if it has one: Vault and OpenBao answer no requests while it is full or hangs, also after a restart. Otherwise, restart {{ $labels.name }}.{{ with printf `raft_peer_info{cluster=%q, peer=%q}` $labels.cluster $labels.peer | query }} Address: {{ (first .).Labels.address }}{{ end }}
             runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftleaderunresponsive

@@ -155,7 +155,7 @@ LEADER_UNRESPONSIVE: Final = Check(
     "while it is full or hangs, also after a restart. Otherwise, restart {member}.",
     _leader_unresponsive,
     Subject.MEMBER,
-    effect=NO_WRITES,
+    effect="Writes may be blocked.",
     one_sidecar=True,
     evident=True,
     needs=(REQUESTS,),

@@ -22,6 +22,7 @@ from typing import Annotated, Final, TypeVar
 
 from msgspec import Meta, Struct
 from msgspec.json import Decoder
+from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import (
     Configuration,
@@ -143,7 +144,7 @@ class _Servers(Struct, frozen=True):
             Server(each.node_id, each.address, Suffrage.VOTER if each.voter else Suffrage.NONVOTER)
             for each in self.servers
         )
-        return configuration(CONFIGURATION, servers)
+        return replace(configuration(CONFIGURATION, servers), needs_leader=True)
 
 
 class _Config(Struct, frozen=True):
@@ -295,12 +296,13 @@ class VaultAdapter(Adapter):
         if named is not None and role is not Role.UNKNOWN:
             self._entries.learn(role)
             self._leads = role is Role.LEADER
+        names_no_active = self._names_no_active(leader, health)
         has_no_leader = named is None and (
             names_leader
             or role is Role.CANDIDATE
             or (self._failed.get(CONFIGURATION) == "redirect" and health.replication_dr_mode != "secondary")
             or self._failed.get(CONFIGURATION) == _NO_ACTIVE
-            or self._names_no_active(leader, health)
+            or names_no_active
             or health.ha_connection_healthy is False
         )
         status = NodeStatus(

@@ -69,6 +69,7 @@ class _Node(Struct):
     leads: bool = False
     has_leader: bool = False
     sealed: bool = False
+    api_down: bool = False
     log: _Log | None = None
 
 
@@ -171,6 +172,7 @@ def encode(
             leads=report.leads,
             has_leader=report.has_leader,
             sealed=report.sealed,
+            api_down=report.api_down,
             log=None if report.log is None else _Log(*astuple(report.log)),
         ),
         configuration=_encode_configuration(report.configuration),
@@ -216,6 +218,7 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
             leads=node.leads,
             has_leader=node.has_leader,
             sealed=node.sealed,
+            api_down=node.api_down,
             log=None if node.log is None else ReportedLog(*astuple(node.log)),
             muted=tuple((each.id, each.seconds) for each in document.muted),
         ),

@@ -189,7 +189,8 @@ N2_LEADS = returns(configuration("n2"))
 async def test_a_follower_is_read():
     found = await turn(standby())
     assert found.identity == NodeIdentity("n2", "127.0.0.1:28302", 5.0)
-    assert found.members == Configuration(tuple(Server(f"n{n}", f"127.0.0.1:2830{n}") for n in (1, 2, 3)))
+    servers = tuple(Server(f"n{n}", f"127.0.0.1:2830{n}") for n in (1, 2, 3))
+    assert found.members == Configuration(servers, needs_leader=True)
     status = found.status
     assert (status.role, status.leader_id, status.leader_address) == (Role.FOLLOWER, "n1", "127.0.0.1:28301")
     assert (status.term, status.commit_index, status.applied_index, status.fsm_pending) == (3, 33, 33, 0)

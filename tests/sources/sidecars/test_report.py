@@ -49,6 +49,7 @@ REPORT = Report(
     log=ReportedLog(42, 0.3, 3),
     has_leader=True,
     sealed=True,
+    api_down=True,
 )
 MESSAGE = Message(REPORT, (OVERRIDE,))
 WRITTEN = encode(REPORT, (OVERRIDE,), TOKEN)
@@ -66,6 +67,7 @@ BODY = {
         "leads": True,
         "has_leader": True,
         "sealed": True,
+        "api_down": True,
         "log": {"index": 42, "age_seconds": 0.3, "term": 3},
     },
     "members": [
