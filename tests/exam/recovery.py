@@ -96,7 +96,9 @@ def _execute_plan(exam, survivors):
     def complete_plan():
         plan = read_plan(exam.command(asked, "recovery-plan").stdout)
         if plan.next_command:
-            plan = read_plan(exam.command(asked, *plan.next_command).stdout)
+            # The command is only for members that are destroyed, and the operator knows which these are.
+            arguments = [each for each in plan.next_command if exam.monitor.names.get(each) not in survivors]
+            plan = read_plan(exam.command(asked, *arguments).stdout)
         return plan if plan.has_file else None
 
     plan = within(60, complete_plan, interval=10)
