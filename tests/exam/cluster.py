@@ -103,12 +103,27 @@ class SecuredCluster(SystemCluster):
             require(f"{server.name} catches up", lambda server=server: server.applied_index() >= index)
 
     def supervise(self):
-        """Start the members that have ended by themselves, as a service manager does."""
+        """Start the members that have ended by themselves, and repeat a join that has failed."""
         for server in self.servers:
             if not server.running:
                 self._timeline.say(f"  {server.name} has ended by itself, and starts again")
                 time.sleep(1)
                 server.restart()
+            elif server.has_given_up():
+                self._timeline.say(f"  {server.name} has given up its membership, and joins again")
+                server.stop()
+                server.wipe()
+                leader = self.leader()
+                leader.forget(server)
+                self.join(server, leader)
+
+    def join(self, server, member):
+        """Start a server without data. :meth:`until_healthy` waits for its membership."""
+        try:
+            server.join(member)
+        except DemoError:  # on a busy machine, a server needs more time until it is unsealed
+            if not server.has_given_up():
+                self.unseal([server])
 
     def add(self):
         """Start a server and its sidecar on a new host. It is not a voter yet."""
@@ -119,7 +134,7 @@ class SecuredCluster(SystemCluster):
             disk.mount()
         self.sidecars[server.id] = self._sidecar(server)
         self.sidecars[server.id].start()
-        server.join(member)
+        self.join(server, member)
         return server
 
     def drop(self, server):

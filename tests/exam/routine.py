@@ -100,7 +100,7 @@ def wipe_and_rejoin(exam):
         server.wipe()
         leader = exam.cluster.leader()
         leader.forget(server)
-        server.join(leader)
+        exam.cluster.join(server, leader)
         exam.cluster.until_healthy()
 
 

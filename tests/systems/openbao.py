@@ -64,6 +64,10 @@ class OpenBaoServer(Server, OpenBaoNode):
         self.unseal_key, self.headers = member.unseal_key, member.headers
         self.restart()
 
+    def has_given_up(self) -> bool:
+        """A new Vault server does that if it replays an old configuration for too long."""
+        return self.status("GET", "/v1/sys/health") == 530
+
     def forget(self, server: Self) -> None:
         self.remove_peer(server)
 

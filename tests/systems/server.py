@@ -152,6 +152,10 @@ class Server(RaftNode):
     def forget(self, server: Self) -> None:
         """Prepare the cluster for the return of a server without its data. Most systems do not need this."""
 
+    def has_given_up(self) -> bool:
+        """Return whether the server regards itself as removed, and must join again without its data."""
+        return False
+
     def wipe(self) -> None:
         """Delete the data of the stopped server."""
         shutil.rmtree(self.data)
