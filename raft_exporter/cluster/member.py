@@ -120,7 +120,7 @@ class Member:
         self.witnessed_log_at = NEVER
         """When its own sidecar last knew ``last_log_index``."""
         self._probe_failed = False
-        self._probed_log_at = self._refused_at = NEVER
+        self._probed_log_at = self._refused_at = self._witnessed_at = NEVER
         self._first_bad_answer_at = NEVER
 
     def move(self, server: Server, now: float) -> None:
@@ -214,6 +214,11 @@ class Member:
             if last_log_index != self.last_log_index:
                 self.log_changed_at = at
             self.last_log_index, self.log_at = last_log_index, at
+
+    def add_witness(self, row: ReportedMember, at: float) -> None:
+        """Add what its own sidecar reported about it at the time ``at``, isolated or not."""
+        if row.heartbeat is not None:
+            self._witnessed_at = max(self._witnessed_at, at - row.heartbeat)
 
     def add_witnessed_log(self, last_log_index: int, term: int | None, at: float) -> None:
         """Add the last index of its log and its term, as the node itself reports them."""
@@ -457,7 +462,7 @@ class Member:
         It is if a witness has had contact with the member lately: usually its own sidecar.
         """
         known = self.evidence
-        witnessed_at = max(known.reported_at, known.status_at)
+        witnessed_at = max(known.reported_at, known.status_at, self._witnessed_at)
         if witnessed_at - self._first_bad_answer_at >= thresholds.suspect_after:
             known.path_proven = False  # the member lives: its port refuses us, as after a new certificate
         if known.path_proven:

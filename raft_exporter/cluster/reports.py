@@ -95,6 +95,11 @@ class Reports:
             if not received.report.isolated and now - received.at < thresholds.suspect_after
         }
 
+    def own_report(self, peer: str, thresholds: Thresholds, now: float) -> ReceivedReport | None:
+        """Return the recent report of a member's own sidecar. It knows its node also when isolated."""
+        received = self._latest.get(peer)
+        return received if received is not None and now - received.at < thresholds.suspect_after else None
+
     def leader(self, thresholds: Thresholds, now: float) -> str | None:
         """Return the only member whose credible report says that it leads, or None."""
         leaders = [peer for peer, each in self.credible(thresholds, now).items() if each.report.leads]

@@ -80,6 +80,12 @@ RULES: Final = (
     ),
     Rule(
         State.UNKNOWN,
+        Reason.BAD_ANSWER,
+        lambda f: f.evidence.isolated and f.is_opaque,
+        "Our own node is isolated, but a process closes our probes of its Raft port.",
+    ),
+    Rule(
+        State.UNKNOWN,
         Reason.ISOLATED,
         lambda f: f.evidence.isolated,
         "Our own node reaches no majority of the voters, itself included.",

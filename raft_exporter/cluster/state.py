@@ -271,14 +271,14 @@ class ClusterState:
         """Return whether the sidecar of a member reports that it runs, but is sealed."""
         if peer == self.node.id:
             return now - self.node.sealed_at < 3 * self.thresholds.unit
-        received = self.reports.credible(self.thresholds, now).get(peer)
+        received = self.reports.own_report(peer, self.thresholds, now)
         return received is not None and received.report.sealed
 
     def is_api_down(self, peer: str, now: float) -> bool:
         """Return whether the API of a member does not answer its own sidecar."""
         if peer == self.node.id:
             return self.inputs.up.get("node") is False
-        received = self.reports.credible(self.thresholds, now).get(peer)
+        received = self.reports.own_report(peer, self.thresholds, now)
         return received is not None and received.report.api_down
 
     def _own_log(self, now: float) -> ReportedLog | None:
@@ -349,6 +349,8 @@ class ClusterState:
             self.inputs.rejected["report", "another_cluster"] += 1
         else:
             self.reports.take(report, self.thresholds, now)
+            if row := next((each for each in report.members if each.peer == report.reporter), None):
+                reporter.add_witness(row, now - report.age)
             if log := report.log:
                 reporter.add_witnessed_log(log.index, log.term, now - report.age - log.age)
             self._take_name(reporter, report)

@@ -17,7 +17,7 @@ from raft_exporter.health.checks.members import (
     PEER_UNREACHABLE,
     REPLICATION_STALLED,
 )
-from raft_exporter.health.checks.node import DISK_FULL
+from raft_exporter.health.checks.node import DISK_FULL, NODE_REMOVED
 from raft_exporter.health.checks.quorum import LEADER_STALLED, QUORUM_AT_RISK
 from raft_exporter.health.logs import LogHistory
 from raft_exporter.health.trends import SidecarStatus, Trends
@@ -61,6 +61,7 @@ class HealthChecks:
         """The active checks for which there was an alert."""
         self._blind: dict[Need, list[Check]] = {}
         self._started = False
+        self._is_removed = False
         self._trends = Trends()
         self.sidecar = _NOTHING
         """What the sidecar last reported about itself."""
@@ -113,7 +114,7 @@ class HealthChecks:
         A check is cleared when its condition has been false for one HeartbeatTimeout.
         """
         self._trends.update(state, now, sidecar)
-        self.sidecar = sidecar
+        self.sidecar, self._is_removed = sidecar, state.current_members is not None
         troubles = self._troubles()
         voters = voters_of(state, self.log, troubles, now)
         seen = Seen(state, now, sidecar, self._trends, voters, troubles.without_entries)
@@ -176,6 +177,8 @@ class HealthChecks:
 
     def _replacement(self, problem: Problem) -> str | None:
         """Return the name of the check that a problem has turned into, or None if there is none."""
+        if self._is_removed and problem.check.subject is not Subject.NODE:
+            return NODE_REMOVED.name  # the sidecar does not know whether it is solved
         present = (*self._active.values(), *self._confirming)
         return next((each.check.name for each in present if each.replaces(problem)), None)
 

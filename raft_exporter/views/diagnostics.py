@@ -108,7 +108,8 @@ def _sources(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
             useful = not up or (source == "telemetry" and class_of(around.kind).metrics_path != "")
             yield Check(name, None, "not used", _HOW_TO_ADD[source] if useful else "")
     for endpoint, hint in sorted(around.hints.items()):
-        yield Check(endpoint, None if isinstance(hint, OptionalHint) else False, "not available", hint)
+        result = None if isinstance(hint, OptionalHint) else False
+        yield Check(endpoint, result, "not available", str(hint))  # the API encodes no subclass of str
 
 
 def _rejected(state: ClusterState, source: str) -> str:

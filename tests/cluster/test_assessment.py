@@ -366,6 +366,7 @@ def test_the_sidecar_of_a_node_that_was_removed_while_it_was_down_judges_nothing
     story.run(30.0, *down)
     assert "quorum_lost" in story.names()
     story.run(35.0, *down, GOES_ON)
+    assert view(story).health.ending == ()
     story.run(120.0, refused("n1"), unreachable("n2"), unreachable("n3"))
     assert (story.names(), story.table.is_member, story.assessment().writes) == (set(), False, None)
     assert story.assessment().unknown.startswith("The cluster has removed this node.")

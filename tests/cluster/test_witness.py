@@ -11,8 +11,11 @@ from raft_exporter.cluster.evidence import (
     Server,
 )
 from raft_exporter.cluster.states import Reason, State
+from raft_exporter.health.recovery import runs
 from raft_exporter.health.restart import restart_advice
+from raft_exporter.views.cluster_view import cluster_view
 from tests.cluster.story import (
+    FIVE,
     N1,
     N2,
     N3,
@@ -84,6 +87,18 @@ def test_an_open_port_alone_proves_nothing(story, before):
     story.run(100.0, *OTHERS, closed("n3"))
     assert story.result("n3") == (State.UNKNOWN, Reason.BAD_ANSWER)
     assert story.names() == set()
+
+
+@pytest.mark.parametrize(
+    "evidence", [[witness("n2", isolated=True)], []], ids=["its sidecar runs", "it does not"]
+)
+def test_a_survivor_is_not_lost_if_most_hosts_are_destroyed(evidence):
+    story, gone = Story(*FIVE), [unreachable(each.id) for each in FIVE[2:]]
+    story.run(30.0, status(leader=""), closed("n1"), closed("n2"), *gone, *evidence)
+    assert story.table.isolated
+    assert (story.state("n2") is State.ONLINE) == bool(evidence)
+    members = cluster_view(story.table, story.now, 0.0, story.health).members
+    assert [each.id for each in members if runs(each)] == ["n1", "n2"]
 
 
 def test_a_slow_api_does_not_interrupt_the_contact(story):

@@ -1,5 +1,6 @@
 """The diagnostics of a sidecar."""
 
+import msgspec
 import pytest
 
 from raft_exporter.cluster.evidence import (
@@ -198,7 +199,10 @@ def test_a_port_for_members_only_is_no_fault_if_the_sidecar_there_reports():
 
 
 def test_an_endpoint_that_no_check_needs_is_no_fault():
-    assert checks(table(), hints={"/x": OptionalHint("add it")})["/x"].ok is None
+    check = checks(table(), hints={"/x": OptionalHint("add it")})["/x"]
+    assert msgspec.json.decode(msgspec.json.encode(check), type=Check) == Check(
+        "/x", None, "not available", "add it"
+    )
 
 
 def test_no_setting_is_advised_for_what_the_system_does_not_report():
