@@ -143,6 +143,8 @@ def fields(path, value):
     """Yield the path of each field. The times in evidence exist only if something happened."""
     if path == "/api/v1/report .sidecars":
         return  # its keys are the sidecars that advertise an address
+    if path.endswith((".confirming", ".ending")):
+        return  # their entries exist only for moments, and have the fields of the active checks
     if isinstance(value, list):
         for each in value:
             yield from fields(f"{path}[]", each)
