@@ -34,11 +34,6 @@ _LOST: Final = {
 }
 """The checks of members that put the quorum at risk."""
 
-_WITHOUT_ENTRIES: Final = {
-    REPLICATION_STALLED.name: "receives no log entries",
-    DISK_FULL.name: "has a full disk",
-}
-
 _Key = tuple[str, str]
 """The name of a check, and the id of the member that it is about."""
 
@@ -117,7 +112,9 @@ class HealthChecks:
         self.sidecar, self._is_removed = sidecar, state.current_members is not None
         troubles = self._troubles()
         voters = voters_of(state, self.log, troubles, now)
-        seen = Seen(state, now, sidecar, self._trends, voters, troubles.without_entries)
+        seen = Seen(
+            state, now, sidecar, self._trends, voters, {*troubles.without_entries, *troubles.full_disk}
+        )
         self._observe(state, now, seen)
         self._started |= now - state.started_at >= _START or _has_run(state)
         self._blind = _blind(seen) if self._started else {}
@@ -170,10 +167,8 @@ class HealthChecks:
         return agreed
 
     def _troubles(self) -> Troubles:
-        return Troubles(
-            {peer: _WITHOUT_ENTRIES[name] for name, peer in self._active if name in _WITHOUT_ENTRIES},
-            {peer for name, peer in self._active if name == PEER_UNREACHABLE.name},
-        )
+        checks = REPLICATION_STALLED, DISK_FULL, PEER_UNREACHABLE
+        return Troubles(*({peer for name, peer in self._active if name == each.name} for each in checks))
 
     def _replacement(self, problem: Problem) -> str | None:
         """Return the name of the check that a problem has turned into, or None if there is none."""

@@ -59,12 +59,14 @@ class LogHistory:
         for peer, member in state.members.items():
             installs = member.detected.reason is Reason.INSTALLING_SNAPSHOT
             at = now if _is_away(member) else away_at.get(peer, now if installs else NEVER)
-            is_recent = leader_is_known and member.log_at > max(at, now - _REPORTED)
+            is_recent = member.log_at > max(at, now - _REPORTED)
             behind = None if not is_recent else 0.0 if peer == leader else self._behind(member, member.log_at)
-            self.behind[peer] = behind
+            self.behind[peer] = behind if leader_is_known else None
             if at > NEVER and not _has_caught_up(member, behind, at, now, leads=peer == leader):
                 self._away_at[peer] = at
-                if installs or self._is_behind(member, member.log_at if is_recent else now):
+                if behind is None and member.detected.state is State.ONLINE:
+                    behind = self._behind(member, now)  # by the log that it had before
+                if installs or (behind or 0.0) > CAUGHT_UP:
                     self._catching_up.add(peer)
 
     def is_catching_up(self, peer: str) -> bool:
@@ -114,9 +116,6 @@ class LogHistory:
         behind = max(at - self.exceeded_at(index, at), 0.0)
         # The leader had more already in the first sample, and it is unknown for how long.
         return None if behind <= CAUGHT_UP and index < self._samples[0][1] else behind
-
-    def _is_behind(self, member: Member, at: float) -> bool:
-        return (self._behind(member, at) or 0.0) > CAUGHT_UP
 
 
 def has_answered(state: ClusterState, peer: str, now: float) -> bool:

@@ -71,8 +71,8 @@ class Quorum(Struct, frozen=True):
 class Troubles(Struct, frozen=True):
     """What the active health checks know about members that are online."""
 
-    without_entries: Mapping[str, str] = {}
-    """The members that store no log entries, each with the cause."""
+    without_entries: Collection[str] = ()
+    full_disk: Collection[str] = ()
     partitioned: Collection[str] = ()
     """The members that another node can't reach."""
 
@@ -138,19 +138,21 @@ def _failure(
     """Return why a voter is lost, or None if it is not."""
     peer, detected = member.server.id, member.detected
     cause, absence = f"is {detected.state}", Absence.FAILED
-    without_entries = troubles.without_entries.get(peer)
+    without_entries = peer in troubles.without_entries
     if detected.state is State.OFFLINE:
         cause = "is sealed" if state.is_sealed(peer, now) else cause
     elif detected.state is State.RECOVERING:
         absence = Absence.RECOVERING
+    elif peer in troubles.full_disk:
+        cause = "has a full disk"
     elif detected.reason is Reason.INSTALLING_SNAPSHOT:
         cause, absence = "installs a snapshot", Absence.CATCHING_UP
     elif peer in log.returning and (detected.reason is Reason.MAIN_LOOP_SILENT or without_entries):
         cause, absence = _PROBABLY_SNAPSHOT, Absence.CATCHING_UP
     elif detected.state is not State.STALLED:
-        if without_entries is None:
+        if not without_entries:
             return None
-        cause = without_entries
+        cause = "receives no log entries"
     return Voter(Standing.LOST, cause, absence)
 
 

@@ -696,6 +696,7 @@ def test_a_full_disk_is_named_by_its_own_sidecar(story, free, names):
     story.sidecar = SidecarStatus(free_disk=free)
     story.run(70.0, IDLE, *ANSWERS)
     assert names <= story.names() <= names | {"quorum_at_risk"}
+    assert story.health.free_disk == free
 
 
 def unserved(story, until, *evidence):

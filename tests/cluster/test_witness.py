@@ -231,6 +231,21 @@ def test_a_member_without_a_known_log_has_caught_up_after_some_time():
     assert (story.assessment().status, story.assessment().quorum.failure_tolerance) == ("ok", None)
 
 
+def test_a_member_that_returns_without_its_sidecar_is_unknown_and_not_behind():
+    story = Story()
+    busy(story, 20.0, level)
+    busy(story, 30.0, lambda _: [refused("n3")])
+    assert [name for _, name in busy(story, 200.0, lambda _: [closed("n3")])] == ["state_unknown n1"]
+
+
+def test_a_member_catches_up_also_while_the_log_of_the_leader_is_unknown(story):
+    own = status(commit_index=10), closed("n1"), closed("n2"), report("n3", row("n2", heartbeat=0.1))
+    story.run(90.0, *own, refused("n3"))
+    story.run(100.0, *own, *N3_WORKS)
+    assert not story.health.log.returning
+    assert "can't see the log" in advice(story, "n1").reasons[0]
+
+
 def test_telemetry_shows_a_snapshot_until_the_log_grows(story):
     installs = MainLoopWorked(within=10.0, installs_snapshot=True)
     story.detect(installs)
