@@ -138,7 +138,9 @@ def _failure(
     """Return why a voter is lost, or None if it is not."""
     peer, detected = member.server.id, member.detected
     cause, absence = f"is {detected.state}", Absence.FAILED
-    without_entries = peer in troubles.without_entries
+    behind = log.behind.get(peer)
+    # The check stays active for a HeartbeatTimeout after the member has caught up.
+    without_entries = peer in troubles.without_entries and (behind is None or behind > CAUGHT_UP)
     if detected.state is State.OFFLINE:
         cause = "is sealed" if state.is_sealed(peer, now) else cause
     elif detected.state is State.RECOVERING:

@@ -210,6 +210,14 @@ def test_a_voter_that_installs_a_snapshot_is_missing_and_has_time_for_it(evidenc
     assert (story.names(), advice(story, "n2").safe) == (set(), True)
 
 
+def test_the_end_of_a_snapshot_raises_no_alert():
+    story = Story(h=5.0)
+    busy(story, 20.0, level)
+    busy(story, 30.0, lambda _: [refused("n3")])
+    raised = busy(story, 70.0, lambda _: INSTALLS["its log stands still"]) + busy(story, 90.0, level)
+    assert [name for _, name in raised] == ["replication_stalled n3"]
+
+
 def test_a_majority_may_install_a_snapshot_for_a_short_time():
     story = Story()
     story.run(5.0, *OTHERS, *N3_WORKS)
