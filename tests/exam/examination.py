@@ -25,6 +25,8 @@ class Examination:
         """Set for each step."""
         self.election_limit = 6 * cluster.kind.election_timeout + 15
         """Seconds: two timeouts to notice the loss, four for split votes, and the start of the new leader."""
+        self.longest_wait = 60.0 if cluster.variant.token else judge.YES_WITHIN
+        """Seconds after which routine work continues without a yes, so that its step is completed."""
         self._endless = []
 
     def say(self, text):
@@ -87,10 +89,6 @@ class Examination:
         if result.returncode and (self.cluster.variant.token or "can't see the log" not in reasons):
             self.history.refusals.append(Span(reasons, time.time() - seconds, time.time()))
         return result.returncode == 0
-
-    def until_safe(self, server):
-        """Wait for a yes. After a minute without one, the work continues, so that the step is completed."""
-        return self.is_safe(server, 60 if self.cluster.variant.token else judge.YES_WITHIN)
 
     def stop(self, server, *, allowed):
         """Stop a server. If ``safe-to-restart`` has allowed it, wait for writes without the server."""

@@ -102,7 +102,11 @@ def _false_pages(history, now):
         longest = max((_seconds_before(each, alert, step) for each in blocked), default=0.0)
         if alert.name == _AT_RISK:
             missing = {each.name for each in away if _seconds_before(each, alert, step) >= GRACE}
-            missing -= {each.name for each in history.maintenances if each.overlaps(alert.began, alert.began)}
+            missing -= {
+                each.name
+                for each in history.maintenances
+                if step.began <= each.began and each.overlaps(alert.began, alert.began)
+            }
             if len(missing) >= step.tolerance or is_about_the_past(history, alert, alert.began):
                 continue
             why = f"only {len(missing)} servers were away for {GRACE:g} s without a maintenance"

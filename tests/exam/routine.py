@@ -19,8 +19,6 @@ from tests.systems.server import SNAPSHOT_INTERVAL, SNAPSHOT_THRESHOLD, TRAILING
 _LARGE = 50_000
 """Bytes of a large value. Nomad allows 64 KiB."""
 _IMPORT_SECONDS = 40
-_INSTALL_GRACE = 90.0
-"""Seconds for which a server that is back can catch up without a page."""
 
 
 def restart_by_hand(exam):
@@ -75,7 +73,7 @@ def _remove(exam, servers):
     exam.monitor.keep_a_seed([each for each in cluster.servers if each not in servers])
     exam.monitor.until_scraped()
     for server in sorted(servers, key=lambda each: each.leads()):
-        allowed = exam.until_safe(server)
+        allowed = exam.is_safe(server, exam.longest_wait)
         leader = cluster.leader()
         exam.say(f"remove {server.name}{', the leader' if server is leader else ''}")
         exam.drop(server)
@@ -93,15 +91,12 @@ def _remove(exam, servers):
 def wipe_and_rejoin(exam):
     """Delete the data of a follower. It returns at the same address, on Consul and Nomad with a new id."""
     server = exam.follower()
-    allowed = exam.until_safe(server)
-    with exam.away(server):
-        exam.stop(server, allowed=allowed)
+    with _stopped_for_maintenance(exam, server):
         exam.say(f"delete the data of {server.name}, and start it")
         server.wipe()
         leader = exam.cluster.leader()
         leader.forget(server)
         exam.cluster.join(server, leader)
-        exam.cluster.until_healthy()
 
 
 def snapshot_restore(exam):
@@ -140,24 +135,31 @@ def maintenance(exam):
     cluster, leader, server = exam.cluster, exam.cluster.leader(), exam.follower()
     fill(leader, "large", 80, _LARGE)
     logged = server.log.stat().st_size
-    arguments = "maintenance", "start", "--wait", "60s", "--for", "10m", "--author", "examination"
-    if not exam.asks(server, *arguments, seconds=60):
-        return
+    with _stopped_for_maintenance(exam, server):
+        _outrun_log(leader)
+        time.sleep(GRACE)
+        with cluster.network.slow(number_of(server), server.raft_port, 1000):
+            exam.start(server)
+            time.sleep(35)
+    _say_if_installed(exam, server, logged)
+
+
+@contextmanager
+def _stopped_for_maintenance(exam, server):
+    """Stop a server after ``maintenance start``. It must cause no page until it has caught up."""
+    seconds = exam.longest_wait
+    arguments = "maintenance", "start", "--wait", f"{seconds:g}s", "--for", "10m", "--author", "examination"
+    allowed = exam.asks(server, *arguments, seconds=seconds)
     announced = Span(server.name, time.time())
-    exam.history.maintenances.append(announced)
+    if allowed:
+        exam.history.maintenances.append(announced)
     try:
         with exam.away(server):
-            exam.stop(server, allowed=True)
-            _outrun_log(leader)
-            time.sleep(GRACE)
-            with cluster.network.slow(number_of(server), server.raft_port, 1000):
-                announced.ended = time.time() + _INSTALL_GRACE
-                exam.start(server)
-                time.sleep(35)
-            cluster.until_healthy()
+            exam.stop(server, allowed=allowed)
+            yield
+            exam.cluster.until_healthy()
     finally:
-        announced.ended = min(announced.ended, time.time() + ALERT_DELAY)
-    _say_if_installed(exam, server, logged)
+        announced.ended = time.time() + ALERT_DELAY
 
 
 def _outrun_log(leader):
