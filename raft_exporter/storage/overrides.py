@@ -15,8 +15,11 @@ from raft_exporter.storage.override_register import Overrides, as_it_applies
 
 _AUTHOR: Final = "raft-exporter"
 
-_SETTLED: Final = 10.0
-"""Seconds after which no health check of a member that is online again is still active."""
+_SETTLED: Final = 20.0
+"""Seconds, besides a HeartbeatTimeout, until Prometheus has scraped the end of a problem at all sidecars.
+
+Only one of them may have the override, and the scrapes can be 15 s apart.
+"""
 
 
 class OverrideService:
@@ -135,14 +138,15 @@ class OverrideService:
                 self._events.record_override(EntryKind.OVERRIDE_EXPIRED, each, self._state.names()[peer])
 
     def _end_returned(self, returning: Collection[str]) -> None:
-        """End the maintenance of each member that was down, and has been up to date for a few seconds."""
+        """End the maintenance of each member that was down, and has been up to date for some time."""
         wall = self._wall()
         waiting = {peer for peer, override in self._state.overrides.items() if override.until_online}
         self._down = {peer: at for peer, at in self._down.items() if peer in waiting}
+        settled = _SETTLED + self._state.thresholds.heartbeat_timeout
         for peer in waiting & self._state.members.keys():
             detected = self._state.members[peer].detected
             is_down = detected.state in DOWN or detected.reason is Reason.REFUSED
             if is_down or (peer in self._down and peer in returning):
                 self._down[peer] = wall
-            elif detected.state is State.ONLINE and wall - self._down.get(peer, wall) > _SETTLED:
+            elif detected.state is State.ONLINE and wall - self._down.get(peer, wall) > settled:
                 self.clear(peer, _AUTHOR, "online again")

@@ -70,7 +70,7 @@ def test_a_maintenance_ends_when_the_member_was_down_and_is_online_again(sidecar
         (State.ONLINE, Reason.FRESH, False),
     ):
         sidecar.state.members["n2"].detected = Detected(state, reason, since=0.0)
-        sidecar.wall += 6
+        sidecar.wall += 16
         sidecar.overrides.update(members_known=True)
         assert ("n2" in sidecar.state.overrides) is active, state
     assert kinds(sidecar) == [EntryKind.OVERRIDE_SET, EntryKind.OVERRIDE_CLEARED]
