@@ -22,7 +22,7 @@ from raft_exporter.cluster.evidence import (
     StatusLost,
 )
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import Reason, State
+from raft_exporter.cluster.states import NEVER, Reason, State
 from tests.cluster.story import N1, N2, N3, N4, POLICY, leading
 from tests.cluster.world import PEERS, PROBES, Scene, scenes
 
@@ -50,6 +50,8 @@ class Cluster(RuleBasedStateMachine):
         """The start of the time without contact, by member."""
         self.contacts = {}
         """The last evidence that can be a contact, by member."""
+        self.witnessed = {}
+        """The last status or report that contained a contact, by member."""
         self.reports = {}
 
     # the events
@@ -111,9 +113,14 @@ class Cluster(RuleBasedStateMachine):
             match each:
                 case ProbeResult(kind=ProbeKind.RAFT, outcome=Outcome.OK) | HeartbeatsAnswered():
                     self.contacts[each.peer] = self.now
+                case ProbeResult(kind=ProbeKind.RAFT, outcome=Outcome.BAD_ANSWER):
+                    if self.now - self.witnessed.get(each.peer, NEVER) < POLICY.gone_after + EPSILON:
+                        self.contacts[each.peer] = self.now
                 case NodeStatus(leader_id=str(leader)):
-                    self.contacts["n1"] = self.contacts[leader] = self.now
+                    self.contacts["n1"] = self.contacts[leader] = self.witnessed["n1"] = self.now
                 case Report():
+                    seen = (row.peer for row in each.members if (row.heartbeat, row.raft) != (None, None))
+                    self.witnessed |= dict.fromkeys(seen, self.now)
                     if each.reporter in self.servers:
                         self.reports[each.reporter] = (self.now - each.age, each)
 
