@@ -59,7 +59,7 @@ exam-short: setup build/nomad ## Run a short examination of OpenBao and of Nomad
 	export PATH="$$PATH:$(CURDIR)/build/nomad/bin"; \
 	examine() { $(PYTHON_BIN) -m tests.exam --variant example --system $$1 --steps $$2 2>&1 | sed -u "s/^/$$1: /"; }; \
 	examine nomad snapshot-install,rolling-restart,transfer & nomad=$$!; \
-	examine openbao tolerance,rolling-restart,slow-import || failed=1; \
+	examine openbao rolling-restart,slow-import,tolerance || failed=1; \
 	wait $$nomad && [ -z "$${failed:-}" ]
 
 .PHONY: lint

@@ -60,7 +60,7 @@ class Run:
         except _STEP_ERRORS as error:
             step.routine = False
             self.fail(error)
-            exam.cluster.repair()
+            exam.repair()
             exam.until_healthy()
         exam.until_reported()
         step.ended = time.time()

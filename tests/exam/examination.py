@@ -154,6 +154,16 @@ class Examination:
         self.writer.remove(server)
         self.cluster.drop(server)
 
+    def repair(self):
+        """After an error, start what has ended, and restart the servers that alone refuse writes."""
+        recent = self.history.writes_since(time.time() - judge.GRACE)
+        working = {each.name for each in recent if each.acknowledged}
+        stuck = [each for each in self.cluster.servers if working and each.name not in working]
+        with self.away(*stuck):
+            for server in stuck:
+                server.stop()
+            self.say(f"start {', '.join(self.cluster.repair()) or 'nothing'}")
+
     def until_healthy(self):
         """Wait until all members are voters, have caught up, and accept writes."""
         self.cluster.until_healthy()
