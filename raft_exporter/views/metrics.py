@@ -154,7 +154,7 @@ CLUSTER_FAILURE_TOLERANCE: Final = Metric(
     "raft_cluster_failure_tolerance",
     _G,
     "Voters that can fail, whichever they are, before the cluster loses its quorum. Negative only if the "
-    "quorum is lost. An override never raises it. NaN while the state of any voter is unknown.",
+    "quorum is lost. An override never raises it. NaN while the state or the log of a voter is unknown.",
 )
 CONFIGURATION_INDEX: Final = Metric(
     "raft_configuration_index",
