@@ -83,9 +83,8 @@ def _events(client: SidecarClient, errors: list[str]) -> bytes:
         while older and entries[0]["id"] > 1:
             first = entries[0]["id"]
             more, length = _page(client, f"&before={first}")
-            older = [
-                each for each in more.entries if each["id"] < first
-            ]  # an older sidecar ignores ``before``
+            # An older sidecar ignores ``before``.
+            older = [each for each in more.entries if each["id"] < first]
             size += length
             if size > MAX_FILE:
                 errors.append(f"only the latest {len(entries)} events fit into the file")
@@ -93,7 +92,7 @@ def _events(client: SidecarClient, errors: list[str]) -> bytes:
             entries[:0] = older
     except ClientError as error:
         errors.append(f"only the latest {len(entries)} events: {error}")
-    return msgspec.json.encode(page)
+    return msgspec.json.encode(_Page(entries, page.latest))
 
 
 def _page(client: SidecarClient, query: str) -> tuple[_Page, int]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import bz2
+import codecs
 import gzip
 import io
 import lzma
@@ -65,7 +66,7 @@ class File(NamedTuple):
     def decoded(self, kind: type[_T], source: object) -> _T:
         """Return the content of a JSON file. StoreError names ``source``."""
         try:
-            return msgspec.json.decode(self.content.removeprefix(b"\xef\xbb\xbf"), type=kind)
+            return msgspec.json.decode(self.content.removeprefix(codecs.BOM_UTF8), type=kind)
         except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
             raise _error(source, f"expected a valid {self.path}, got something else: {error}") from error
 

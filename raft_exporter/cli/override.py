@@ -119,11 +119,9 @@ def _wrong_clocks(client: SidecarClient, names: list[str]) -> str:
     wanted, found = {f"clock of {name}" for name in names}, []
     with suppress(ClientError):
         found = [f"the {each.name} is {each.text}" for each in client.checkup().checks if each.name in wanted]
-    return (
-        f"{', '.join(found)}. Synchronize the clocks, and check that web.token_file is the same"
-        if found
-        else ""
-    )
+    if not found:
+        return ""
+    return f"{', '.join(found)}. Synchronize the clocks, and check that web.token_file is the same"
 
 
 def _has(client: SidecarClient, override: ActiveOverride) -> bool | None:

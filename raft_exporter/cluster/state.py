@@ -176,7 +176,7 @@ class ClusterState:
             checks=checks,
             leads=self.role(now) is Role.LEADER,
             log=self._own_log(now),
-            has_leader=self.node_up(now) and self.node.has_leader,
+            has_leader=self._has_leader(now),
             sealed=self.is_sealed(self.node.id, now),
             api_down=self.is_api_down(self.node.id, now),
         )
@@ -281,6 +281,9 @@ class ClusterState:
         received = self.reports.own_report(peer, self.thresholds, now)
         return received is not None and received.report.api_down
 
+    def _has_leader(self, now: float) -> bool:
+        return self.node_up(now) and self.node.has_leader
+
     def _own_log(self, now: float) -> ReportedLog | None:
         status = self.recent_status(now)
         if status is None or status.log_index is None:
@@ -366,7 +369,7 @@ class ClusterState:
 
     def _update_current_members(self, now: float) -> None:
         """Find out whether the cluster goes on without this node, which has no leader to tell it."""
-        if self.own is None or (self.node_up(now) and self.node.has_leader):
+        if self.own is None or self._has_leader(now):
             return
         reports = (each.report for each in self.reports.credible(self.thresholds, now).values())
         current = (each.configuration for each in reports if each.has_leader and each.configuration)
@@ -519,7 +522,7 @@ class ClusterState:
             return  # the node is not bootstrapped yet
         node = self.node
         names_leaders = node.status is not None and node.status.leader_id is not None
-        no_leader = names_leaders and not (self.node_up(now) and node.has_leader)
+        no_leader = names_leaders and not self._has_leader(now)
         # The log of a restarted node can be older than what this sidecar knows.
         self._held_configuration = configuration if self.configuration and no_leader else None
         if self._held_configuration is not None:

@@ -59,8 +59,9 @@ class LogHistory:
         for peer, member in state.members.items():
             installs = member.detected.reason is Reason.INSTALLING_SNAPSHOT
             at = now if _is_away(member) else away_at.get(peer, now if installs else NEVER)
-            is_recent = member.log_at > max(at, now - _REPORTED)
-            behind = None if not is_recent else 0.0 if peer == leader else self._behind(member, member.log_at)
+            behind = None
+            if member.log_at > max(at, now - _REPORTED):
+                behind = 0.0 if peer == leader else self._behind(member, member.log_at)
             self.behind[peer] = behind if leader_is_known else None
             if at > NEVER and not _has_caught_up(member, behind, at, now, leads=peer == leader):
                 self._away_at[peer] = at

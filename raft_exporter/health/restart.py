@@ -60,7 +60,8 @@ def _reasons(
 ) -> Iterator[str]:
     """Yield why the member must not be restarted now."""
     if state.current_members is not None:
-        yield from [] if peer == state.node.id else [REMOVED]
+        if peer != state.node.id:
+            yield REMOVED
         return
     if state.isolated:
         yield "This node reaches no majority of the voters. Ask the sidecar of another node."

@@ -274,10 +274,8 @@ class Exposition:
         yield metrics.SOURCE_UP, [((source,), up) for source, up in inputs.up.items()]
         yield metrics.OBSERVATIONS, [((kind,), inputs.observations[kind]) for kind in ObservationKind]
         yield metrics.OBSERVATIONS_DROPPED, _one(inputs.dropped)
-        yield (
-            metrics.REJECTED,
-            [*(inputs.rejected if small else _NEVER_REJECTED | dict(inputs.rejected)).items()],
-        )
+        rejected = inputs.rejected if small else _NEVER_REJECTED | dict(inputs.rejected)
+        yield metrics.REJECTED, list(rejected.items())
         yield metrics.EVENT_LOOP_LAG, _one(self._lag())
         yield metrics.LOG_MESSAGES, [((level,), count) for level, count in OUTPUT.written.items()]
         yield metrics.LOG_MESSAGES_SUPPRESSED, _one(OUTPUT.suppressed)

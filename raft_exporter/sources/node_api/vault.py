@@ -86,8 +86,10 @@ A former leader whose disk is full answers heartbeats, but sends no reports.
 """
 
 _NO_ACTIVE: Final = "no_active_node"
-_LATE, _TOO_LATE = 3.0, 30.0
-"""Seconds after its request until which the answer of a busy server names the leader, and the members."""
+_LEADER_VALID: Final = 3.0
+"""Seconds after a request for which the leader in its late answer is used."""
+_MEMBERS_VALID: Final = 30.0
+"""The same for the members."""
 
 _Index = Annotated[int, Meta(ge=0, le=2**63 - 1)]
 _T = TypeVar("_T")
@@ -285,7 +287,7 @@ class VaultAdapter(Adapter):
         own = None if servers is None else self._own(servers, metrics.node_id, own_address, api.host)
         own_id = metrics.node_id if own is None else own.node_id
         self._address = (own_address if own is None else own.address) or self._address
-        names_leader = servers is not None and late_age < _LATE
+        names_leader = servers is not None and late_age < _LEADER_VALID
         named = servers.leader if servers is not None and names_leader else None
         if named is not None and health.performance_standby and named.node_id == own_id:
             # It can mark itself as leader. An ordinary standby does so only if it has just been elected.
@@ -358,7 +360,7 @@ class VaultAdapter(Adapter):
     def _late_servers(self, now: float) -> tuple[_Servers | None, float]:
         """Return the members in an answer that came too late for its turn, and its age."""
         for found in (self._members.late(now), self._forwarded.late(now)):
-            if found is not None and found[1] < _TOO_LATE:
+            if found is not None and found[1] < _MEMBERS_VALID:
                 with suppress(NodeError):
                     return _servers(found[0]), found[1]
         return None, 0.0
