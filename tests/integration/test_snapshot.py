@@ -33,13 +33,14 @@ def test_a_follower_stays_online_while_it_installs_a_snapshot(home, raftnodes):
     own = cluster.sidecars[victim.id]
     until_reason({victim.id: own}, victim.id, "online", "installing_snapshot")
 
-    def check_online(_, __):
+    def online():
         current = member(own.cluster(), victim.id)
         assert (current.state, current.reason) == ("online", "installing_snapshot")
-        assert current.silence_seconds.raft is not None
-        assert current.silence_seconds.raft >= 1
+        return current
 
-    until_probed({victim.id: own}, [victim.id], 10, check_online)
+    # The installation can begin just after an answered probe.
+    until("its main loop is silent for a second", lambda: (online().silence_seconds.raft or 0) >= 1, PATIENCE)
+    until_probed({victim.id: own}, [victim.id], 10, lambda *_: online())
     until_each(
         "the other sidecars report the snapshot",
         dict(cluster.others(victim)),
