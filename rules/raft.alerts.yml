@@ -188,6 +188,16 @@ groups:
   - name: raft.nodes
     interval: 2s
     rules:
+      - alert: RaftLeaderDeposed
+        expr: cluster:raft_problem:active{check="leader_deposed"}
+        keep_firing_for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ or $labels.name `a node without id` }} is not the leader, but still tells clients that it is active. Their writes fail."
+          description: >-
+            {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Send clients to the other servers. Then restart {{ or $labels.name `a node without id` }}, if raft-exporter safe-to-restart allows it.{{ if not $labels.peer }}{{ range printf `instance:raft_health_check:last{cluster=%q, check="leader_deposed", peer=""}` $labels.cluster | query }} Sidecar: {{ .Labels.instance }}{{ end }}{{ end }}
+          runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftleaderdeposed
+
       - alert: RaftNodeIsolated
         expr: cluster:raft_problem:active{check="node_isolated"}
         keep_firing_for: 1m

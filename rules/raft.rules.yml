@@ -36,7 +36,7 @@ groups:
             instance:raft_health_check:last{check="node_isolated"}
             or instance:raft_voteless_node:last and on (cluster, peer) instance_peer:raft_override_expiry:last
           ))
-          or group by (cluster, check, peer) (instance:raft_health_check:last{check=~"leader_unresponsive|apply_stalled|commit_stalled|commit_slow|peer_unreachable|follower_lagging|node_isolated|node_removed|address_changed|log_growing|disk_full|disk_full_soon|source_down|token_refused|token_expiring|state_unknown|observations_dropped|reload_failed|store_failing|test_alert"})
+          or group by (cluster, check, peer) (instance:raft_health_check:last{check=~"leader_unresponsive|apply_stalled|leader_deposed|commit_stalled|commit_slow|peer_unreachable|follower_lagging|node_isolated|node_removed|address_changed|log_growing|disk_full|disk_full_soon|source_down|token_refused|token_expiring|state_unknown|observations_dropped|reload_failed|store_failing|test_alert"})
           unless on (cluster, peer) instance_peer:raft_override_expiry:last
           or count by (cluster, check, peer) (
             instance:raft_health_check:last unless on (cluster, job, instance) (instance:raft_voteless_sidecar:max or instance:raft_target_down:group)

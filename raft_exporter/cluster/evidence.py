@@ -94,6 +94,7 @@ class NodeStatus(Struct, frozen=True, tag=True):
     ``leader_id`` is empty if the node has no leader. ``last_contact`` is the number of seconds since the last
     contact with the leader, None on the leader. ``heartbeats`` means that the same source reports heartbeats:
     while it is up, missing heartbeats count. Otherwise, :class:`TelemetryHeard` decides.
+    ``still_active``: the server offers itself to clients as the leader, although its Raft does not lead.
     """
 
     role: Role
@@ -111,6 +112,7 @@ class NodeStatus(Struct, frozen=True, tag=True):
     age: float = 0.0
     heartbeats: bool = True
     forgeable: bool = False
+    still_active: bool = False
 
     @property
     def log_index(self) -> int | None:

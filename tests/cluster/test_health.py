@@ -731,6 +731,16 @@ def test_a_leader_that_serves_no_requests_is_a_problem(story):
     assert story.names() == set()
 
 
+def test_a_former_leader_that_stays_active_is_a_problem_but_the_cluster_accepts_writes(story):
+    deposed = (status(Role.UNKNOWN, None, None, still_active=True), *ANSWERS, report("n2", leads=True))
+    story.run(10.0, IDLE, *ANSWERS)
+    assert story.run(29.0, *deposed) == []  # a normal step-down ends sooner
+    assert checks(story.run(35.0, *deposed)) == ["leader_deposed n1"]
+    assert (story.assessment().writes, story.assessment().leader) == (True, "n2")
+    story.run(40.0, status(Role.FOLLOWER, "n2"), *ANSWERS)
+    assert story.names() == set()
+
+
 def test_a_leader_whose_api_hangs_answers_no_requests(story):
     """Its API also stops to report that it leads. No other sidecar reports another leader."""
     others = (probe("n2"), probe("n3"))

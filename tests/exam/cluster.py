@@ -125,9 +125,10 @@ class SecuredCluster(SystemCluster):
             if not server.has_given_up():
                 self.unseal([server])
 
-    def add(self):
+    def add(self, *, impatient=False):
         """Start a server and its sidecar on a new host. It is not a voter yet."""
         member, server = self.leader(), self._new_server()
+        server.is_impatient = impatient
         self.nodes[server.id] = server
         self._set_members([*self.servers, server])
         for disk in server.disks:

@@ -140,9 +140,9 @@ class Examination:
             f"{sum(values[each.key] >= each.value for each in writes)} of the last {len(writes)} writes exist"
         )
 
-    def add_servers(self, count):
+    def add_servers(self, count, *, impatient=False):
         """Add servers on new hosts, and wait until they are voters."""
-        added = [self.cluster.add() for _ in range(count)]
+        added = [self.cluster.add(impatient=impatient) for _ in range(count)]
         self.say(f"add {names(added)}")
         self.cluster.until_healthy()
         for server in added:

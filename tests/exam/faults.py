@@ -3,8 +3,10 @@
 import os
 import re
 import signal
+import subprocess
+import threading
 import time
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from itertools import permutations
 
 from raft_exporter.cluster.quorum import majority
@@ -12,7 +14,9 @@ from tests.exam import judge
 from tests.exam.cluster import number_of
 from tests.exam.examination import names
 from tests.exam.history import Rule, Span
-from tests.exam.waiting import within
+from tests.exam.routine import replace_hosts
+from tests.exam.waiting import require, within
+from tests.harness.hosts import SIDECAR_PORT
 from tests.systems.firewall import FROM_SERVERS, RESET, WITH_ENTRIES
 
 _NOTIFIED_WITHIN = 150.0
@@ -24,6 +28,7 @@ _SHORTEST = 25.0
 ADVICE_WITHIN = 90.0
 """Seconds for a server to start, and for an election."""
 
+_DEPOSED = "RaftLeaderDeposed"
 _START = r"\b(re)?start\b|\bbring\b"
 _NETWORK = r"network|firewall|connection"
 
@@ -212,6 +217,56 @@ def cut_link(exam):
     suffer(exam, f"cut the link between {names(pair)}", fault, impaired, _NETWORK)
 
 
+def cut_one_way(exam):
+    """A random server can't use its connections to another one. Those of the other one still work."""
+    source, target = exam.random.sample(exam.cluster.servers, 2)
+    ports = f"-p tcp -m multiport --dports {target.raft_port},{SIDECAR_PORT}"
+    fault = exam.cluster.network.cut([(number_of(source), number_of(target))], ports)
+    impaired = [target] if source.leads() else [source] if target.leads() else []
+    suffer(exam, f"{source.name} can't connect to {target.name}", fault, impaired, _NETWORK)
+
+
+def lose_packets(exam, server):
+    links = _links([server], exam.cluster.servers)
+    fault = exam.cluster.network.cut(links, "-m statistic --mode random --probability 0.1")
+    suffer(exam, f"a tenth of the packets of {server.name} is lost", fault, [server], _NETWORK, visible=False)
+
+
+def slow_down(exam, server):
+    """Let a server run for only a third of the time, in short turns."""
+
+    @contextmanager
+    def fault():
+        ended, pid = threading.Event(), server.pid
+
+        def throttle():
+            with suppress(ProcessLookupError):
+                while not ended.wait(0.1):
+                    os.kill(pid, signal.SIGSTOP)
+                    ended.wait(0.2)
+                    os.kill(pid, signal.SIGCONT)
+
+        thread = threading.Thread(target=throttle)
+        thread.start()
+        try:
+            yield
+        finally:
+            ended.set()
+            thread.join()
+
+    suffer(exam, f"{server.name} gets little CPU time", fault(), [server], _START, visible=False)
+
+
+def fail_snapshots(exam, server):
+    """The alert needs 100,000 entries. Until then, all other answers must stay true."""
+
+    def attribute(change):
+        return lambda folder: subprocess.run(["chattr", change, folder], check=True)
+
+    fault = _between(attribute("+i"), attribute("-i"), *server.data.rglob("*snapshots"))
+    suffer(exam, f"{server.name} can't store snapshots", fault, [], "disk", visible=False)
+
+
 def cut_raft(exam):
     """The servers do not reach each other's Raft port, but the sidecars do."""
     servers, network = exam.cluster.servers, exam.cluster.network
@@ -227,9 +282,41 @@ def cut_raft(exam):
     suffer(exam, "the servers do not reach each other", fault(), servers, _NETWORK)
 
 
+def keep_leader_active(exam):
+    """Isolate a leader that joined with a repeated unseal key. It stays active until its restart."""
+    cluster = exam.cluster
+    replace_hosts(exam, impatient=True)
+    server = cluster.leader()
+    exam.say(f"isolate {server.name} until it has lost its leadership")
+    with exam.away(server):
+        with cluster.network.cut(_links([server], cluster.servers)):
+            require(
+                "another leader", lambda: any(each.leads() for each in cluster.servers if each is not server)
+            )
+        span = Span(f"{server.name} stays active", time.time())
+        within(_NOTIFIED_WITHIN, lambda: any(each.name == _DEPOSED for each in exam.monitor.active()))
+        await_notification(exam, span)
+        exam.stop(server, allowed=exam.is_safe(server, exam.longest_wait))
+        exam.start(server)
+    for other in cluster.servers:  # they would stay active in later steps
+        if other is not server:
+            exam.until_healthy()
+            allowed = exam.is_safe(other, exam.longest_wait)
+            with exam.away(other):
+                exam.stop(other, allowed=allowed)
+                exam.start(other)
+
+
 def kill_majority(exam):
     servers = a_majority(exam)
     suffer(exam, f"kill {names(servers)}", _killed(*servers), servers, _START)
+
+
+def expire_token(exam):
+    """Consul and Nomad allow no token that ends in less than a minute."""
+    cluster = exam.cluster
+    fault = _between(cluster.write_token, lambda _: cluster.write_token(), 61)
+    suffer(exam, "the token of the sidecars expires", fault, [], "token")
 
 
 def revoke_token(exam):

@@ -57,12 +57,12 @@ def grow_and_shrink(exam):
         exam.add_servers(2)
 
 
-def replace_hosts(exam):
+def replace_hosts(exam, *, impatient=False):
     """Start new servers, and remove all old ones."""
     old = list(exam.cluster.servers)
     while old:
         batch = sorted(old, key=lambda each: each.leads())[:3]
-        exam.add_servers(len(batch))
+        exam.add_servers(len(batch), impatient=impatient)
         _remove(exam, batch)
         old = [each for each in old if each not in batch]
 

@@ -17,10 +17,11 @@ TABLE: Final = re.compile(r"^\| check \|.*\n(?:\|.*\n)+", re.MULTILINE)
 
 PROVED: Final = {check.name for check, _ in CHECK_FAULTS.values()} | {
     "leader_stalled",
+    "leader_deposed",
     "peer_stalled",
     "disk_full",
 }
-"""The checks that a fault raises on real servers (check_faults.py, disk_faults.py)."""
+"""The checks that a fault raises on real servers (check_faults.py, disk_faults.py, the examination)."""
 
 _ORDER: Final = tuple(Condition)
 

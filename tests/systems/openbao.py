@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, ClassVar, Final, Self
 
+from raft_exporter.demo.cluster import until
 from raft_exporter.demo.openbao import OpenBaoNode, start_together
 from tests.systems.server import SNAPSHOT_INTERVAL, SNAPSHOT_THRESHOLD, TRAILING_LOGS, Server, host_of
 from tests.systems.variants import ACL_WITH_TOKEN, EXAMPLE, Variant
 
 AUDIT_LOG: Final = "audit.log"
 """All servers have the same setting. So it is a relative path, and each server has a directory of its own."""
+_SEAL_STATUS: Final = "/v1/sys/seal-status"
 
 
 class OpenBaoServer(Server, OpenBaoNode):
@@ -114,6 +116,16 @@ class VaultServer(OpenBaoServer):
     program = "vault"
     token_file = "vault.token"
     extra: ClassVar[dict[str, Any]] = {"disable_mlock": True}
+    can_stay_active = True
+
+    def unseal(self) -> None:
+        """Give the key once. A server that gets it twice while it joins does not notice a lost leadership."""
+        if self.is_impatient:
+            super().unseal()
+            return
+        key = {"key": self.unseal_key}
+        until(f"{self.id} takes its key", lambda: self.status("PUT", "/v1/sys/unseal", 30.0, json=key) == 200)
+        until(f"{self.id} is unsealed", lambda: (self.ask(_SEAL_STATUS) or {}).get("sealed") is False, 60.0)
 
     def bootstrap(self) -> None:
         self.call("PUT", "/v1/sys/audit/main", {"type": "file", "options": {"file_path": AUDIT_LOG}})

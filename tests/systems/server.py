@@ -61,6 +61,10 @@ class Server(RaftNode):
     tokens_expire: ClassVar[bool] = True
     has_audit_log: ClassVar[bool] = False
     has_seal: ClassVar[bool] = False
+    can_stay_active: ClassVar[bool] = False
+    """Whether a leader that joined with ``is_impatient`` stays active after it has lost its leadership."""
+    is_impatient = False
+    """Whether the key is repeated until the server is unsealed, as many scripts do it."""
     reports_data_dir: ClassVar[bool] = True
     raft_port_is_closed: ClassVar[bool] = False
     tls_name: ClassVar[str] = "localhost"

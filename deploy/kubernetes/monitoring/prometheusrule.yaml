@@ -41,7 +41,7 @@ spec:
               instance:raft_health_check:last{check="node_isolated"}
               or instance:raft_voteless_node:last and on (cluster, peer) instance_peer:raft_override_expiry:last
             ))
-            or group by (cluster, check, peer) (instance:raft_health_check:last{check=~"leader_unresponsive|apply_stalled|commit_stalled|commit_slow|peer_unreachable|follower_lagging|node_isolated|node_removed|address_changed|log_growing|disk_full|disk_full_soon|source_down|token_refused|token_expiring|state_unknown|observations_dropped|reload_failed|store_failing|test_alert"})
+            or group by (cluster, check, peer) (instance:raft_health_check:last{check=~"leader_unresponsive|apply_stalled|leader_deposed|commit_stalled|commit_slow|peer_unreachable|follower_lagging|node_isolated|node_removed|address_changed|log_growing|disk_full|disk_full_soon|source_down|token_refused|token_expiring|state_unknown|observations_dropped|reload_failed|store_failing|test_alert"})
             unless on (cluster, peer) instance_peer:raft_override_expiry:last
             or count by (cluster, check, peer) (
               instance:raft_health_check:last unless on (cluster, job, instance) (instance:raft_voteless_sidecar:max or instance:raft_target_down:group)
@@ -401,6 +401,16 @@ spec:
     - name: raft.nodes
       interval: 2s
       rules:
+        - alert: RaftLeaderDeposed
+          expr: cluster:raft_problem:active{check="leader_deposed"}
+          keep_firing_for: 1m
+          labels: {severity: critical}
+          annotations:
+            summary: "{{ or $labels.name `a node without id` }} is not the leader, but still tells clients that it is active. Their writes fail."
+            description: >-
+              {{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Send clients to the other servers. Then restart {{ or $labels.name `a node without id` }}, if raft-exporter safe-to-restart allows it.{{ if not $labels.peer }}{{ range printf `instance:raft_health_check:last{cluster=%q, check="leader_deposed", peer=""}` $labels.cluster | query }} Sidecar: {{ .Labels.instance }}{{ end }}{{ end }}
+            runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftleaderdeposed
+
         - alert: RaftNodeIsolated
           expr: cluster:raft_problem:active{check="node_isolated"}
           keep_firing_for: 1m

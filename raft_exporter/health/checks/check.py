@@ -33,7 +33,7 @@ class Severity(StrEnum):
     """How urgent a check is."""
 
     CRITICAL = "critical"
-    """The cluster accepts no writes, or the next failure has this effect."""
+    """Writes fail, or the next failure has this effect."""
     WARNING = "warning"
 
 

@@ -186,6 +186,19 @@ APPLY_STALLED: Final = Check(
 )
 
 
+LEADER_DEPOSED: Final = Check(
+    "leader_deposed",
+    "RaftLeaderDeposed",
+    Severity.CRITICAL,
+    seconds(20),
+    "{member} is not the leader, but still tells clients that it is active. Their writes fail.",
+    "{member} was not the leader, but still told clients that it was active.",
+    "Send clients to the other servers. Then restart {member}, if raft-exporter safe-to-restart allows it.",
+    lambda seen: [Found()] if seen.status and seen.status.still_active else [],
+    Subject.NODE,
+)
+
+
 def _quorum_at_risk(seen: Seen) -> Iterator[Found]:
     state, quorum = seen.state, seen.quorum
     if quorum is None or quorum.lost:

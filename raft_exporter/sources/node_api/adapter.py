@@ -17,6 +17,7 @@ from raft_exporter.config.schema import Kind, NodeConfig
 from raft_exporter.config.types import parse_address, same_host_key
 from raft_exporter.health.checks import needs
 from raft_exporter.health.checks.check import Need
+from raft_exporter.health.checks.quorum import LEADER_DEPOSED
 from raft_exporter.runtime.errors import ConfigError, NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.this_host import is_this_host
@@ -112,7 +113,7 @@ class Adapter(ABC):
         needs.CERTIFICATES: Condition.PROBE_TLS,
     }
     """When the sidecar sees what the health checks need. docs/systems.md has the table."""
-    exceptions: ClassVar[dict[str, Condition]] = {}
+    exceptions: ClassVar[dict[str, Condition]] = {LEADER_DEPOSED.name: Condition.NEVER}
     """The health checks that work under another condition than their needs, by name."""
 
     metrics_path: ClassVar[str] = ""

@@ -8,6 +8,9 @@ A standby forwards the requests that it can't answer to the active node. Without
 them instead, with any token and without one. So this proves that there is no leader.
 
 Only the active node knows the logs of all members (``autopilot``). A standby forwards this request.
+
+A former leader can stay active. OpenBao then names the new leader in its configuration. Vault always names
+the active node there, but the terms in ``autopilot`` show that Raft has gone on.
 """
 
 from __future__ import annotations
@@ -38,6 +41,7 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.health.checks import needs
 from raft_exporter.health.checks.members import PEER_STALLED
+from raft_exporter.health.checks.quorum import LEADER_DEPOSED
 from raft_exporter.runtime.errors import NodeError, SealedError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.node_api.adapter import (
@@ -163,11 +167,19 @@ class _Log(Struct, frozen=True):
     id: Id
     last_index: _Index
     last_contact: GoDuration
+    last_term: _Index = 0
 
 
 class _Autopilot(Struct, frozen=True):
     leader: Id
     servers: dict[str, _Log]
+
+    @property
+    def is_deposed(self) -> bool:
+        """Whether the active node is in a later term than any in which another member reported to it."""
+        own = max((log.last_term for log in self.servers.values() if log.id == self.leader), default=0)
+        others = max((log.last_term for log in self.servers.values() if log.id != self.leader), default=0)
+        return own > others > 0
 
 
 class _AutopilotData(Struct, frozen=True):
@@ -218,8 +230,10 @@ class VaultAdapter(Adapter):
         needs.SNAPSHOTS: Condition.NEVER,
         needs.CERTIFICATES: Condition.NEVER,
     }
-    # A standby of Vault refuses its metrics, whatever the token.
-    exceptions = Adapter.exceptions | {PEER_STALLED.name: Condition.TELEMETRY}
+    exceptions = Adapter.exceptions | {
+        PEER_STALLED.name: Condition.TELEMETRY,  # a standby of Vault refuses its metrics, whatever the token
+        LEADER_DEPOSED.name: Condition.TOKEN,
+    }
     metrics_path = METRICS
     metrics_setting = "set telemetry.prometheus_retention_time above 0 in the server's configuration"
     metrics_permission = (
@@ -246,6 +260,8 @@ class VaultAdapter(Adapter):
         self._was_active = False
         self._leads: bool | None = None
         """Whether the node was the leader in the last response with a leader. None before that."""
+        self._is_deposed = False
+        """Whether the node is active, and its last logs of the members were of an earlier term."""
 
     @staticmethod
     def recognizes(answer: object) -> bool:
@@ -289,10 +305,12 @@ class VaultAdapter(Adapter):
         self._address = (own_address if own is None else own.address) or self._address
         names_leader = servers is not None and late_age < _LEADER_VALID
         named = servers.leader if servers is not None and names_leader else None
-        if named is not None and health.performance_standby and named.node_id == own_id:
-            # It can mark itself as leader. An ordinary standby does so only if it has just been elected.
+        claims_active = leader is not None and leader.is_self and not health.standby
+        self._is_deposed = not health.standby and (self._is_deposed if logs is None else logs.is_deposed)
+        if named is not None and named.node_id == own_id and (health.performance_standby or self._is_deposed):
+            # Both can name themselves. An ordinary standby does so only if it has just been elected.
             named, names_leader = None, False
-        if names_leader and named is None and entered is Role.LEADER:
+        if named is None and entered is Role.LEADER and (names_leader or self._is_deposed):
             entered = None  # the two responses are of different times, and contradict each other
         role = _role(own_id, named, entered, leader.address if leader is not None and health.standby else "")
         if named is not None and role is not Role.UNKNOWN:
@@ -318,13 +336,13 @@ class VaultAdapter(Adapter):
             leader_address="" if named is None else named.address,
             heartbeats=False,
             age=loop.time() - began,
+            still_active=self._is_deposed or (claims_active and named is not None and role is Role.FOLLOWER),
         )
         if has_no_leader:
             self._intervals.reset()
         identity = None if own_id is None else NodeIdentity(own_id, self._address, self._heartbeat_timeout)
         news = self._turns.news(identity, None if servers is None else servers.configuration)
-        # After its disk was full, a former leader of OpenBao can stay active beside the new one.
-        is_active = leader is not None and leader.is_self and not health.standby and self._leads is not False
+        is_active = claims_active and self._leads is not False and not self._is_deposed
         if is_active and not self._was_active:
             self._intervals.hurry(loop.time())  # a Vault standby redirects the request
         self._was_active = is_active

@@ -651,6 +651,41 @@ async def test_without_an_active_leader_the_logs_are_unknown(node):
     assert (found.of(MemberLog), found.hints) == ([], {})
 
 
+def terms(**by_id):
+    body = autopilot()
+    for each, term in by_id.items():
+        body["data"]["servers"][each]["last_term"] = term
+    return returns(body)
+
+
+@pytest.mark.parametrize(
+    ("node", "still_active"),
+    [
+        (active(autopilot=terms(n1=5, n2=4, n3=4)), True),
+        (active(autopilot=terms(n1=5, n2=4, n3=0), metrics=NO_PROMETHEUS), True),
+        (active(configuration=N2_LEADS), True),  # OpenBao
+        (active(autopilot=terms(n1=5, n2=5, n3=4)), False),  # it leads again, and n3 is down
+        (active(autopilot=terms(n1=5, n2=0, n3=0)), False),  # it has just been elected
+        (standby(autopilot=terms(n1=5, n2=4, n3=4)), False),
+    ],
+)
+async def test_an_active_node_that_has_lost_its_leadership_is_noticed(node, still_active):
+    found = await turn(node)
+    assert found.status.still_active is still_active
+    if still_active:
+        assert found.status.role is not Role.LEADER
+        assert found.status.leader_id in {None, "n2"}
+        assert (found.of(MemberLog), found.of(RequestServed)) == ([], [])
+
+
+async def test_a_former_leader_stays_deposed_between_two_requests_for_the_logs_until_it_is_a_standby():
+    adapter = VaultAdapter()
+    await turn(active(autopilot=terms(n1=5, n2=4, n3=4)), adapter)
+    assert (await turn(active(autopilot=STARTING), adapter)).status.still_active
+    assert not (await turn(standby(), adapter)).status.still_active
+    assert await role_and_leader(active(autopilot=STARTING), adapter) == (Role.LEADER, "n1")
+
+
 REDACTED = returns({"is_self": False, "leader_cluster_address": "", "raft_committed_index": 38})
 
 
