@@ -244,7 +244,8 @@ def test_a_maintenance_ends_when_the_node_is_back(cluster, victim, page):
     expect(page.locator("#overrides")).to_contain_text(f"{victim}: ⊘ ignore by ann")
     with killed(cluster, victim):
         expect(row(page, victim).locator(".state")).to_contain_text("offline")
-    expect(page.locator("#overrides")).to_have_text("No overrides.")
+    # The member must be up to date for 20 s first.
+    expect(page.locator("#overrides")).to_have_text("No overrides.", timeout=60_000)
 
 
 def test_overrides_can_be_set_and_cleared_with_the_keyboard(victim, other_sidecar, visit):
