@@ -13,18 +13,22 @@ from functools import cache
 from itertools import pairwise
 from typing import Final
 
+from bench._fleet_dashboard import RANGE
 from bench._fleet_server import Fleet, targets
 
-_HISTORY: Final = 4500
-"""In seconds: the range of the dashboard, and half a chunk of 120 samples, as in the average series."""
+_HALF_A_CHUNK: Final = 900
+"""In seconds. A query decodes the newest chunk of each series, which on average has 60 of 120 samples."""
 _SAMPLE: Final = re.compile(r"^(\w+)(?:\{(.*)\})? (\S+)$", re.MULTILINE)
 
 
-def write_requests(fleet: Fleet, size: int, scrape: int) -> Iterator[bytes]:
-    """Yield remote write requests with a constant sample of each series every ``scrape`` seconds."""
-    now = int(time.time())
+def write_requests(fleet: Fleet, size: int, scrape: int, shown: int = RANGE) -> Iterator[bytes]:
+    """Yield remote write requests with a constant sample of each series every ``scrape`` seconds.
+
+    ``shown`` is the time range of the dashboard in seconds.
+    """
+    now, history = int(time.time()), shown + _HALF_A_CHUNK
     # Prometheus refuses samples that are an hour older than its newest one.
-    for start, end in pairwise((now - _HISTORY, now - _HISTORY // 2, now)):
+    for start, end in pairwise((now - history, now - history // 2, now)):
         yield from _requests(fleet, size, range(start, end, scrape))
 
 

@@ -64,10 +64,10 @@ def intervals(rules: str) -> dict[str, float]:
 
 
 def paced(rules: str, interval: float) -> str:
-    """Return the rule file with this interval (in seconds) for all groups."""
+    """Return the rule file with at most this interval (in seconds) for all groups."""
     document = yaml.safe_load(rules)
     for group in document["groups"]:
-        group["interval"] = f"{interval:g}s"
+        group["interval"] = f"{min(interval, parse_duration(group['interval'])):g}s"
     return yaml.safe_dump(document, sort_keys=False)
 
 

@@ -3,7 +3,8 @@
 It also measures how long each panel of Raft / Fleet takes. A real Prometheus with the shipped rules scrapes
 five sidecars per cluster every 15 s. The benchmark simulates the sidecars. One of 50 clusters has a dead
 member, so that alerts fire. Sidecars only export the metrics that the rules and the dashboard read.
-Prometheus starts with 75 minutes of their samples.
+Prometheus starts with 75 minutes of their samples. Writing them takes most of the time; --no-panels needs
+only 15 minutes.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ import click
 from msgspec import Struct
 
 from bench._fleet_cluster import NODES, read_by
-from bench._fleet_dashboard import queries
+from bench._fleet_dashboard import RANGE, Query, queries
 from bench._fleet_history import write_requests
 from bench._fleet_prometheus import Evaluations, Prometheus, intervals, paced
 from bench._fleet_server import Fleet, configuration
@@ -41,7 +42,7 @@ _HOST: Final = "127.0.0.1"
 _SETTLE: Final = 65.0
 """In seconds. The rules ignore a cluster in its first minute."""
 _WATCH: Final = 62.0
-"""In seconds. Every group is evaluated in this time."""
+"""In seconds. Every group is evaluated in this time: slower ones run each minute, and count as shipped."""
 _PATIENCE: Final = 240.0
 """The timeout of the first scrapes in seconds."""
 _COSTLIEST: Final = 6
@@ -75,8 +76,9 @@ async def measure(
     size: int,
     *,
     small: bool = True,
+    panels: bool = True,
     scrape: float = 15.0,
-    interval: float | None = None,
+    interval: float = 60.0,
     settle: float = _SETTLE,
     watch: float = _WATCH,
 ) -> Cost:
@@ -85,16 +87,16 @@ async def measure(
     if program is None:
         raise DemoError("Prometheus is not installed")
     shipped = {path.name: path.read_text() for path in RULES}
-    asked = [each for panel in queries().values() for each in panel]
-    shown = [f"- {{rules: [expr: {json.dumps(each.expression)}]}}" for each in asked]
-    read = (*shipped.values(), "groups:\n" + "\n".join(shown))
+    asked = queries() if panels else {}
+    shown = [{"rules": [{"expr": each.expression} for each in panel]} for panel in asked.values()]
+    read = (*shipped.values(), json.dumps({"groups": shown}))
     fleet = Fleet(frozenset[str]().union(*map(read_by, read)), small=small)
     (port,) = free_ports(1)
     with tempfile.TemporaryDirectory(prefix="raft-fleet-") as home:
         rules = []
         for name, text in shipped.items():
             rules.append(Path(home) / name)
-            rules[-1].write_text(text if interval is None else paced(text, interval))
+            rules[-1].write_text(paced(text, interval))
         config = Path(home) / "prometheus.yml"
         config.write_text("{}")
         command = [
@@ -109,12 +111,12 @@ async def measure(
             try:
                 prometheus = Prometheus(f"http://{_HOST}:{port}", session)
                 await _until_count("vector(1)", 1, prometheus, process)
-                await prometheus.write(write_requests(fleet, size, round(scrape)))
+                await prometheus.write(write_requests(fleet, size, round(scrape), RANGE if panels else 0))
                 config.write_text(configuration(size, server, scrape, rules))
                 await prometheus.reload()
                 await _until_count("scrape_samples_scraped > 0", size * len(NODES), prometheus, process)
                 await _pass(settle, prometheus)
-                return await _watched(prometheus, fleet, size, watch)
+                return await _watched(prometheus, fleet, size, watch, asked)
             finally:
                 await asyncio.to_thread(process.stop)
 
@@ -137,7 +139,9 @@ async def _pass(seconds: float, prometheus: Prometheus) -> None:
         await prometheus.memory()
 
 
-async def _watched(prometheus: Prometheus, fleet: Fleet, size: int, seconds: float) -> Cost:
+async def _watched(
+    prometheus: Prometheus, fleet: Fleet, size: int, seconds: float, asked: Mapping[str, Sequence[Query]]
+) -> Cost:
     missed = "prometheus_rule_group_iterations_missed_total"
     cpu = "process_cpu_seconds_total"
     missed_before, cpu_before = await prometheus.own(missed), await prometheus.own(cpu)
@@ -148,7 +152,7 @@ async def _watched(prometheus: Prometheus, fleet: Fleet, size: int, seconds: flo
         evaluations.take(await prometheus.evaluations())
         await asyncio.sleep(1)
     used = (await prometheus.own(cpu) - cpu_before) / (time.monotonic() - began)
-    panels = await prometheus.seconds(queries())
+    panels = await prometheus.seconds(asked)
     exported, loaded = fleet.exported(size)
     at = {name: each for path in RULES for name, each in intervals(path.read_text()).items()}
     return Cost(
@@ -254,12 +258,13 @@ def _times(
 @click.option(
     "--series", type=click.Choice(SERIES), default="small", show_default=True, help="The set of series."
 )
-def main(sizes: tuple[int, ...], series: str, against: str | None) -> None:
+@click.option("--panels/--no-panels", default=True, help="Also measure the panels of Raft / Fleet.")
+def main(sizes: tuple[int, ...], series: str, against: str | None, *, panels: bool) -> None:
     """Run the benchmark and print the results."""
     try:
         costs = []
         for size in sorted(set(sizes)):
-            costs.append(run(measure(size, small=series == "small")))
+            costs.append(run(measure(size, small=series == "small", panels=panels)))
             print(f"{size} clusters: {costs[-1].load:.3f} s of evaluation per second", file=sys.stderr)
         if against:
             print(compared(costs, against), end="\n\n")

@@ -198,11 +198,22 @@ groups:
           description: "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}Its vote is missing. Add the sidecar to the targets."
           runbook_url: https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftreportermissing
 
-  # Sidecars of version 0.1.0 lack these two metrics. Their replacements have many zeros, so they are read rarely.
+  # Sidecars of version 0.1.0 lack these two metrics. Most have the start of each active check instead.
+  # The others only have raft_health_check. Its zeros are costly, so only the checks that page are read each minute.
   - name: raft.older
     interval: 1m
     rules:
       - record: raft_cluster_check_active
-        expr: raft_health_check == 1 and on (cluster, job, instance) raft_exporter_build_info{version="0.1.0"}
+        expr: >
+          (raft_health_check_since_timestamp_seconds > bool 0 or raft_health_check{check=~"quorum_lost|no_leader|leader_stalled|quorum_at_risk|node_isolated"} == 1)
+          and on (cluster, job, instance) raft_exporter_build_info{version="0.1.0"} or instance:raft_older_warning:active
       - record: raft_peer_override_end_timestamp_seconds
         expr: raft_peer_override_expiry_timestamp_seconds and on (cluster, job, instance) raft_exporter_build_info{version="0.1.0"}
+
+  - name: raft.older_warnings
+    interval: 4m
+    rules:
+      - record: instance:raft_older_warning:active
+        expr: >
+          raft_health_check{check=~"peer_(offline|stalled|flapping|unreachable)|(replication|commit)_stalled|commit_slow|voters_missing|follower_lagging|term_too_high|leader_unstable|certificate_expiring|node_removed|address_changed|log_growing|disk_full_soon|source_down|observations_dropped|reload_failed|store_failing"} == 1
+          unless raft_health_check_since_timestamp_seconds and on (cluster, job, instance) raft_exporter_build_info{version="0.1.0"}

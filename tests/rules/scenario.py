@@ -10,6 +10,7 @@ import yaml
 RULES = Path(__file__).parents[2] / "rules"
 RUNBOOK = "https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md"
 ORDER = [
+    "raft.older_warnings",
     "raft.older",
     "raft.rules",
     "raft.prometheus",
@@ -20,6 +21,7 @@ ORDER = [
     "raft.nodes",
 ]
 OTHER_ORDER = [
+    "raft.older_warnings",
     "raft.older",
     "raft.members",
     "raft.former_members",

@@ -543,3 +543,16 @@ def test_the_metrics_with_zeros_count_only_for_older_sidecars(version, scenario,
     for at, expected in ((25, []), (95, offline), (245, []), (320, offline), (600, [])):
         scenario.fires(at, "RaftPeerOffline", *expected)
     run(scenario)
+
+
+@pytest.mark.parametrize("has_start", [False, True])
+@pytest.mark.parametrize("name", ["quorum_lost", "voters_missing"])
+def test_each_check_of_an_older_sidecar_has_one_vote(name, has_start, scenario, cluster, run):
+    for node in ("n1", "n2"):
+        cluster.set(node, "raft_exporter_build_info", 1, version="0.1.0")
+        cluster.set(node, "raft_health_check", ON, check=name)
+        if has_start:
+            cluster.set(node, "raft_health_check_since_timestamp_seconds", {30: 25, 300: None}, check=name)
+    scenario.fires(295, BY_NAME[name].alert, alert(BY_NAME[name]))
+    scenario.fires(600, BY_NAME[name].alert)
+    run(scenario)

@@ -17,7 +17,7 @@ DOCS = Path(__file__).parents[2] / "docs"
 LABELS = {metric.name: {"cluster", "job", "instance", *metric.labels} for metric in METRICS} | {
     "up": {"cluster", "job", "instance"}
 }
-MAX_LINES = 208
+MAX_LINES = 220
 
 every_rule = pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.name)
 every_alert = pytest.mark.parametrize("rule", ALERTS.values(), ids=lambda rule: rule.name)
@@ -68,8 +68,16 @@ def test_rules_keep_the_cluster_label(rule):
 
 
 def test_rules_read_the_clock_of_a_sidecar_only_for_the_end_of_an_override():
-    found = [rule.name for rule in RULES if "_timestamp_seconds" in rule.source["expr"]]
+    found = [rule.name for rule in RULES if re.search("(end|expiry)_timestamp", rule.source["expr"])]
     assert found == ["instance_peer:raft_override_expiry:last", "raft_peer_override_end_timestamp_seconds"]
+
+
+def test_each_alert_of_the_sidecars_that_have_only_zeros_is_recorded_once():
+    released = (Path(__file__).parents[1] / "upgrade/released/407e67b/surface.txt").read_text()
+    patterns = re.findall(r'raft_health_check\{check=~"([^"]+)"', RULES_FILE.read_text())
+    for check in CHECKS:
+        expected = f"alert {check.alert} " in released
+        assert sum(bool(re.fullmatch(each, check.name)) for each in patterns) == expected, check.name
 
 
 @every_alert
