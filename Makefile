@@ -125,7 +125,7 @@ docs: setup ## Generate the reference pages, the table of rules and the OpenAPI 
 	$(PYTHON_BIN) -m tests.systems.checks_table
 
 .PHONY: rules
-rules: setup ## Generate the alerts from the health checks, and the PrometheusRule for Kubernetes
+rules: setup ## Generate the rule files, and the PrometheusRule for Kubernetes
 	$(PYTHON_BIN) -m rules
 	$(VENV)/bin/raft-exporter rules --format kubernetes > deploy/kubernetes/monitoring/prometheusrule.yaml
 
@@ -150,6 +150,10 @@ build/raftnode: setup
 
 build/nomad:
 	micromamba create --yes --quiet --prefix "$(CURDIR)/build/nomad" --channel conda-forge nomad
+
+# For the end-to-end tests; see docs/development/rules.md.
+build/prometheus3:
+	GOBIN="$(CURDIR)/$@" go install -tags remove_all_sd github.com/prometheus/prometheus/cmd/prometheus@v0.316.0
 
 # The rules are tested with this version and with the installed one. Without service discovery, it builds much faster.
 build/promtool:

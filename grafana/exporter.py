@@ -96,6 +96,7 @@ def _sidecars() -> Built:
             "reporter": "Node",
             "instance": "Instance",
             "cluster": "Cluster",
+            "namespace": "Namespace",
             "version": "Version",
             "python_version": "Python",
         },

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from grafana_foundation_sdk.builders.dashboard import Dashboard
+from grafana_foundation_sdk.builders.table import Panel as Table
 
 from grafana import palette, panels, promql, states, tables
 from grafana.layout import collapsed, dashboard
@@ -14,6 +15,7 @@ from grafana.promql import copied, member, named, of
 from grafana.tables import Column
 
 _TO_CLUSTER = "/d/raft-cluster?${datasource:queryparam}&var-cluster=${__value.raw}&${__url_time_range}"
+_TO_NAMESPACE = _TO_CLUSTER.replace("${__value.raw}", "${__data.fields.Cluster}&var-namespace=${__value.raw}")
 _STEPS = 30
 """Steps of a panel over time. With a thousand clusters, a query needs some milliseconds for each."""
 
@@ -25,7 +27,7 @@ def build() -> Dashboard:
         "All Raft clusters: their problems, and which have the lowest failure tolerance. Click a cluster for "
         "details.",
     )
-    begun.with_panel(tables.linked(problems(Size(24, 7)), "Cluster", "Show this cluster", _TO_CLUSTER))
+    begun.with_panel(_with_links(problems(Size(24, 7))))
     for number in _numbers():
         begun.with_panel(number)
     begun.with_panel(_table())
@@ -76,12 +78,16 @@ def _table() -> Built:
         Column(named(f"({promql.WRITES_BLOCKED_SINCE})"), "Blocked since", unit="dateTimeFromNow"),
         Column(named(f"max by (cluster, member) ({named_leader})"), ""),
         Column(named(f"count by (cluster) ({promql.SIDECAR_DOWN})"), "Sidecars down"),
-        labels={"cluster": "Cluster", "member": "Leader"},
+        labels={"cluster": "Cluster", "namespace": "Namespace", "member": "Leader"},
         sort_by="Failure tolerance",
         then_by="Writes",
     )
-    tables.linked(table, "Cluster", "Show this cluster", _TO_CLUSTER)
-    return tables.unlabelled(table)
+    return tables.unlabelled(_with_links(table))
+
+
+def _with_links(table: Table) -> Table:
+    tables.linked(table, "Namespace", "Show the cluster of this namespace", _TO_NAMESPACE)
+    return tables.linked(table, "Cluster", "Show this cluster", _TO_CLUSTER)
 
 
 def _by_tolerance() -> Built:

@@ -32,8 +32,10 @@ def dashboard(name: str, description: str, *, several_clusters: bool = True) -> 
         .tooltip(DashboardCursorSync.CROSSHAIR)
         .with_variable(variables.datasource())
         .with_variable(variables.clusters() if several_clusters else variables.cluster())
+        .with_variable(variables.namespace())
         .with_variable(variables.job().hide(hide))
         .with_variable(variables.instance().hide(hide))
+        .with_variable(variables.sidecar())
         .link(dashboards.include_vars(not several_clusters).keep_time(True))
     )
 

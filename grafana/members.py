@@ -8,7 +8,7 @@ from grafana.promql import copied, credible, member, of, reporter, where
 from grafana.tables import Column
 
 _TO_NODE = (
-    "/d/raft-node?${datasource:queryparam}&${cluster:queryparam}&var-instance=${__value.raw}"
+    "/d/raft-node?${datasource:queryparam}&${cluster:queryparam}&${namespace:queryparam}&var-instance=${__value.raw}"
     "&${__url_time_range}"
 )
 _NO_SIDECAR = "no sidecar answers"
@@ -102,7 +102,7 @@ def _members() -> Built:
         ),
         Size(24, 7),
         *(column._replace(expression=member(column.expression)) for column in columns),
-        labels={"member": "Member", "peer": "", "cluster": ""},
+        labels={"member": "Member", "peer": "", "cluster": "", "namespace": ""},
         widths={"Member": 95},
         sort_by="Member",
     )
@@ -132,7 +132,7 @@ def _reporters() -> Built:
         Column(reported("raft_cluster_quorum"), "Quorum"),
         Column(reported("raft_cluster_members", where("suffrage", "voter")), "Voters"),
         Column(reported("raft_configuration_index"), "Config"),
-        labels={"reporter": "Node", "instance": "Instance", "cluster": ""},
+        labels={"reporter": "Node", "instance": "Instance", "cluster": "", "namespace": ""},
         widths={"Instance": 130},
         sort_by="Node",
     )

@@ -66,7 +66,7 @@ def _nodes() -> Built:
         Column(reported(of("raft_node_in_configuration")), "Member", mappings=yes_no),
         Column(reported(of("raft_node_voter")), "Voter", texts=states.plain({"1": "yes", "0": "no"})),
         Column(reported(of("raft_node_term")), "Term"),
-        labels={"reporter": "Node", "instance": "Instance", "cluster": "Cluster"},
+        labels={"reporter": "Node", "instance": "Instance", "cluster": "Cluster", "namespace": "Namespace"},
         widths={"Instance": 130},
         sort_by="Node",
     )

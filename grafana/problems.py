@@ -11,8 +11,9 @@ from grafana import palette, states, tables
 from grafana.panels import Size, Words
 from grafana.promql import LEADERS_TERM, SIDECAR_DOWN, copied, label, member, node, of
 from grafana.tables import Column
+from raft_exporter.cli.site_rules import RUNBOOK_LINK
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.check import RUNBOOK, Severity
+from raft_exporter.health.checks.check import Severity
 
 _PROBLEMS: Final = {check.name: (check.alert, check.severity) for check in CHECKS} | {
     # No sidecar can detect these.
@@ -120,6 +121,7 @@ def problems(size: Size, *, one_cluster: bool = False) -> table.Panel:
         labels={
             "severity": "Severity",
             "cluster": "" if one_cluster else "Cluster",
+            "namespace": "" if one_cluster else "Namespace",
             "member": "Member",
             "runbook": "Problem",
             "step": "First step",
@@ -130,7 +132,7 @@ def problems(size: Size, *, one_cluster: bool = False) -> table.Panel:
     tables.coloured(panel, "Severity", _severities())
     tables.with_texts(panel, "Problem", _texts())
     tables.with_texts(panel, "First step", _steps())
-    return tables.linked(panel, "Problem", "Open the runbook", f"{RUNBOOK}#${{__value.raw}}")
+    return tables.linked(panel, "Problem", "Open the runbook", f"{RUNBOOK_LINK}#${{__value.raw}}")
 
 
 def _severities() -> list[ValueMapping]:

@@ -12,7 +12,7 @@ from typing import Final
 from grafana.states import NO_DATA, NO_DATA_TOLERANCE, ROLE_NUMBERS, STATE_NUMBERS
 from raft_exporter.health.checks import CHECKS
 
-SCOPE: Final = 'cluster=~"$cluster", job=~"$job", instance=~"$instance"'
+SCOPE: Final = 'cluster=~"$cluster", namespace=~"$namespace", job=~"$job", instance=~"$instance"'
 SIDECAR: Final = "on (cluster, job, instance)"
 IDENTIFIED: Final = 'id!=""'
 REMEMBERED: Final = "1h"

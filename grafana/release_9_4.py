@@ -7,10 +7,13 @@ The SDK targets a later version and adds fields that 9.4 does not know. Schema v
 from __future__ import annotations
 
 import json
+import re
 from typing import Any, Final
 
 from grafana_foundation_sdk.builders.dashboard import Dashboard
 from grafana_foundation_sdk.cog.encoder import JSONEncoder
+
+from raft_exporter.cli.site_rules import GROUPING
 
 SCHEMA_VERSION: Final = 37
 
@@ -43,4 +46,6 @@ def document(dashboard: Dashboard) -> str:
         link.pop("placement", None)
     for annotation in data["annotations"]["list"]:
         annotation.pop("placement", None)
-    return json.dumps(data, indent=2, sort_keys=True, ensure_ascii=False) + "\n"
+    text = json.dumps(data, indent=2, sort_keys=True, ensure_ascii=False) + "\n"
+    # The queries name only `cluster`, but clusters in two namespaces can have the same name.
+    return re.sub(r"\(cluster(?=[,)])", GROUPING, text)

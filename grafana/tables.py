@@ -109,7 +109,7 @@ def matrix(
 
 def linked(panel: table.Panel, heading: str, title: str, url: str) -> table.Panel:
     """Link the cells of a column."""
-    link = {"title": title, "url": url, "targetBlank": url.startswith("https:")}
+    link = {"title": title, "url": url, "targetBlank": not url.startswith("/")}
     return panel.override_by_name(heading, [DynamicConfigValue(id_val="links", value=[link])])
 
 

@@ -7,10 +7,13 @@ from typing import Final
 from grafana_foundation_sdk.builders.dashboard import DatasourceVariable, QueryVariable
 from grafana_foundation_sdk.models.common import DataSourceRef
 from grafana_foundation_sdk.models.dashboard import (
+    VariableHide,
     VariableOption,
     VariableRefresh,
     VariableSort,
 )
+
+from grafana.promql import label
 
 DATASOURCE: Final = DataSourceRef(type_val="prometheus", uid="${datasource}")
 
@@ -33,9 +36,27 @@ def cluster() -> QueryVariable:
     return variable.sort(VariableSort.DISABLED).label("Cluster")
 
 
+def namespace() -> QueryVariable:
+    """Select Kubernetes namespaces. ``All`` includes series without the label ``namespace``."""
+    query = 'label_values(raft_node_role{cluster=~"$cluster", job=~".+"}, namespace)'
+    return _several("namespace", query).all_value(".*").label("Namespace")
+
+
+def sidecar() -> QueryVariable:
+    """Find the base URL of one of the sidecars, for the links to its runbook."""
+    scope = 'cluster=~"$cluster", namespace=~"$namespace", job=~"$job"'
+    tls = label(f"raft_exporter_https{{{scope}}} == 1", "scheme", "https")
+    plain = label(f"raft_up{{{scope}}}", "scheme", "http")
+    with_port = (
+        f'label_replace(topk(1, {tls} or on () {plain}), "instance", "$1:19641", "instance", "([^:]+)")'
+    )
+    query = f'query_result(label_join({with_port}, "url", "://", "scheme", "instance"))'
+    return _query("sidecar", query).regex('/[{ ]url="([^"]*)"/').hide(VariableHide.HIDE_VARIABLE)
+
+
 def job() -> QueryVariable:
     """Select jobs."""
-    query = 'label_values(raft_node_role{cluster=~"$cluster"}, job)'
+    query = 'label_values(raft_node_role{cluster=~"$cluster", job=~".+"}, job)'
     return _several("job", query).all_value(".+").label("Job")
 
 

@@ -40,10 +40,10 @@ from raft_exporter.storage.store import MAX_EVENTS, Store
 from raft_exporter.views.api_responses import Checkup
 from raft_exporter.views.cluster_view import ClusterView, cluster_view
 from raft_exporter.views.diagnostics import DiagnosticsInput, checkup
-from raft_exporter.views.discovery import TargetGroup, target_groups
+from raft_exporter.views.discovery import TargetGroup, own_url, target_groups
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.web.access import HTTP_REASONS, Access, token_from
-from raft_exporter.web.alertmanager import Alertmanager, alert, not_replaced
+from raft_exporter.web.alertmanager import Alertmanager, Origin, alert, not_replaced, pod_namespace
 from raft_exporter.web.api import Parts
 from raft_exporter.web.app import make_app
 from raft_exporter.web.server import FULL, WebServer
@@ -97,6 +97,7 @@ class Sidecar:
         self._probing = ProbeSource(self.state, self._take, lambda: self._node.kind)
         self._environment_token = token
         self._server = self._make_server()
+        self._namespace = pod_namespace()
         self._alertmanager = Alertmanager(config.alertmanager, self._alerts)
         self._data = DataDirectory(config.node.data_dir, lambda: self._node.data_dir)
         self._reloader = Reloader(config, load or (lambda: config), self._apply, self._wall)
@@ -235,12 +236,14 @@ class Sidecar:
 
     def _alerts(self) -> list[dict[str, Any]]:
         """Return the alerts for Alertmanager."""
-        now, wall, cluster = self._now(), self._wall(), self._config.cluster.name
-        names = {peer: member.server.name or peer for peer, member in self.state.members.items()}
-        return [
-            alert(problem, names.get(problem.peer, problem.peer), cluster, now - problem.since, wall)
-            for problem in not_replaced(self.health.agreed(self.state, now))
-        ]
+        now, wall, config = self._now(), self._wall(), self._config
+        problems = not_replaced(self.health.agreed(self.state, now))
+        if not problems:
+            return []
+        members = {peer: member.server for peer, member in self.state.members.items()}
+        url = own_url(self.targets() or (), self.state.node.id, config, self._server.urls)
+        origin = Origin(config.alertmanager, config.cluster.name, self._namespace, url)
+        return [alert(problem, members, origin, now - problem.since, wall) for problem in problems]
 
     def _status(self) -> SidecarStatus:
         return SidecarStatus(

@@ -1,7 +1,4 @@
-"""``python -m rules``: write an alert for each health check to ``rules/raft.alerts.yml``.
-
-It also writes the names of the checks for which one sidecar is enough into ``rules/raft.rules.yml``.
-"""
+"""``python -m rules``: write the rule files from the health checks and from ``raft.rules.in``."""
 
 from __future__ import annotations
 
@@ -9,14 +6,23 @@ import re
 from pathlib import Path
 from typing import Final
 
+import yaml
+
+from raft_exporter.cli.site_rules import GROUPING
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.check import Check, Severity, Subject
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
+from raft_exporter.health.checks.check import Check, Subject
+from rules import texts
 
 FILE: Final = Path(__file__).parent / "raft.alerts.yml"
 RULES: Final = Path(__file__).parent / "raft.rules.yml"
+SOURCE: Final = Path(__file__).parent / "raft.rules.in"
 
-_NAMES: Final = re.compile(r'(?<=:raft_health_check:last\{check=~")[^"]+')
+_RULES_HEAD: Final = """\
+# Generated from rules/raft.rules.in by `make rules`. raft.alerts.yml has the alerts of the health checks.
+# These rules count the votes of all sidecars of a cluster, and raise the alerts that no sidecar can judge.
+# The labels `cluster` and `namespace` identify a cluster. `raft-exporter rules` can use others.
+# Requires Prometheus 2.42 (keep_firing_for). Do not raise the intervals. See docs/development/rules.md.
+"""
 
 _HEAD: Final = """\
 # Generated from raft_exporter/health/checks by `make rules`: an alert for each health check.
@@ -35,72 +41,24 @@ _ALERT: Final = """\
       - alert: {alert}
         expr: cluster:raft_problem:active{{check="{name}"}}
         keep_firing_for: {keep}m
-        labels: {{severity: {severity}}}
-        annotations:
-          summary: {summary}
-          description: {description}
-          runbook_url: {runbook_url}
 """
-
-_CLUSTER: Final = "{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}"
 
 _NAME: Final = "{{ $labels.name }}"
 _NODE_NAME: Final = "{{ or $labels.name `a node without id` }}"
 
-
-def _query(promql: str, *labels: str) -> str:
-    """Return the part of a template that runs a query. It has a ``%q`` for each of these labels."""
-    return f"printf `{promql}` {' '.join(f'$labels.{each}' for each in labels)} | query"
-
-
-def _action(check: Check, name: str) -> str:
-    """Return the first step. It is another one if the cluster was recovered without the member."""
-    action = check.action.format(member=name)
-    if not check.abandoned_action:
-        return action
-    of_member = check.subject is Subject.MEMBER
-    instead = check.abandoned_action.format(member=name)
-    promql = "raft_peer_abandoned{cluster=%q" + (", peer=%q}" if of_member else "}")
-    abandoned = _query(promql, "cluster", *(["peer"] if of_member else []))
-    return f"{{{{ if {abandoned} }}}}{instead}{{{{ else }}}}{action}{{{{ end }}}}"
-
-
-def _where(check: Check) -> str:
-    """Return the end of the description: the members that are down, or the address to go to."""
-    if check in {QUORUM_LOST, QUORUM_AT_RISK}:
-        promql = (
-            "topk by (peer) (1, raft_peer_info{cluster=%q}) and on (peer) "
-            '(raft_peer_state{cluster=%q, state=~"offline|stalled|recovering"} == 1 '
-            "unless on (cluster, job, instance) raft_node_in_configuration{cluster=%q} == 0)"
-        )
-        each = "{{ with .Labels.name }}{{ . }} at {{ end }}{{ .Labels.address }}"
-        members = '{{ range $i, $_ := sortByLabel "address" . }}{{ if $i }},{{ end }} ' + each + "{{ end }}"
-        return f"{{{{ with {_query(promql, *['cluster'] * 3)} }}}} Down:{members}{{{{ end }}}}"
-    if check.subject is Subject.MEMBER and check.severity is Severity.CRITICAL:
-        found = _query("raft_peer_info{cluster=%q, peer=%q}", "cluster", "peer")
-        return f"{{{{ with {found} }}}} Address: {{{{ (first .).Labels.address }}}}{{{{ end }}}}"
-    if check.subject is Subject.NODE:
-        found = _query(
-            f'instance:raft_health_check:last{{cluster=%q, check="{check.name}", peer=""}}', "cluster"
-        )
-        sidecars = f"{{{{ range {found} }}}} Sidecar: {{{{ .Labels.instance }}}}{{{{ end }}}}"
-        return f"{{{{ if not $labels.peer }}}}{sidecars}{{{{ end }}}}"
-    return ""
+_SHORT_ALERT: Final = re.compile(
+    r"(- alert: (\w+)\n.*?)^( +severity: .*?\n)(?=\n|\Z)", re.DOTALL | re.MULTILINE
+)
+_SELECTOR: Final = re.compile(r'(\w+)\{(\w+):(=~?"[^"]+")\}')
 
 
 def alert(check: Check) -> str:
     """Return the alert for a check."""
     name = _NODE_NAME if check.subject is Subject.NODE else _NAME
+    description = texts.cause(check) + texts.action(check, name) + texts.where(check)
+    head = _ALERT.format(alert=check.alert, name=check.name, keep=check.keep_minutes)
     summary = check.headline.format(member=name)
-    return _ALERT.format(
-        alert=check.alert,
-        name=check.name,
-        keep=check.keep_minutes,
-        severity=check.severity,
-        summary=f'"{summary}"' if "{" in summary else summary,
-        description=f">-\n            {_CLUSTER}{_action(check, name)}{_where(check)}",
-        runbook_url=check.runbook_url,
-    )
+    return head + texts.labels_and_annotations(check.alert, check.severity, summary, description)
 
 
 def document() -> str:
@@ -115,9 +73,21 @@ def document() -> str:
 
 
 def recording_rules() -> str:
-    """Return the content of the file with the recording rules."""
-    names = "|".join(check.name for check in CHECKS if check.needs_one_sidecar)
-    return _NAMES.sub(names, RULES.read_text(encoding="utf-8"))
+    """Return the content of the file with the recording rules. The head of its source explains the steps."""
+    source = SOURCE.read_text(encoding="utf-8")
+    text = re.sub(r"\(cluster(?=[,)])", GROUPING, source[source.index("groups:\n") :])
+    text = _SELECTOR.sub(r'(\1{\2\3, exported_\2=""} or \1{exported_\2\3})', text)
+    text = re.sub(r"OWN\((\w+)\)", r'"\1", "$1", "exported_\1", "(.+)"', text)
+    for word, names in (
+        ("CLUSTER_CHECKS", (check.name for check in CHECKS if check.subject is Subject.CLUSTER)),
+        ("ONE_SIDECAR_CHECKS", (check.name for check in CHECKS if check.needs_one_sidecar)),
+    ):
+        text = text.replace(word, "|".join(names))
+    return _RULES_HEAD + _SHORT_ALERT.sub(_completed, text)
+
+
+def _completed(found: re.Match[str]) -> str:
+    return found[1] + texts.labels_and_annotations(found[2], **yaml.safe_load(found[3]))
 
 
 if __name__ == "__main__":

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import textwrap
 from pathlib import Path
-from typing import Final, Literal, TypeAlias, get_args
+from typing import Any, Final, Literal, TypeAlias, get_args
 
 import click
 
 from raft_exporter.cli.kubernetes import check_format, metadata_options, resource_head
+from raft_exporter.cli.site_options import Site, site_options
+from raft_exporter.cli.site_rules import adapted_dashboard
 from raft_exporter.runtime.packaged_files import dashboard_texts, provisioning_texts, write_out
 
 Format: TypeAlias = Literal["grafana", "kubernetes"]
@@ -34,17 +36,21 @@ _LABELS: Final = {"grafana_dashboard": "1"}
     show_default=True,
     help='JSON and provisioning files, or ConfigMaps with the label "grafana_dashboard=1".',
 )
+@site_options
 @metadata_options
-def dashboards(to: Path | None, *, format_: Format, namespace: str | None, label: dict[str, str]) -> None:
+def dashboards(
+    to: Path | None, *, format_: Format, namespace: str | None, label: dict[str, str], **site: Any
+) -> None:
     """Write the Grafana dashboards.
 
     See docs/dashboards.md.
     """
     check_format(format_, namespace, label)
+    documents = {name: adapted_dashboard(text, Site(**site)) for name, text in dashboard_texts().items()}
     if format_ == "kubernetes":
-        texts = {_KUBERNETES_FILE: _config_maps(namespace, label)}
+        texts = {_KUBERNETES_FILE: _config_maps(documents, namespace, label)}
     else:
-        texts = {f"dashboards/{name}": text for name, text in dashboard_texts().items()}
+        texts = {f"dashboards/{name}": text for name, text in documents.items()}
         texts |= {f"provisioning/{name}": text for name, text in provisioning_texts().items()}
         if to is None:
             raise click.UsageError("--format grafana requires --to DIR")
@@ -55,12 +61,12 @@ def dashboards(to: Path | None, *, format_: Format, namespace: str | None, label
             click.echo(f"wrote {path}")
 
 
-def _config_maps(namespace: str | None, labels: dict[str, str]) -> str:
+def _config_maps(documents: dict[str, str], namespace: str | None, labels: dict[str, str]) -> str:
     """Return one ConfigMap per dashboard: ``kubectl apply`` accepts at most 256 KiB per resource."""
     return "---\n".join(
         f"{resource_head('v1', 'ConfigMap', _resource_name(name), namespace, _LABELS | labels)}"
         f"data:\n  {name}: |\n{textwrap.indent(text, '    ')}"
-        for name, text in dashboard_texts().items()
+        for name, text in documents.items()
     )
 
 

@@ -6,11 +6,14 @@ import re
 import textwrap
 from contextlib import suppress
 from pathlib import Path
-from typing import Final, Literal, TypeAlias, get_args
+from typing import Any, Final, Literal, TypeAlias, get_args
 
 import click
 
 from raft_exporter.cli.kubernetes import check_format, metadata_options, resource_head
+from raft_exporter.cli.site_options import Site, checked, site_options
+from raft_exporter.cli.site_rules import adapted_rules
+from raft_exporter.config.alert_labels import parse_alert_label, parse_link
 from raft_exporter.runtime.packaged_files import EARLIER_RULE_FILE, RULE_FILES, rule_texts, write_out
 
 Format: TypeAlias = Literal["prometheus", "kubernetes"]
@@ -51,6 +54,21 @@ _KEEP_FIRING_FOR: Final = re.compile(r"^ +keep_firing_for: .*\n", re.MULTILINE)
     is_flag=True,
     help="Add the recorded series of the first release. It is the default if the rules in DIR record them.",
 )
+@site_options
+@click.option(
+    "--grafana-url",
+    default="",
+    metavar="URL",
+    callback=checked(parse_link),
+    help="Base URL of Grafana, for the link to the dashboard. Default: the status page of a sidecar.",
+)
+@click.option(
+    "--alert-label",
+    multiple=True,
+    metavar="NAME=VALUE",
+    callback=checked(parse_alert_label),
+    help="Label to add to each alert. Repeatable.",
+)
 @metadata_options
 def rules(
     to: Path | None,
@@ -60,6 +78,7 @@ def rules(
     earlier_series: bool,
     namespace: str | None,
     label: dict[str, str],
+    **site: Any,
 ) -> None:
     """Write the Prometheus recording and alert rules.
 
@@ -67,6 +86,7 @@ def rules(
     """
     check_format(format_, namespace, label)
     texts = rule_texts(earlier=earlier_series or (to is not None and _records_earlier_series(to)))
+    texts = {name: adapted_rules(text, Site(**site)) for name, text in texts.items()}
     if target == "victoriametrics":
         texts = {name: _KEEP_FIRING_FOR.sub("", text) for name, text in texts.items()}
     if format_ == "kubernetes":

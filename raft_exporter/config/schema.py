@@ -12,7 +12,7 @@ from typing import Annotated, Final, Literal, TypeAlias, get_args
 from msgspec import Meta, Struct
 
 from raft_exporter.cluster.thresholds import Policy
-from raft_exporter.config import types
+from raft_exporter.config import alert_labels, types
 from raft_exporter.config.strict_yaml import Notation
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.unix_socket import SOCKET
@@ -61,6 +61,9 @@ HostName: TypeAlias = Annotated[str, Notation(types.HOST_NAME, types.parse_host_
 FieldPath: TypeAlias = Annotated[str, Notation(types.FIELD_PATH, types.parse_field_path)]
 ServerId: TypeAlias = Annotated[str, Notation(types.SERVER_ID, types.parse_server_id)]
 Name: TypeAlias = Annotated[str, Notation(types.NAME, types.parse_name)]
+TargetLabel: TypeAlias = Annotated[str, Notation(alert_labels.TARGET_LABEL, alert_labels.parse_target_label)]
+AlertLabel: TypeAlias = Annotated[str, Notation(alert_labels.ALERT_LABEL, alert_labels.parse_alert_label)]
+Link: TypeAlias = Annotated[str, Notation(alert_labels.LINK, alert_labels.parse_link)]
 System: TypeAlias = Literal["vault", "nomad", "consul", "rqlite"]
 """The supported systems, in the order of detection. To add one, see ``sources/node_api/registry.py``.
 
@@ -437,13 +440,29 @@ class AlertmanagerConfig(Struct, frozen=True):
         FilePath | None, Meta(description="File with a bearer token, or with 'user:password'.")
     ] = None
     tls: Annotated[TlsConfig, Meta(description="TLS settings for https URLs.")] = TlsConfig()
+    cluster_label: Annotated[TargetLabel, Meta(description="The label that has 'cluster.name'.")] = "cluster"
+    labels: Annotated[
+        tuple[AlertLabel, ...],
+        Meta(
+            description="More labels for each alert. In a Kubernetes pod, alerts have its 'namespace', "
+            "unless 'namespace=' removes it."
+        ),
+    ] = ()
+    runbook_url: Annotated[
+        Link | None,
+        Meta(description="Address of your copy of the runbook. Default: the one of this sidecar."),
+    ] = None
+    grafana_url: Annotated[
+        Link | None,
+        Meta(description="Base URL of Grafana, for the link to the dashboard. Default: the status page."),
+    ] = None
 
 
 class ClusterConfig(Struct, frozen=True):
     """The cluster."""
 
     name: Annotated[
-        Name | None, Meta(description="The label 'cluster' of the alerts for 'alertmanager.urls'.")
+        Name | None, Meta(description="The name of the cluster in the alerts for 'alertmanager.urls'.")
     ] = None
     expected_voters: Annotated[
         Annotated[int, Meta(ge=1, le=99)] | None,

@@ -59,6 +59,20 @@ def with_own_address(
     ]
 
 
+def own_url(groups: Sequence[TargetGroup], own: str | None, config: Config, served: Sequence[str]) -> str:
+    """Return the base URL under which other hosts reach this sidecar, or an empty text if it is unknown.
+
+    ``served`` has the URLs on which it listens.
+    """
+    group = next((each for each in groups if each.labels["__meta_raft_peer"] == own), None)
+    if group is None or not served:
+        return ""
+    if config.reports.url != ReportsConfig().url or any(each.id == own for each in config.reports.sidecars):
+        return f"{group.labels['__scheme__']}://{group.targets[0]}"
+    listening = urlsplit(served[0])
+    return f"{listening.scheme}://{group.targets[0].rpartition(':')[0]}:{listening.port}"
+
+
 def _has_own_address(own: str | None, config: Config) -> bool:
     reports, listen = config.reports, config.web.listen
     return (

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import platform
+import re
 from collections.abc import Callable, Iterable, Iterator, Set
 from functools import lru_cache
 from itertools import chain
@@ -19,7 +20,7 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.cluster.thresholds import WITHOUT_EFFECT
 from raft_exporter.config.reloader import Reloads
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.check import Subject
+from raft_exporter.health.checks.check import Problem, Subject
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.runtime.logs import OUTPUT
@@ -62,6 +63,11 @@ _NEVER_REJECTED: Final = {
 """Released series that are always 0."""
 _LOOKBACK: Final = 300.0
 """Seconds for which Prometheus uses the last value of a series that ended while it restarted."""
+_NUMBER: Final = re.compile(r"\b\d+\b")
+_CAUSE_SECONDS: Final = 600.0
+"""Each text of a cause is a new series, so its numbers change only so often."""
+_CAUSE_LENGTH: Final = 200
+"""In characters. A label value above the limit of a scrape job fails the whole scrape."""
 
 
 class Exposition:
@@ -91,6 +97,7 @@ class Exposition:
             name: {} for name in _WHILE_ACTIVE_IF_SMALL
         }
         self._heartbeats, self._heartbeats_at = 0, NEVER
+        self._causes: dict[tuple[str, str, str], tuple[str, float]] = {}
         self._state = state
         self._now = now
         self._perf = perf
@@ -102,14 +109,21 @@ class Exposition:
         self._reloads = reloads or (lambda: started)
         self._health = health or HealthChecks()
 
-    def text(self, *, openmetrics: bool = False, names: Set[str] = frozenset(), small: bool = False) -> str:
+    def text(
+        self,
+        *,
+        openmetrics: bool = False,
+        names: Set[str] = frozenset(),
+        small: bool = False,
+        https: bool = False,
+    ) -> str:
         """Return the text of a scrape: all metrics, or those with one of these ``names``."""
-        families: Iterable[Family] = chain(self.collect(small=small), process_metrics())
+        families: Iterable[Family] = chain(self.collect(small=small, https=https), process_metrics())
         if names:
             families = ((metric, samples) for metric, samples in families if metric.names & names)
         return render(families, openmetrics=openmetrics)
 
-    def collect(self, *, small: bool = False) -> Iterator[Family]:
+    def collect(self, *, small: bool = False, https: bool = False) -> Iterator[Family]:
         """Yield every metric family of :mod:`raft_exporter.views.metrics`.
 
         The ``small`` set has fewer buckets, and omits series that have nothing to report.
@@ -120,7 +134,7 @@ class Exposition:
         sparse = _WHILE_ACTIVE_IF_SMALL if small else _WHILE_ACTIVE
         for metric, samples in chain(self._cluster(now, small), self._peers(now, small)):
             yield metric, self._with_ended(metric, samples, now) if metric.name in sparse else samples
-        yield from self._exporter(small)
+        yield from self._exporter(small, https)
         yield metrics.SCRAPE_DURATION, _one(self._perf() - started)
 
     def _with_ended(self, metric: Metric, samples: Iterable[Sample], now: float) -> list[Sample]:
@@ -183,21 +197,33 @@ class Exposition:
         yield metrics.CLUSTER_VOTERS_ONLINE, _one(online)
         yield metrics.CLUSTER_FAILURE_TOLERANCE, _one(quorum.failure_tolerance if quorum else None)
         yield metrics.CONFIGURATION_INDEX, _one(state.configuration.index if state.configuration else None)
-        active = {
-            (problem.check.name, problem.peer): self._wall() - (now - problem.since)
-            for problem in self._health.active
-            if not problem.reported and problem.peer not in state.overrides
-        }
+        problems = [
+            each for each in self._health.active if not each.reported and each.peer not in state.overrides
+        ]
+        active = {(each.check.name, each.peer): self._wall() - (now - each.since) for each in problems}
         own, ones = state.node.id or "", dict.fromkeys(sorted(active), 1)
         # Released rules for a lost quorum read the 0 of node_isolated.
         zeros = {(NODE_ISOLATED.name, own): 0} if small else _inactive_checks(own, tuple(state.members))
         yield metrics.HEALTH_CHECK, (zeros | ones).items()
         yield metrics.HEALTH_CHECK_ACTIVE, ones.items()
+        yield metrics.HEALTH_CHECK_CAUSE, self._with_causes(problems, now)
         yield metrics.HEALTH_CHECK_SINCE, sorted(active.items())
         yield metrics.WRITES, _one(assessment.writes)
 
         blind = {check.name for checks in self._health.blind.values() for check in checks}
         yield metrics.BLIND_CHECK, [((name,), 1) for name in sorted(blind)]
+
+    def _with_causes(self, problems: Iterable[Problem], now: float) -> list[Sample]:
+        """Return a sample for each problem whose summary has more than that of its check."""
+        before, self._causes = self._causes, {}
+        for check, peer, summary in ((each.check, each.peer, each.summary) for each in problems):
+            usual = check.summary.format(member=self._state.names().get(peer, peer) or "this node")
+            if cause := summary.removeprefix(usual).strip():
+                key = check.name, peer, _NUMBER.sub("", cause)
+                known, at = before.get(key, ("", NEVER))
+                short = cause if len(cause) <= _CAUSE_LENGTH else f"{cause[: _CAUSE_LENGTH - 3]}..."
+                self._causes[key] = (known, at) if now - at < _CAUSE_SECONDS else (short, now)
+        return [((name, peer, cause), 1) for (name, peer, _), (cause, _) in self._causes.items()]
 
     def _led_lately(self, now: float) -> bool:
         """Return whether members have answered heartbeats of this node lately."""
@@ -260,7 +286,7 @@ class Exposition:
                 rows[metrics.PEER_PROBE_DURATION].append(((peer, kind), durations))
         yield from rows.items()
 
-    def _exporter(self, small: bool) -> Iterator[Family]:
+    def _exporter(self, small: bool, https: bool) -> Iterator[Family]:
         inputs = self._state.inputs
         thresholds, omitted = self._state.thresholds.thresholds(), WITHOUT_EFFECT if small else ()
         yield (
@@ -268,6 +294,7 @@ class Exposition:
             [((name,), value) for name, value in thresholds.items() if name not in omitted],
         )
         yield metrics.BUILD_INFO, [((__version__, platform.python_version()), 1)]
+        yield metrics.HTTPS, _one(https)
         reloads = self._reloads()
         yield metrics.RELOAD_SUCCESSFUL, _one(reloads.successful)
         yield metrics.RELOAD_SUCCESS_TIMESTAMP, _one(reloads.succeeded_at)

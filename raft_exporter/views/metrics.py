@@ -177,7 +177,13 @@ HEALTH_CHECK_ACTIVE: Final = Metric(
     "series. With many clusters, a query reads it faster than raft_health_check.",
     ("check", "peer"),
 )
-
+HEALTH_CHECK_CAUSE: Final = Metric(
+    "raft_cluster_check_cause",
+    _G,
+    "1 for each active health check of which the sidecar knows details. cause is a text for notifications, "
+    "and can change in any version. Its numbers are up to ten minutes old.",
+    ("check", "peer", "cause"),
+)
 HEALTH_CHECK_SINCE: Final = Metric(
     "raft_health_check_since_timestamp_seconds",
     _G,
@@ -338,6 +344,11 @@ BUILD_INFO: Final = Metric(
     _G,
     "1, with the versions of the sidecar and of Python.",
     ("version", "python_version"),
+)
+HTTPS: Final = Metric(
+    "raft_exporter_https",
+    _G,
+    "Whether this scrape used TLS. The links in notifications have the same scheme.",
 )
 RELOAD_SUCCESSFUL: Final = Metric(
     "raft_exporter_config_last_reload_successful",

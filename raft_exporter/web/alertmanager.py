@@ -10,13 +10,16 @@ import asyncio
 import base64
 import logging
 import ssl
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from datetime import UTC, datetime
 from functools import partial
-from typing import Any, Final
+from pathlib import Path
+from typing import Any, Final, NamedTuple
+from urllib.parse import urlencode
 
 import aiohttp
 
+from raft_exporter.cluster.evidence import Server
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
 from raft_exporter.health.checks.check import Problem
 from raft_exporter.runtime.errors import RaftExporterError, StartError, system_reason
@@ -36,25 +39,75 @@ _RETRY_SECONDS: Final = 1.0
 _VALID_SECONDS: Final = 300.0
 """Alertmanager ends an alert by its own clock, which can be four minutes ahead."""
 _TIMEOUT: Final = 5.0
+_NAMESPACE_FILE: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
 
 
-def alert(problem: Problem, name: str, cluster: str | None, age: float, wall: float) -> dict[str, Any]:
-    """Return the alert for a problem that is ``age`` seconds old. ``name`` is the name of the member."""
-    check = problem.check
+class Origin(NamedTuple):
+    """What all alerts of a sidecar have in common."""
+
+    config: AlertmanagerConfig = AlertmanagerConfig()
+    cluster: str | None = None
+    namespace: str = ""
+    url: str = ""
+    """The base URL of this sidecar."""
+
+    @property
+    def labels(self) -> dict[str, str]:
+        """The labels of the cluster, and the added ones."""
+        added = dict(pair.split("=", 1) for pair in self.config.labels)
+        labels = {"namespace": self.namespace, self.config.cluster_label: self.cluster} | added
+        return {label: value for label, value in labels.items() if value}
+
+    @property
+    def place(self) -> str:
+        """The cluster as the Prometheus rules name it, such as ``secrets/vault``."""
+        around = (self.labels.get(label) for label in ("external_cluster", "namespace"))
+        return "/".join(filter(None, (*around, self.cluster or "Raft")))
+
+    def links(self, alert_name: str) -> dict[str, str]:
+        """Return the annotations with links, without those whose address is unknown."""
+        runbook = self.config.runbook_url or (self.url and f"{self.url}/page/runbook.html")
+        dashboard = self.url and f"{self.url}/"
+        if self.config.grafana_url:
+            variables = {
+                "from": "now-1h",
+                "var-cluster": self.cluster,
+                "var-namespace": self.labels.get("namespace"),
+            }
+            query = urlencode({name: value for name, value in variables.items() if value})
+            dashboard = f"{self.config.grafana_url}/d/raft-cluster?{query}"
+        links = {"runbook_url": runbook and f"{runbook}#{alert_name.lower()}", "dashboard_url": dashboard}
+        return {name: url for name, url in links.items() if url}
+
+
+def pod_namespace(file: Path = _NAMESPACE_FILE) -> str:
+    """Return the Kubernetes namespace of this process, or an empty text outside of a pod."""
+    try:
+        return file.read_text(encoding="ascii").strip()
+    except (OSError, ValueError):
+        return ""
+
+
+def alert(
+    problem: Problem, members: Mapping[str, Server], origin: Origin, age: float, wall: float
+) -> dict[str, Any]:
+    """Return the alert for a problem that is ``age`` seconds old. ``members`` has the members by id."""
+    check, member = problem.check, members.get(problem.peer)
+    name = (member and member.name) or problem.peer
     labels = {
         "alertname": check.alert,
         "check": check.name,
-        "cluster": cluster,
         "name": name,
         "peer": problem.peer,
         "severity": check.severity,
     }
+    address = f" Address: {member.address}." if member else ""
     return {
-        "labels": {label: value for label, value in labels.items() if value},
+        "labels": origin.labels | {label: value for label, value in labels.items() if value},
         "annotations": {
-            "summary": check.headline.format(member=name),
-            "description": f"{problem.summary} {problem.action(name)}",
-            "runbook_url": check.runbook_url,
+            "summary": f"{origin.place}: {check.headline.format(member=name or 'a node without id')}",
+            "description": f"{problem.summary} {problem.action(name)}{address} Cluster: {origin.place}.",
+            **origin.links(check.alert),
         },
         "startsAt": _rfc3339(wall - age),
         "endsAt": _rfc3339(wall + _VALID_SECONDS),

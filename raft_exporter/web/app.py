@@ -54,7 +54,9 @@ def make_app(parts: Parts, access: Access) -> web.Application:
             raise web.HTTPBadRequest(
                 reason=f"series: expected {' or '.join(SERIES)}, got {one_line(shown(series))}"
             )
-        body = parts.metrics(openmetrics=openmetrics, names=names, small=series == "small").encode()
+        body = parts.metrics(
+            openmetrics=openmetrics, names=names, small=series == "small", https=request.secure
+        ).encode()
         headers = {"Content-Type": OPENMETRICS_CONTENT_TYPE if openmetrics else CONTENT_TYPE}
         if "gzip" in request.headers.get("Accept-Encoding", ""):
             body, headers["Content-Encoding"] = gzip.compress(body, compresslevel=1), "gzip"

@@ -1,14 +1,18 @@
 """The commands ``rules`` and ``dashboards`` write the shipped files, or resources for Kubernetes."""
 
 import json
+import re
 from pathlib import Path
 
+import promql_parser
 import pytest
 import yaml
 
 from raft_exporter.runtime import packaged_files
 from raft_exporter.runtime.packaged_files import RULE_FILES
-from tests.cli.commands import failure, printed
+from tests.cli.commands import failure, printed, run
+from tests.grafana.queries import queries
+from tests.rules import rulebook
 
 ROOT = Path(__file__).parents[2]
 RULES = [(ROOT / "rules" / name).read_text() for name in RULE_FILES]
@@ -128,3 +132,67 @@ def test_missing_files_in_the_installation_are_an_error(monkeypatch, tmp_path, c
     monkeypatch.setattr(packaged_files, "__file__", str(tmp_path / "raft_exporter/runtime/packaged_files.py"))
     error = f"raft-exporter: this installation lacks {file}: expected it in the package, or in {folder}/"
     assert failure(command, *KUBERNETES) == error
+
+
+@pytest.mark.parametrize(
+    ("option", "value", "error"),
+    [
+        ("--cluster-label", "raft-cluster", "expected the name of a Prometheus label"),
+        ("--cluster-label", "name", "the rules use the label 'name' themselves"),
+        ("--keep-label", "a,b", "expected the name of a Prometheus label"),
+        ("--keep-label", "__meta", "expected the name of a Prometheus label"),
+        ("--alert-label", "team", "expected a Prometheus label with its value"),
+        ("--alert-label", "team=a\nb", "expected a Prometheus label with its value"),
+        ("--alert-label", "severity=page", "the alerts have the label 'severity' already"),
+        ("--selector", "job=raft", "expected label matchers"),
+        ("--selector", 'job="a"} or up{job="b"', "expected label matchers"),
+        ("--selector", 'job="a" team="b"', "expected label matchers"),
+        ("--selector", 'job=~"("', "expected a regular expression"),
+        ("--runbook-url", "wiki.example/raft", "expected an http or https URL"),
+        ("--runbook-url", "https://wiki.example/{{ .x }}", "expected an http or https URL"),
+        ("--grafana-url", "https://eve:secret@grafana.example", "expected an http or https URL"),
+    ],
+)
+def test_an_invalid_option_is_a_usage_error(option, value, error):
+    result = run("rules", option, value)
+    assert (result.exit_code, result.stdout) == (2, "")
+    line = result.stderr.splitlines()[-1]
+    assert option in line
+    assert error in line
+    assert "secret" not in line
+
+
+SITE = ("--cluster-label", "raft_name", "--keep-label", "region", "--selector", 'job="a", team=~"b|c"')
+
+
+def check_site(expression):
+    """Check that a query has the labels and the selector of SITE."""
+    parsed = promql_parser.parse(expression)
+    for selector in rulebook.selectors(parsed):
+        matchers = {(each.name, each.value) for each in selector.matchers.matchers}
+        assert ({("job", "a"), ("team", "b|c")} <= matchers) is (":" not in selector.name), expression
+    assert not re.search(r"(?<![\w$])cluster(?![\w:])", expression)
+    assert "(raft_name, namespace" not in expression
+
+
+def test_the_options_apply_to_every_rule_also_of_the_first_release():
+    groups = yaml.safe_load(printed("rules", "--earlier-series", *SITE))["groups"]
+    for rule in (rule for group in groups for rule in group["rules"]):
+        check_site(rule["expr"])
+        assert not re.search(r"cluster=%q|labels\.namespace", str(rule.get("annotations")))
+
+
+def test_the_options_apply_to_every_query_and_link_of_the_dashboards(tmp_path):
+    printed("dashboards", "--to", tmp_path, *SITE, "--runbook-url", "https://wiki.example/raft")
+    for name in DASHBOARDS:
+        text = (tmp_path / "dashboards" / name).read_text()
+        for query in queries(json.loads(text)):
+            check_site(query.expr)
+            assert query.label != "cluster"
+        assert "{{cluster}}" not in text
+        assert '"cluster":' not in text
+        assert "https://wiki.example/raft#${__value.raw}" in text
+
+
+def test_an_empty_name_keeps_no_label():
+    assert "(cluster, namespace" not in printed("rules", "--keep-label", "")

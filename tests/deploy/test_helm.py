@@ -12,6 +12,7 @@ import pytest
 import yaml
 
 from raft_exporter import __version__, config
+from tests.cli.commands import printed
 from tests.deploy.published import operator_schema
 from tests.deploy.restricted import violations
 
@@ -120,6 +121,11 @@ def test_helm_lint_finds_no_errors(helm):
     "values",
     [
         {"podMonitors": {}},
+        {"site": {"clusterLabel": "a-b"}},
+        {"site": {"keepLabels": ["peer"]}},
+        {"site": {"alertLabels": {"severity": "page"}}},
+        {"site": {"selector": 'job="a"} or up{job="b"'}},
+        {"site": {"runbookUrl": "https://wiki.example/{{ .x }}"}},
         {"podMonitor": {"interval": "5"}},
         {"podMonitor": {"clusterLabel": "a b"}},
         {"prometheusRule": {"labels": {"a": 1}}},
@@ -150,6 +156,33 @@ def test_the_resources_are_those_of_kustomize(resources):
         assert of_kind(resources, kind)["spec"] == yaml.safe_load((folder / file).read_text())["spec"]
     found = {name: text for each in resources if "data" in each for name, text in each["data"].items()}
     assert found == {path.name: path.read_text() for path in DASHBOARDS.glob("*.json")}
+
+
+@pytest.mark.parametrize("kept", [[], ["cluster", "namespace"]])
+def test_the_values_of_a_site_have_the_effect_of_the_options(helm, kept):
+    selector = r'job=~"a|b\\.c", note!="$1 # <&> \" (cluster, namespace, up"'
+    site = {
+        "clusterLabel": "raft_cluster",
+        "keepLabels": kept,
+        "selector": selector,
+        "runbookUrl": "https://wiki.example/raft/",
+        "grafanaUrl": "https://grafana.example/",
+        "alertLabels": {"team": "{{ a }}"},
+    }
+    options = ["--format=kubernetes", "--cluster-label=raft_cluster", f"--selector={selector}"]
+    options += [f"--runbook-url={site['runbookUrl']}", *(f"--keep-label={each}" for each in kept or [""])]
+    rules = printed("rules", *options, f"--grafana-url={site['grafanaUrl']}", "--alert-label=team={{ a }}")
+    found = rendered(helm, {"site": site})
+    assert of_kind(found, "PrometheusRule")["spec"] == yaml.safe_load(rules)["spec"]
+    maps = yaml.load_all(printed("dashboards", *options), yaml.CSafeLoader)
+    in_chart = {name: text for each in found for name, text in each.get("data", {}).items()}
+    assert in_chart == {name: text for each in maps for name, text in each["data"].items()}
+    (endpoint,) = of_kind(found, "PodMonitor")["spec"]["podMetricsEndpoints"]
+    assert endpoint["relabelings"][0]["targetLabel"] == "raft_cluster"
+
+
+def test_the_values_of_an_older_release_give_the_default_rules(helm, resources):
+    assert rendered(helm, {"site": None}) == resources
 
 
 @pytest.mark.parametrize(("part", "kind"), PARTS.items())

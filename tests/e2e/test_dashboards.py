@@ -169,9 +169,16 @@ def test_dashboard_variables_have_the_expected_values(recording, server, cluster
             if query.kind == "label_values"
         }
         expected = {"cluster": clusters, "job": ["raft"], "instance": sorted(recording.cluster.targets)}
+        expected["namespace"] = []
         if name == "raft-cluster":
             del expected["cluster"]
         assert found == expected, name
+
+
+def test_the_links_to_the_runbook_lead_to_a_sidecar(recording):
+    (query,) = (each for each in queries(load("raft-fleet")) if each.panel == "sidecar")
+    (row,) = recording.series("one", query)[-1]
+    assert row["metric"]["url"] in {f"http://{each}" for each in recording.cluster.targets}
 
 
 def test_cluster_dashboard_lists_the_cluster_with_the_most_problems_first(recording):

@@ -253,8 +253,9 @@ def test_an_offline_member_and_a_quorum_at_risk_raise_alerts(victoriametrics):
     assert {name: alert["labels"]["severity"] for name, alert in alerts.items()} == EXPECTED
     assert alerts["RaftPeerOffline"]["labels"]["peer"] == "n3"
     assert " ".join(alerts["RaftPeerOffline"]["annotations"]["description"].split()) == (
-        "Cluster billing: Start or restart the node on n3, and unseal it if it is sealed. "
-        "If its host does not answer, check the host first."
+        "n3 is offline: the Raft port refuses connections. "
+        "Start or restart the node on n3, and unseal it if it is sealed. "
+        "If its host does not answer, check the host first. Address: 10.0.0.3:7000. Cluster: billing."
     )
 
 

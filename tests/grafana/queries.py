@@ -51,6 +51,7 @@ def queries(
     dashboard,
     *,
     cluster=".*",
+    namespace=".*",
     job=".+",
     instance=".*",
     rate_interval="1m",
@@ -64,6 +65,7 @@ def queries(
     """
     values = {
         "cluster": cluster,
+        "namespace": namespace,
         "job": job,
         "instance": instance,
         "__rate_interval": rate_interval,

@@ -12,7 +12,7 @@ LABELS = {
     for metric in METRICS
     for suffix in (("_bucket", "_sum", "_count") if metric.kind is Kind.HISTOGRAM else ("",))
 }
-TARGET = {"cluster", "job", "instance"}
+TARGET = {"cluster", "namespace", "job", "instance"}
 OTHERS = {"up": TARGET}
 
 
@@ -26,6 +26,8 @@ ON_NO_PANEL = {
     "raft_peer_override_active",  # the panels show raft_peer_override
     "raft_peer_override_end_timestamp_seconds",
     "raft_cluster_check_active",
+    "raft_cluster_check_cause",
+    "raft_exporter_https",
     "raft_peer_abandoned",
     "raft_peer_transitions_total",  # it draws the marks of the state changes
     "raft_health_check_blind",  # raft-exporter doctor explains it

@@ -5,7 +5,6 @@ import re
 import pytest
 
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.check import RUNBOOK
 from tests.grafana.queries import ROOT, load, names, panels
 
 WIDTH = 24
@@ -145,7 +144,7 @@ def _problems(name):
 @pytest.mark.parametrize("name", names())
 def test_problems_contain_every_health_check_with_its_section_of_the_runbook(name):
     first = _problems(name)
-    assert f"{RUNBOOK}#${{__value.raw}}" in data_links(first)
+    assert "${sidecar:raw}/page/runbook.html#${__value.raw}" in data_links(first)
     linked = [
         dict(re.findall(r'"runbook", "([\w-]+)", "check", "(\w+)"', target["expr"]))
         for target in first["targets"]
@@ -181,11 +180,6 @@ def test_first_screen_of_a_cluster_has_no_rows():
     assert all(row["collapsed"] and row["panels"] for row in rows)
 
 
-def test_alert_rules_use_the_same_runbook():
-    text = (ROOT / "rules" / "raft.alerts.yml").read_text()
-    assert set(re.findall(r"runbook_url: (\S+)#", text)) == {RUNBOOK}
-
-
 def test_state_panels_limit_their_samples(dashboard):
     for panel in panels(dashboard):
         if panel["type"] in {"status-history", "state-timeline"}:
@@ -199,4 +193,4 @@ def test_timelines_have_no_gaps():
     assert timelines
     for panel in timelines:
         for target in panel["targets"]:
-            assert re.search(r"or on \(cluster, (peer|reporter)\) -1 \* ", target["expr"])
+            assert re.search(r"or on \(cluster, namespace, (peer|reporter)\) -1 \* ", target["expr"])

@@ -141,3 +141,10 @@ def test_inhibiting_alert_stays_active_at_least_as_long(name):
 def minutes_kept(name):
     """Return keep_firing_for in minutes."""
     return int(ALERTS[name].get("keep_firing_for", "0m").removesuffix("m"))
+
+
+@pytest.mark.parametrize("label", ["cluster", "namespace", "external_cluster"])
+def test_clusters_that_differ_in_one_label_are_neither_grouped_nor_inhibit_each_other(label):
+    route = SETTINGS["route"]
+    assert all(label in each.get("group_by", route["group_by"]) for each in route["routes"])
+    assert all(label in each["equal"] for each in SETTINGS["inhibit_rules"])

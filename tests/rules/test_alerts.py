@@ -5,57 +5,11 @@ from msgspec.structs import replace
 
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
-from tests.rules.scenario import ORDER, OTHER_ORDER, RUNBOOK, Scenario
+from tests.rules.expected import BY_NAME, alert, no_reporters, offline, other
+from tests.rules.scenario import Scenario
 
 ON = {0: 0.0, 30: 1.0, 300: 0.0}
 """A check that is active from 30 to 300 s."""
-
-
-@pytest.fixture
-def run(promtool, tmp_path):
-    """Return a function that runs a scenario."""
-    return lambda scenario: scenario.run(promtool, tmp_path)
-
-
-@pytest.fixture(params=[ORDER, OTHER_ORDER], ids=lambda order: f"{order[0]} first")
-def run_in_any_order(request, promtool, tmp_path):
-    """Return a function that runs a scenario whose result must not depend on the order of the groups."""
-    return lambda scenario: scenario.run(promtool, tmp_path, request.param)
-
-
-@pytest.fixture
-def scenario():
-    return Scenario()
-
-
-@pytest.fixture
-def cluster(scenario):
-    """Return a healthy cluster of three in the scenario."""
-    return scenario.cluster()
-
-
-def alert(check, description="", cluster="orders", **labels):
-    """Return the alert for a check. The labels ``peer`` and ``name`` belong to the member."""
-    member = labels.get("name", "")
-    prefix = f"Cluster {cluster}: " if cluster else ""
-    if check.subject is Subject.MEMBER and check.severity == "critical":
-        description += f" Address: {labels['peer']}:7000"
-    shown = {"check": check.name, "severity": check.severity.value, "cluster": cluster, **labels}
-    return {
-        "exp_labels": {name: value for name, value in shown.items() if value},
-        "exp_annotations": {
-            "summary": check.headline.format(member=member),
-            "description": prefix + check.action.format(member=member) + description,
-            "runbook_url": f"{RUNBOOK}#{check.alert.lower()}",
-        },
-    }
-
-
-BY_NAME = {check.name: check for check in CHECKS}
-
-
-def offline(peer, name="", **more):
-    return alert(BY_NAME["peer_offline"], peer=peer, name=name or peer, **more)
 
 
 @pytest.mark.parametrize("check", CHECKS, ids=lambda check: check.name)
@@ -93,7 +47,7 @@ def test_an_alert_names_the_members_that_are_down(scenario, run):
         cluster.set("n1", "raft_peer_state", 1, peer=peer, state="offline")
     cluster.set("n1", "raft_peer_state", 0, peer="n1", state="offline")
     scenario.fires(
-        60, "RaftQuorumLost", alert(BY_NAME["quorum_lost"], " Down: web-n2 at n2:7000, web-n3 at n3:7000")
+        60, "RaftQuorumLost", alert(BY_NAME["quorum_lost"], " Down: web-n2 at n2:7000, web-n3 at n3:7000.")
     )
     run(scenario)
 
@@ -103,14 +57,14 @@ def test_a_member_that_fails_before_its_name_is_recorded_has_one_alert(scenario,
     for node in cluster.nodes:
         cluster.vote("peer_offline", "n4", **{node: {100: 1}})
         cluster.set(node, "raft_peer_name", {100: 1}, **member)
-        cluster.set(node, "raft_peer_info", {100: 1}, suffrage="voter", **member)
+        cluster.set(node, "raft_peer_info", {100: 1}, suffrage="voter", address="n4:7000", **member)
     scenario.fires(110, "RaftPeerOffline", offline("n4", "web-n4"))
     run(scenario)
 
 
 def test_without_a_cluster_label_the_texts_name_no_cluster(scenario, run):
     scenario.cluster("").vote("peer_offline", "n3", n1=ON, n2=ON, n3=0)
-    scenario.fires(60, "RaftPeerOffline", offline("n3", cluster=""))
+    scenario.fires(60, "RaftPeerOffline", offline("n3", cluster="", place="Raft"))
     run(scenario)
 
 
@@ -136,7 +90,7 @@ def test_a_restart_of_a_sidecar_neither_starts_nor_ends_an_alert(scenario, clust
         cluster.vote("peer_offline", "n3", **{node: restarted})
         cluster.stop(node, outage)
     for at in range(30, 600, 5):
-        scenario.fires(at, "RaftPeerOffline", offline("n3"))
+        scenario.fires(at, "RaftPeerOffline", offline("n3", via="n2" if 100 <= at < 130 else "n1"))
     for name in ("RaftExporterDown", "RaftNoReporters", "RaftQuorumLost"):
         scenario.fires(165, name)
     run_in_any_order(scenario)
@@ -148,7 +102,7 @@ def test_a_member_that_the_cluster_removed_stays_offline_until_the_sidecars_forg
     cluster.vote("peer_offline", "n3", n1=votes, n2=votes)
     cluster.stop("n3", range(10, 601))
     for node in ("n1", "n2"):
-        member = {"peer": "n3", "name": "web-n3"}
+        member = {"peer": "n3", "name": "web-n3", "address": "n3:7000"}
         cluster.set(node, "raft_peer_info", {0: 1, 100: None}, suffrage="voter", **member)
         cluster.set(node, "raft_peer_info", {100: 1, 300: None}, suffrage="removed", **member)
     for at in range(30, 300, 5):
@@ -165,8 +119,8 @@ def test_if_every_sidecar_that_answers_is_isolated_the_quorum_is_lost(scenario, 
     cluster.vote("node_isolated", "n3", n3={0: 0, 75: 1, 305: 0})
     cluster.vote("peer_offline", "n1", n1=0, n2=0, n3=0)
     scenario.fires(70, "RaftQuorumLost")
-    scenario.fires(75, "RaftQuorumLost", alert(BY_NAME["quorum_lost"]))
-    scenario.fires(300, "RaftQuorumLost", alert(BY_NAME["quorum_lost"]))
+    scenario.fires(75, "RaftQuorumLost", alert(BY_NAME["quorum_lost"], via="n3"))
+    scenario.fires(295, "RaftQuorumLost", alert(BY_NAME["quorum_lost"], via="n3"))
     scenario.fires(490, "RaftQuorumLost")
     scenario.fires(290, "RaftPeerOffline")
     run_in_any_order(scenario)
@@ -200,11 +154,8 @@ def test_while_no_sidecar_answers_active_alerts_stay(run_in_any_order):
     for node in cluster.nodes:
         cluster.stop(node, range(100, 700))
     for at in range(30, 900, 10):
-        scenario.fires(at, "RaftPeerOffline", offline("n3", "web-n3"))
-    text = "The state of the cluster is unknown. Check the network of Prometheus."
-    down = other(
-        "No sidecar of the cluster answers Prometheus.", text, "raftnoreporters", severity="critical"
-    )
+        scenario.fires(at, "RaftPeerOffline", offline("n3", "web-n3", address=not 100 <= at < 700))
+    down = no_reporters()
     scenario.fires(155, "RaftNoReporters")
     scenario.fires(165, "RaftNoReporters", down)
     scenario.fires(890, "RaftNoReporters")
@@ -228,29 +179,6 @@ def test_active_alerts_stay_while_all_sidecars_are_isolated(scenario, cluster, r
     scenario.fires(395, "RaftPeerOffline", offline("n3"))
     scenario.fires(530, "RaftPeerOffline")
     run_in_any_order(scenario)
-
-
-def test_alerts_of_a_cluster_that_is_no_longer_scraped_end(scenario, cluster, run_in_any_order):
-    cluster.vote("peer_offline", "n3", n1=ON, n2=ON, n3=ON)
-    for node in cluster.nodes:
-        cluster.stop(node, range(100, 601))
-        cluster.end(node, 200)
-    scenario.fires(195, "RaftPeerOffline", offline("n3"))
-    for name in ("RaftPeerOffline", "RaftNoReporters", "RaftExporterDown"):
-        scenario.fires(350, name)
-    run_in_any_order(scenario)
-
-
-def other(summary, description, anchor, **labels):
-    """Return an alert that does not belong to a check."""
-    return {
-        "exp_labels": {"cluster": "orders", "severity": "warning", **labels},
-        "exp_annotations": {
-            "summary": summary,
-            "description": f"Cluster orders: {description}",
-            "runbook_url": f"{RUNBOOK}#{anchor}",
-        },
-    }
 
 
 def test_two_leaders_in_one_term_are_a_split_brain(scenario, cluster, run):
@@ -300,7 +228,7 @@ def test_a_sidecar_that_does_not_answer_is_reported_unless_its_member_has_an_ove
 def test_a_member_without_a_sidecar_is_reported(run):
     scenario = Scenario(seconds=800)
     cluster = scenario.cluster()
-    cluster.set("n1", "raft_peer_info", {0: 1, 700: None}, peer="n4", suffrage="voter")
+    cluster.set("n1", "raft_peer_info", {0: 1, 700: None}, peer="n4", address="n4:7000", suffrage="voter")
     text = "Its vote is missing. Add the sidecar to the targets."
     expected = other(
         "Prometheus scrapes no sidecar of n4.", text, "raftreportermissing", severity="info", peer="n4"
@@ -315,7 +243,9 @@ def test_a_problem_that_only_some_sidecars_report_is_a_disagreement(scenario, ru
     scenario.cluster(size=4).vote("peer_offline", "n3", n1={0: 0, 30: 1, 400: 0}, n2=0, n3=0, n4=0)
     labels = {"severity": "info", "check": "peer_offline", "peer": "n3"}
     summary = "Only some sidecars report the problem peer_offline."
-    expected = other(summary, "25% of the sidecars report it.", "raftreportersdisagree", **labels)
+    expected = other(
+        summary, "25% of the sidecars report it.", "raftreportersdisagree", address=False, **labels
+    )
     scenario.fires(325, "RaftReportersDisagree")
     scenario.fires(330, "RaftReportersDisagree", expected)
     scenario.fires(405, "RaftReportersDisagree")
@@ -407,7 +337,7 @@ def test_an_override_of_the_last_member_does_not_mute_a_lost_quorum(scenario, cl
     cluster.stop("n2", range(60, 600))
     cluster.set("n3", "raft_node_isolated", {0: 0, 65: 1})
     scenario.fires(60, "RaftQuorumLost")
-    scenario.fires(70, "RaftQuorumLost", alert(BY_NAME["quorum_lost"]))
+    scenario.fires(70, "RaftQuorumLost", alert(BY_NAME["quorum_lost"], via="n3"))
     run_in_any_order(scenario)
 
 
@@ -418,7 +348,7 @@ def test_an_override_of_another_member_does_not_shorten_the_wait_for_a_lost_quor
     cluster.set("n3", "raft_node_isolated", {0: 0, 65: 1})
     cluster.vote("node_isolated", "n3", n3={0: 0, 80: 1})
     scenario.fires(75, "RaftQuorumLost")
-    scenario.fires(80, "RaftQuorumLost", alert(BY_NAME["quorum_lost"]))
+    scenario.fires(80, "RaftQuorumLost", alert(BY_NAME["quorum_lost"], via="n3"))
     run(scenario)
 
 
@@ -441,7 +371,7 @@ def test_the_sidecar_of_a_removed_node_hides_no_lost_quorum(scenario, cluster, r
     cluster.set("n2", "raft_node_isolated", isolated)
     cluster.set("n3", "raft_node_isolated", {0: 0, 65: 1})
     cluster.vote("node_isolated", "n3", n3={0: 0, 75: 1})
-    scenario.fires(200, "RaftQuorumLost", alert(BY_NAME["quorum_lost"]))
+    scenario.fires(200, "RaftQuorumLost", alert(BY_NAME["quorum_lost"], via="n2"))
     run_in_any_order(scenario)
 
 
@@ -449,10 +379,7 @@ def test_the_sidecar_of_a_removed_node_does_not_hide_that_all_others_are_down(sc
     cluster.set("n3", "raft_node_in_configuration", 0)
     for node in ("n1", "n2"):
         cluster.stop(node, range(60, 600))
-    text = "The state of the cluster is unknown. Check the network of Prometheus."
-    expected = other(
-        "No sidecar of the cluster answers Prometheus.", text, "raftnoreporters", severity="critical"
-    )
+    expected = no_reporters(via="n3")
     scenario.fires(200, "RaftNoReporters", expected)
     run(scenario)
 
@@ -496,12 +423,7 @@ def test_no_alert_advises_to_start_a_member_after_a_recovery_without_it(scenario
 
 def test_an_alert_names_a_sidecar_that_does_not_know_its_node(scenario, cluster, run):
     cluster.vote("source_down", n2=ON)
-    expected = alert(BY_NAME["source_down"])
-    texts = expected["exp_annotations"]
-    texts["summary"] = "The sidecar of a node without id is not connected to one of its sources."
-    texts["description"] = (
-        "Cluster orders: Run raft-exporter doctor on the host of a node without id. Sidecar: n2:19641"
-    )
+    expected = alert(BY_NAME["source_down"], " Sidecar: n2:19641.")
     scenario.fires(60, "RaftSourceDown", expected)
     run(scenario)
 

@@ -6,30 +6,28 @@ from pathlib import Path
 import pytest
 from promql_parser import AggregateExpr, BinaryExpr, parse
 
+from raft_exporter.cli.site_rules import PLACE
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.views.metrics import METRICS
-from rules.__main__ import FILE, document
+from rules.__main__ import FILE, SOURCE, document, recording_rules
 from rules.__main__ import RULES as RULES_FILE
 from tests.rules.rulebook import ALERTS, GROUPS, RECORDS, RULES, every, matched, selectors
-from tests.rules.scenario import RUNBOOK
 
 DOCS = Path(__file__).parents[2] / "docs"
-LABELS = {metric.name: {"cluster", "job", "instance", *metric.labels} for metric in METRICS} | {
-    "up": {"cluster", "job", "instance"}
-}
-MAX_LINES = 220
+LABELS = {metric.name: {*metric.labels} for metric in METRICS} | {"up": {"name"}}
+MAX_LINES = 300
 
 every_rule = pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.name)
 every_alert = pytest.mark.parametrize("rule", ALERTS.values(), ids=lambda rule: rule.name)
 
 
-def test_the_alerts_of_the_health_checks_are_up_to_date():
+def test_the_generated_rules_are_up_to_date():
     assert FILE.read_text() == document()
+    assert RULES_FILE.read_text() == recording_rules()
 
 
 def test_the_rules_are_short():
-    """The other file is generated. Each health check adds nine lines to it."""
-    assert len(RULES_FILE.read_text().splitlines()) <= MAX_LINES
+    assert len(SOURCE.read_text().splitlines()) <= MAX_LINES
 
 
 def test_the_fastest_rules_read_only_problems_and_overrides_of_the_sidecars():
@@ -51,20 +49,32 @@ def test_one_vote_is_enough_for_the_checks_that_only_one_sidecar_can_make():
 
 @every_rule
 def test_rules_read_existing_series_and_labels(rule):
-    queries = re.findall(r'printf "([^"]+)"', rule.source.get("annotations", {}).get("description", ""))
+    texts = " ".join(rule.source.get("annotations", {}).values())
+    queries = [
+        re.sub(r"%(\[\d])?q", '""', re.sub(r"%(\[\d])?s", 'cluster=""', each))
+        for each in re.findall(r"printf `([^`]+)`", texts)
+    ]
     for expression in (rule.expression, *map(parse, queries)):
         for selector in selectors(expression):
-            labels = {matcher.name for matcher in selector.matchers.matchers}
+            labels = {each.name.removeprefix("exported_") for each in selector.matchers.matchers} - {
+                "cluster"
+            }
             assert selector.name in RECORDS or labels <= LABELS[selector.name or ""]
 
 
 @every_rule
-def test_rules_keep_the_cluster_label(rule):
+def test_rules_keep_the_labels_of_the_cluster(rule):
     for aggregation in every(AggregateExpr, rule.expression):
         assert aggregation.modifier is not None
-        assert "cluster" in aggregation.modifier.labels
+        assert aggregation.modifier.labels[:2] == ["cluster", "namespace"]
     for operation in every(BinaryExpr, rule.expression):
-        assert "cluster" in (matched(operation) or {"cluster"})
+        labels = matched(operation)
+        # One rule looks for the same sidecar under other labels.
+        assert (
+            labels is None
+            or labels >= {"cluster", "namespace"}
+            or labels == {"instance", "id", "exported_id"}
+        )
 
 
 def test_rules_read_the_clock_of_a_sidecar_only_for_the_end_of_an_override():
@@ -83,11 +93,11 @@ def test_each_alert_of_the_sidecars_that_have_only_zeros_is_recorded_once():
 @every_alert
 def test_alerts_have_texts_and_a_runbook_link(rule):
     annotations = rule.source["annotations"]
-    assert set(annotations) == {"summary", "description", "runbook_url"}
+    assert set(annotations) == {"summary", "description", "runbook_url", "dashboard_url"}
     assert re.fullmatch(r"Raft([A-Z][a-z]+)+", rule.name)
     assert annotations["summary"].endswith(".")
-    assert annotations["description"].startswith("{{ with $labels.cluster }}Cluster {{ . }}: {{ end }}")
-    assert annotations["runbook_url"] == f"{RUNBOOK}#{rule.name.lower()}"
+    assert all(PLACE in annotations[each] for each in ("summary", "description"))
+    assert f"/page/runbook.html#{rule.name.lower()}{{{{" in annotations["runbook_url"]
     assert rule.source["labels"]["severity"] in {"critical", "warning", "info"}
 
 

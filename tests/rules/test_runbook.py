@@ -113,7 +113,7 @@ def test_every_silence_has_a_cluster_an_end_and_a_reason():
         assert options == {"--duration", "--comment"}
         assert "cluster=orders" in words
         (names,) = (word.split("=", 1)[1] for word in words if word.startswith("alertname="))
-        assert set(names.strip('~"').split("|")) <= set(ALERTS)
+        assert set(names.strip('~"').split("|")) <= {*ALERTS, "Raft.+"}
 
 
 @pytest.mark.parametrize("query", queries())
@@ -124,6 +124,9 @@ def test_every_query_can_be_parsed(query):
 def test_every_metric_and_every_recorded_series_that_is_named_exists():
     scraped = {metric.name for metric in METRICS}
     scraped |= {f"{metric.name}_bucket" for metric in METRICS if metric.kind is Kind.HISTOGRAM}
-    named = set(re.findall(r"(?<![\w/])(?:\w+:)?raft_\w+(?::\w+)?", RUNBOOK)) - {"raft_multiplier"}
+    named = set(re.findall(r"(?<![\w/])(?:\w+:)?raft_\w+(?::\w+)?", RUNBOOK)) - {
+        "raft_multiplier",
+        "raft_cluster",
+    }
     assert {name for name in named if ":" in name} <= rulebook.RECORDS.keys()
     assert {name for name in named if ":" not in name} <= scraped

@@ -13,7 +13,7 @@ from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Report, 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config import Config, ReportsConfig, SidecarConfig, WebConfig
-from raft_exporter.views.discovery import TargetGroup, target_groups, with_own_address
+from raft_exporter.views.discovery import TargetGroup, own_url, target_groups, with_own_address
 from tests.web.fake_sidecar import FakeSidecar
 
 ROOT = Path(__file__).parents[2]
@@ -164,3 +164,17 @@ def test_the_sidecar_of_a_removed_node_lists_only_the_members_that_remain():
     known = table()
     known.take(Report("n2", (), has_leader=True, configuration=Configuration(SERVERS[2:])), 0.0)
     assert targets(known, URLS) == ["n2.example:443"]
+
+
+@pytest.mark.parametrize(
+    ("own", "reports", "served", "expected"),
+    [
+        ("n1", ReportsConfig(), ["https://0.0.0.0:9641"], "https://10.0.0.1:9641"),
+        ("n3", ReportsConfig(), ["http://[::]:19641"], "http://[fd00::3]:19641"),
+        ("n2", ReportsConfig(url="https://{host}"), ["http://127.0.0.1:8080"], "https://n2.example:443"),
+        ("n4", ReportsConfig(), ["http://0.0.0.0:19641"], ""),
+        ("n1", ReportsConfig(), [], ""),
+    ],
+)
+def test_the_own_url_is_the_configured_one_or_has_the_host_of_the_node(own, reports, served, expected):
+    assert own_url(target_groups(table(), URLS), own, Config(reports=reports), served) == expected

@@ -47,7 +47,7 @@ from raft_exporter.runtime.log_rate import LogRate
 from raft_exporter.runtime.logs import Output
 from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.exposition import Exposition
-from raft_exporter.views.metrics import HEALTH_CHECK, HEALTH_CHECK_ACTIVE, METRICS, Kind
+from raft_exporter.views.metrics import HEALTH_CHECK, HEALTH_CHECK_ACTIVE, HEALTH_CHECK_CAUSE, METRICS, Kind
 from reference.metrics import markdown
 
 DOCS = Path(__file__).parents[2] / "docs"
@@ -266,6 +266,32 @@ def test_an_active_check_is_1_unless_an_override_mutes_it() -> None:
     }
 
 
+def test_a_cause_has_the_details_and_is_no_new_series_for_each_number() -> None:
+    health, clock = SimpleNamespace(blind={}, free_disk=None), SimpleNamespace(now=NOW)
+    health.assessment = lambda *_: SimpleNamespace(quorum=None, writes=True)
+    exposition = Exposition(
+        watched(),
+        now=lambda: clock.now,
+        perf=time.perf_counter,
+        wall=lambda: WALL,
+        lag=lambda: 0.0,
+        store_errors=lambda: 0,
+        health=health,  # type: ignore[arg-type]
+    )
+
+    def causes(summary: str, later: float = 1.0) -> list[str]:
+        health.active = [Problem(PEER_OFFLINE, 0.0, 0.0, summary, "n3")]
+        clock.now += later
+        return [labels[2] for labels, _ in dict(exposition.collect())[HEALTH_CHECK_CAUSE]]
+
+    assert causes("n3 is offline.") == []
+    assert causes("n3 is offline. It lacks 5 entries.") == ["It lacks 5 entries."]
+    assert causes("n3 is offline. It lacks 80 entries.", later=599) == ["It lacks 5 entries."]
+    assert causes("n3 is offline. It lacks 90 entries.") == ["It lacks 90 entries."]
+    assert causes("n3 is offline: it is sealed.") == ["n3 is offline: it is sealed."]
+    assert causes("x" * 500) == ["x" * 197 + "..."]
+
+
 def test_peer_metrics() -> None:
     scrape = Scrape(watched())
     assert scrape.value("raft_peer_info", peer="n3", name="", address="c:1", suffrage="nonvoter") == 1
@@ -355,6 +381,7 @@ def test_unknown_values_are_nan() -> None:
 
 
 ONLY_WHEN_USED: Final = {
+    "raft_cluster_check_cause",
     "raft_peer_abandoned",
     "raft_peer_name",
     "raft_cluster_check_active",

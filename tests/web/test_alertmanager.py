@@ -11,6 +11,7 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import TestServer
 
+from raft_exporter.cluster.evidence import Server
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
 from raft_exporter.health.checks.check import Problem
 from raft_exporter.health.checks.members import PEER_OFFLINE
@@ -18,11 +19,13 @@ from raft_exporter.health.checks.node import DISK_FULL, DISK_FULL_SOON
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.web import alertmanager
-from raft_exporter.web.alertmanager import Alertmanager, alert, not_replaced
+from raft_exporter.web.alertmanager import Alertmanager, Origin, alert, not_replaced, pod_namespace
 from tests.serving import closed_port
 from tests.waiting import until
 
 OFFLINE = Problem(PEER_OFFLINE, 0.0, 0.0, "web-3 is offline: the Raft port refuses connections.", "n3")
+MEMBERS = {"n3": Server(id="n3", address="10.0.0.3:7000", name="web-3")}
+ORIGIN = Origin(cluster="orders", url="http://10.0.0.1:19641")
 LOST = Problem(QUORUM_LOST, 0.0, 0.0, "The cluster has lost its quorum.")
 ALERTS = [{"labels": {}}]
 
@@ -62,7 +65,7 @@ async def sending(alerts, *urls, token_file=None):
 
 
 def test_an_alert_has_the_labels_of_the_prometheus_rules():
-    assert alert(OFFLINE, "web-3", "orders", age=30.0, wall=1_800_000_000.0) == {
+    assert alert(OFFLINE, MEMBERS, ORIGIN, age=30.0, wall=1_800_000_000.0) == {
         "labels": {
             "alertname": "RaftPeerOffline",
             "check": "peer_offline",
@@ -72,19 +75,53 @@ def test_an_alert_has_the_labels_of_the_prometheus_rules():
             "severity": "warning",
         },
         "annotations": {
-            "summary": "web-3 is offline.",
+            "summary": "orders: web-3 is offline.",
             "description": "web-3 is offline: the Raft port refuses connections. "
             "Start or restart the node on web-3, and unseal it if it is sealed. If its host does not answer, "
-            "check the host first.",
-            "runbook_url": "https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#raftpeeroffline",
+            "check the host first. Address: 10.0.0.3:7000. Cluster: orders.",
+            "runbook_url": "http://10.0.0.1:19641/page/runbook.html#raftpeeroffline",
+            "dashboard_url": "http://10.0.0.1:19641/",
         },
         "startsAt": "2027-01-15T07:59:30.000+00:00",
         "endsAt": "2027-01-15T08:05:00.000+00:00",
     }
 
 
+def test_an_alert_has_the_labels_and_links_of_the_site():
+    config = AlertmanagerConfig(
+        cluster_label="raft_cluster",
+        labels=("team=a=b", "external_cluster=west"),
+        runbook_url="https://wiki.example/raft",
+        grafana_url="https://grafana.example",
+    )
+    found = alert(LOST, MEMBERS, Origin(config, "a&b", "shop"), age=0.0, wall=0.0)
+    added = {"raft_cluster": "a&b", "namespace": "shop", "team": "a=b", "external_cluster": "west"}
+    assert found["labels"] == alert(LOST, {}, Origin(), age=0.0, wall=0.0)["labels"] | added
+    texts = found["annotations"]
+    assert texts["summary"].startswith("west/shop/a&b: The cluster has lost")
+    assert texts["runbook_url"] == "https://wiki.example/raft#raftquorumlost"
+    assert (
+        texts["dashboard_url"]
+        == "https://grafana.example/d/raft-cluster?from=now-1h&var-cluster=a%26b&var-namespace=shop"
+    )
+
+
+@pytest.mark.parametrize(
+    ("labels", "expected"), [((), "shop"), (("namespace=b",), "b"), (("namespace=",), None)]
+)
+def test_the_configuration_replaces_the_namespace_of_the_pod(labels, expected, tmp_path):
+    assert pod_namespace(tmp_path / "namespace") == ""
+    (tmp_path / "namespace").write_text("shop\n")
+    origin = Origin(AlertmanagerConfig(labels=labels), namespace=pod_namespace(tmp_path / "namespace"))
+    assert origin.labels.get("namespace") == expected
+
+
+def test_an_alert_has_no_link_if_the_address_of_the_sidecar_is_unknown():
+    assert alert(LOST, {}, Origin(), age=0.0, wall=0.0)["annotations"].keys() == {"summary", "description"}
+
+
 def test_an_alert_of_the_cluster_names_no_member():
-    labels = alert(LOST, "", None, age=0.0, wall=0.0)["labels"]
+    labels = alert(LOST, MEMBERS, Origin(), age=0.0, wall=0.0)["labels"]
     assert labels == {"alertname": "RaftQuorumLost", "check": "quorum_lost", "severity": "critical"}
 
 
@@ -95,12 +132,12 @@ def test_a_problem_is_not_sent_if_another_one_of_the_same_member_replaces_it():
 
 
 def test_the_alert_of_an_abandoned_member_does_not_advise_to_start_it():
-    abandoned = alert(OFFLINE._replace(abandoned=True), "web-3", None, age=0.0, wall=0.0)
+    abandoned = alert(OFFLINE._replace(abandoned=True), MEMBERS, Origin(), age=0.0, wall=0.0)
     assert "empty data directory" in abandoned["annotations"]["description"]
 
 
 async def test_a_new_alert_is_sent_immediately_and_once_to_each_url(server):
-    first, second = (alert(each, each.peer, "orders", age=0.0, wall=0.0) for each in (OFFLINE, LOST))
+    first, second = (alert(each, MEMBERS, ORIGIN, age=0.0, wall=0.0) for each in (OFFLINE, LOST))
     alerts = [first]
     async with sending(lambda: alerts, server.url, server.url):
         assert [await server.alerts.get(), await server.alerts.get()] == [[first], [first]]

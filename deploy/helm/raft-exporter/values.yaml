@@ -1,6 +1,21 @@
 # The chart installs resources for the Prometheus operator and Grafana. README.md describes how to add the sidecar to the
 # chart of your service.
 
+# What differs between sites, for the rules and the dashboards (docs/alerts.md, "Options").
+site:
+  # The target label with the name of the Raft cluster. The PodMonitor sets it.
+  clusterLabel: cluster
+  # Target labels that are kept, and that all sidecars of a cluster share.
+  keepLabels: [namespace]
+  # Labels to add to each alert, such as {team: storage}.
+  alertLabels: {}
+  # Read only the series with these target labels, such as 'job="monitoring/raft-exporter"'.
+  selector: ""
+  # Address of your copy of the runbook. Default: the copy that a sidecar serves.
+  runbookUrl: ""
+  # Base URL of Grafana, for the link to the dashboard. Default: the status page of a sidecar.
+  grafanaUrl: ""
+
 podMonitor:
   enabled: true
   # Labels that the `podMonitorSelector` of your Prometheus selects, such as {release: prometheus}.

@@ -15,6 +15,6 @@ spec:
       interval: 5s
       scrapeTimeout: 4s
       relabelings:
-        # The name of the cluster. It must be unique across namespaces.
+        # The name of the cluster. It must be unique in its namespace.
         - sourceLabels: [__meta_kubernetes_pod_label_raft_cluster]
           targetLabel: cluster

@@ -1,3 +1,4 @@
+{{- $site := include "raft-exporter.site" . | fromJson }}
 {{- with .Values.dashboards }}
 {{- if .enabled }}
 {{- range $path, $_ := $.Files.Glob "files/dashboards/*.json" }}
@@ -18,7 +19,7 @@ metadata:
   {{- end }}
 data:
   {{ base $path }}: |
-    {{- $.Files.Get $path | trimSuffix "\n" | nindent 4 }}
+    {{- include "raft-exporter.adaptDashboard" (dict "text" ($.Files.Get $path) "site" $site) | trimSuffix "\n" | nindent 4 }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -1,3 +1,4 @@
+{{- $site := include "raft-exporter.site" . | fromJson }}
 {{- with .Values.podMonitor }}
 {{- if .enabled }}
 apiVersion: monitoring.coreos.com/v1
@@ -28,6 +29,6 @@ spec:
       scrapeTimeout: {{ .scrapeTimeout }}
       relabelings:
         - sourceLabels: [__meta_kubernetes_pod_label_{{ regexReplaceAll "[^a-zA-Z0-9_]" .clusterLabel "_" }}]
-          targetLabel: cluster
+          targetLabel: {{ $site.clusterLabel | quote }}
 {{- end }}
 {{- end }}

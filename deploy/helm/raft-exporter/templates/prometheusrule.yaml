@@ -1,3 +1,4 @@
+{{- $site := include "raft-exporter.site" . | fromJson }}
 {{- with .Values.prometheusRule }}
 {{- if .enabled }}
 apiVersion: monitoring.coreos.com/v1
@@ -14,7 +15,13 @@ spec:
   groups:
     {{- /* Read and written anew: no file is a template here, for the braces in them are Prometheus' own. */}}
     {{- range list "raft.rules.yml" "raft.alerts.yml" }}
-    {{- toYaml ($.Files.Get (printf "files/%s" .) | fromYaml).groups | nindent 4 }}
+    {{- $groups := ($.Files.Get (printf "files/%s" .) | fromYaml).groups }}
+    {{- range $groups }}
+    {{- range .rules }}
+    {{- include "raft-exporter.adaptRule" (dict "rule" . "site" $site) }}
+    {{- end }}
+    {{- end }}
+    {{- toYaml $groups | nindent 4 }}
     {{- end }}
 {{- end }}
 {{- end }}

@@ -1,0 +1,104 @@
+"""What differs between sites: the options that the commands ``rules`` and ``dashboards`` share."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from typing import Any, Final, TypeVar
+
+import click
+from msgspec import Struct
+
+from raft_exporter.config import alert_labels
+from raft_exporter.config.types import shown
+from raft_exporter.runtime.errors import ConfigError
+
+_F = TypeVar("_F", bound=Callable[..., Any])
+
+_MATCHER: Final = re.compile(
+    r'\s*([a-zA-Z_]\w*)\s*(=~|!~|!=|=)\s*"((?:[^"\\]|\\["\\])*)"\s*(?:,|$)', re.ASCII
+)
+
+
+class Site(Struct, frozen=True):
+    """The labels and addresses of one Prometheus. The shipped files have the defaults."""
+
+    cluster_label: str = "cluster"
+    keep_label: tuple[str, ...] = ("namespace",)
+    selector: str = ""
+    runbook_url: str = ""
+    grafana_url: str = ""
+    alert_label: tuple[str, ...] = ()
+
+    @property
+    def identity(self) -> tuple[str, ...]:
+        """The labels that identify a cluster."""
+        return tuple(dict.fromkeys((self.cluster_label, *self.keep_label)))
+
+
+def checked(read: Callable[[str], str]) -> Callable[[click.Context, click.Parameter, Any], Any]:
+    """Return the callback of an option that ``read`` checks. It ignores empty values."""
+
+    def callback(_: click.Context, option: click.Parameter, value: Any) -> Any:
+        try:
+            if option.multiple:
+                return tuple(read(each) for each in value if each)
+            return read(value) if value else option.default
+        except ConfigError as error:
+            raise click.BadParameter(str(error)) from error
+
+    return callback
+
+
+def parse_selector(text: str) -> str:
+    """Check label matchers, which can be in braces. Return them without braces."""
+    inner = text.strip().removeprefix("{").removesuffix("}").strip()
+    matchers = _MATCHER.findall(inner)
+    if not matchers or _MATCHER.sub("", inner) or not inner.isprintable():
+        raise ConfigError([f'expected label matchers such as job="raft", got {shown(text)}'])
+    for _, operator, value in matchers:
+        try:
+            re.compile(re.sub(r"\\(.)", r"\1", value) if "~" in operator else "")
+        except re.error as error:
+            raise ConfigError([f"expected a regular expression, got {shown(value)}: {error}"]) from error
+    return ", ".join(f'{name}{operator}"{value}"' for name, operator, value in matchers)
+
+
+def site_options(command: _F) -> _F:
+    """Add the options that rules and dashboards must agree on."""
+    options = (
+        click.option(
+            "--cluster-label",
+            default="cluster",
+            show_default=True,
+            metavar="NAME",
+            callback=checked(alert_labels.parse_target_label),
+            help="The target label with the name of the Raft cluster.",
+        ),
+        click.option(
+            "--keep-label",
+            multiple=True,
+            default=("namespace",),
+            metavar="NAME",
+            callback=checked(alert_labels.parse_target_label),
+            help="A target label that is kept, and that all sidecars of a cluster share. Repeatable. It "
+            'replaces the default, "namespace". An empty name keeps none.',
+        ),
+        click.option(
+            "--selector",
+            default="",
+            metavar="MATCHERS",
+            callback=checked(parse_selector),
+            help='Read only the series with these target labels, such as job="raft".',
+        ),
+        click.option(
+            "--runbook-url",
+            default="",
+            metavar="URL",
+            callback=checked(alert_labels.parse_link),
+            help="Address of your copy of the runbook. Default: the copy that a sidecar serves.",
+        ),
+    )
+    for option in reversed(options):
+        command = option(command)
+    return command

@@ -1,0 +1,101 @@
+"""The receivers for Slack and e-mail of the example configuration, in a real Alertmanager."""
+
+import email
+import email.policy
+import json
+import shutil
+import socketserver
+import threading
+from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler
+
+import pytest
+import requests
+import yaml
+
+from raft_exporter.demo.cluster import until
+from raft_exporter.demo.monitoring import Monitoring, Watch
+from raft_exporter.runtime.packaged_files import alertmanager_text
+
+PATIENCE = 120.0
+RUNBOOK = "http://10.0.0.1:19641/page/runbook.html#raftpeeroffline"
+DASHBOARD = "https://grafana.example/d/raft-cluster?var-cluster=vault"
+
+
+class Slack(BaseHTTPRequestHandler):
+    def do_POST(self):
+        (message,) = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["attachments"]
+        self.server.messages.append((message["title"], message["text"]))
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(b"ok")
+
+    def log_message(self, *_):
+        pass
+
+
+class Mail(socketserver.StreamRequestHandler):
+    def handle(self):
+        self.wfile.write(b"220 ready\r\n")
+        for line in self.rfile:
+            if line == b"DATA\r\n":
+                self.wfile.write(b"354 go on\r\n")
+                content = b"".join(iter(self.rfile.readline, b".\r\n"))
+                message = email.message_from_bytes(content, policy=email.policy.default)
+                self.server.messages.append((message["Subject"], message.get_body().get_content()))
+            self.wfile.write(b"221 bye\r\n" if line == b"QUIT\r\n" else b"250 ok\r\n")
+
+
+@contextmanager
+def serving(handler):
+    with socketserver.TCPServer(("127.0.0.1", 0), handler) as server:
+        server.messages = []
+        threading.Thread(target=server.serve_forever, args=(0.05,)).start()
+        try:
+            yield f"127.0.0.1:{server.server_address[1]}", server.messages
+        finally:
+            server.shutdown()
+
+
+def offline(name, **links):
+    return {
+        "labels": {"alertname": "RaftPeerOffline", "severity": "warning", "cluster": "vault", "name": name},
+        "annotations": {"summary": f"a/vault: {name} is offline.", "description": f"Start {name}.", **links},
+        "startsAt": "2020-01-01T00:00:00Z",
+    }
+
+
+@pytest.mark.parametrize(
+    ("receiver", "handler", "links"),
+    [
+        ("slack", Slack, [f"<{RUNBOOK}|Runbook>", f"<{DASHBOARD}|Dashboard>"]),
+        ("email", Mail, [f'<a href="{RUNBOOK}">', f'<a href="{DASHBOARD}">']),
+    ],
+    ids=["slack", "email"],
+)
+def test_a_message_has_the_texts_and_links_of_each_alert(receiver, handler, links, need, tmp_path):
+    need("alertmanager", lambda: shutil.which("prometheus-alertmanager") or shutil.which("alertmanager"))
+    with serving(handler) as (address, messages):
+        text = alertmanager_text().replace("127.0.0.1:9099", address).replace("127.0.0.1:25", address)
+        route = {"receiver": receiver, "group_wait": "0s", "group_interval": "1s"}
+        config = yaml.safe_load(text) | {"route": route, "global": {"smtp_require_tls": False}}
+        monitoring = Monitoring(tmp_path, Watch({}, alertmanager=json.dumps(config)))
+        monitoring.prometheus = None
+
+        def sent(alerts, title):
+            url = f"{monitoring.alertmanager_url}/api/v2/alerts"
+            requests.post(url, json=alerts, timeout=PATIENCE).raise_for_status()
+            return until(title, lambda: dict(messages).get(title), PATIENCE)
+
+        with monitoring:
+            until("Alertmanager answers", lambda: monitoring.alerts() is not None, PATIENCE)
+            first = offline("n2", runbook_url=RUNBOOK, dashboard_url=DASHBOARD)
+            body = sent([first], "[warning] a/vault: n2 is offline.")
+            assert [
+                each for each in ("a/vault: n2 is offline.", "Start n2.", *links) if each not in body
+            ] == []
+            ended = first | {"endsAt": "2020-01-01T00:01:00Z"}
+            assert "Resolved: a/vault: n2 is offline." in sent([ended], "[resolved] a/vault: n2 is offline.")
+            body = sent([offline("<!channel>")], "[warning] a/vault: !channel is offline.")
+            assert "Start &lt;!channel&gt;." in body
+            assert "Runbook" not in body
