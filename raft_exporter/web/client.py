@@ -24,6 +24,7 @@ from raft_exporter.health.restart import RestartAdvice
 from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.errors import ClientError, UnknownMemberError, system_reason
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.runtime.system_cas import system_cas
 from raft_exporter.views.api_responses import (
     ActiveOverrides,
     Checkup,
@@ -118,7 +119,7 @@ class SidecarClient:
         if url.startswith("unix:"):
             self._base = "http://localhost"
             self._session.mount(self._base, _SocketAdapter(url.removeprefix("unix:")))
-        self._session.verify = tls.ca_file or True
+        self._session.verify = tls.ca_file or system_cas() or True
         if tls.cert_file is not None:
             self._session.cert = (tls.cert_file, tls.key_file) if tls.key_file else tls.cert_file
         self._credentials, self._tls = credentials, tls

@@ -1,0 +1,35 @@
+"""Finds the CA certificates that this system trusts."""
+
+from __future__ import annotations
+
+import os
+import ssl
+from collections.abc import MutableMapping, Sequence
+from pathlib import Path
+from typing import Final
+
+_BUNDLES: Final = (
+    "/etc/ssl/certs/ca-certificates.crt",  # Debian, Ubuntu, Arch
+    "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  # RHEL, Fedora, Amazon Linux
+    "/etc/ssl/ca-bundle.pem",  # SUSE
+    "/etc/ssl/cert.pem",
+)
+_DIRECTORY: Final = "/etc/ssl/certs"
+
+
+def system_cas() -> str | None:
+    """Return the file of CAs that OpenSSL uses, or None. requests would use a list of its own."""
+    return ssl.get_default_verify_paths().cafile
+
+
+def trust_system_cas(
+    environment: MutableMapping[str, str] = os.environ, bundles: Sequence[str] = _BUNDLES
+) -> None:
+    """Point OpenSSL to the CAs of this system, unless its variables name others.
+
+    The OpenSSL of the release archive would look in the directory in which the archive was built. Call this
+    before the first TLS context is created: aiohttp creates one when it is imported.
+    """
+    bundle = next((each for each in bundles if Path(each).is_file()), bundles[0])
+    for name, default in (("SSL_CERT_FILE", bundle), ("SSL_CERT_DIR", _DIRECTORY)):
+        environment[name] = environment.get(name) or default
