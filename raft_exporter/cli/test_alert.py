@@ -2,170 +2,159 @@
 
 from __future__ import annotations
 
-import json
-import re
 import time
-from collections import Counter
 from collections.abc import Callable
-from typing import Any, Final
+from typing import Final
 
 import click
-import requests
 
+from raft_exporter.cli.alert_path import scraping
+from raft_exporter.cli.alert_path.alertmanagers import Alertmanagers
+from raft_exporter.cli.alert_path.prometheus import Prometheus
+from raft_exporter.cli.alert_path.server import written
 from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.output import show
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.health.checks.node import TEST_ALERT
-from raft_exporter.runtime.errors import ClientError, RaftExporterError
-from raft_exporter.web.client import SidecarClient, cause_of
+from raft_exporter.runtime.errors import RaftExporterError
+from raft_exporter.web.client import SidecarClient
 
-_TIMEOUT: Final = 5.0
 _INTERVAL: Final = 0.5
-_RULES: Final = "https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md#load-the-rules"
-_REQUESTS: Final = re.compile(
-    r'^alertmanager_notification_requests_(failed_)?total\{.*?integration="([^"]+)".*?\} (\S+)$', re.MULTILINE
-)
-
-
-class _Server:
-    """Prometheus or Alertmanager at the base URL ``url``."""
-
-    def __init__(self, url: str) -> None:
-        self._with_password = url.rstrip("/")
-        self.url = re.sub(r"[^/]*@", "", self._with_password)
-
-    def text(self, path: str, **query: str) -> str:
-        """Return the body of the answer to a GET request; ClientError if there is none."""
-        try:
-            answer = requests.get(f"{self._with_password}{path}", params=query, timeout=_TIMEOUT)
-        except requests.RequestException as error:
-            raise ClientError(f"{self.url}: {cause_of(error)}") from error
-        if answer.status_code != 200:
-            raise ClientError(f"{self.url}{path}: expected status 200, got {answer.status_code}")
-        return answer.text
-
-    def json(self, path: str, **query: str) -> Any:
-        """Return the JSON document at a path; ClientError if it is none."""
-        text = self.text(path, **query)
-        try:
-            return json.loads(text)
-        except ValueError as error:
-            raise ClientError(f"{self.url}{path}: expected JSON, got something else") from error
-
-
-class _Prometheus(_Server):
-    def finds(self, query: str) -> bool:
-        return bool(self.json("/api/v1/query", query=query)["data"]["result"])
-
-    def why_not_firing(self) -> str:
-        groups = self.json("/api/v1/rules")["data"]["groups"]
-        loaded = {rule["name"] for group in groups for rule in group["rules"]}
-        if {TEST_ALERT.alert, "cluster:raft_problem:active"} <= loaded:
-            return f"the rule does not fire. See {self.url}/rules"
-        return f"a rule file is missing in Prometheus. See {_RULES}"
-
-    def alertmanagers(self) -> list[str]:
-        active = self.json("/api/v1/alertmanagers")["data"]["activeAlertmanagers"]
-        return [each["url"].partition("/api/")[0] for each in active]
-
-
-class _Alertmanager(_Server):
-    def __init__(self, url: str) -> None:
-        super().__init__(url)
-        self._sent, self._failed = self._counters()
-
-    def alerts(self) -> list[dict[str, Any]]:
-        found: list[dict[str, Any]] = self.json("/api/v2/alerts", filter=f"alertname={TEST_ALERT.alert}")
-        return found
-
-    def is_suppressed(self) -> bool:
-        return any(alert["status"]["state"] == "suppressed" for alert in self.alerts())
-
-    def is_accepted(self) -> bool:
-        # The counters are those of all alerts. A request for another one must not hide a failure.
-        sent, failed = self._counters()
-        return bool(sent - self._sent) and not failed - self._failed and not self.is_suppressed()
-
-    def why_not_accepted(self) -> str:
-        if self.is_suppressed():
-            return f"a silence or another alert suppresses it. See {self.url}/#/alerts"
-        if failing := self._counters()[1] - self._failed:
-            return f"the receiver fails ({', '.join(failing)}). See the log of Alertmanager"
-        return "Alertmanager sends no notification. Check the routes and receivers in its configuration"
-
-    def _counters(self) -> tuple[Counter[str], Counter[str]]:
-        """Return how many requests were sent, and how many failed, by the kind of receiver."""
-        sent, failed = Counter[str](), Counter[str]()
-        for is_failed, integration, number in _REQUESTS.findall(self.text("/metrics")):
-            (failed if is_failed else sent)[integration] += int(float(number))
-        return sent, failed
+_RESEND_DELAY: Final = 60.0
+"""Seconds after which Prometheus repeats an alert, by default."""
 
 
 class _Journey:
-    """Prints when the alert arrives at each stage."""
+    """Waits for the stages of the alert, and prints when it arrives at each."""
 
     def __init__(self, patience: float) -> None:
         self._patience = patience
         self._began = time.monotonic()
 
-    def arrives(self, stage: str, has_it: Callable[[], object], why_not: Callable[[], str]) -> None:
-        """Wait until a stage has the alert."""
-        end = time.monotonic() + self._patience
-        while not has_it():
+    def within_patience(self, condition: Callable[[], bool], longer: float = 0.0) -> bool:
+        """Wait for a condition, and return whether it is met."""
+        end = time.monotonic() + self._patience + longer
+        while not condition():
             if time.monotonic() >= end:
-                raise RaftExporterError(f"stuck: {why_not()}")
+                return False
             time.sleep(_INTERVAL)
+        return True
+
+    def arrives(self, stage: str, has_it: Callable[[], bool], why_not: Callable[[], str]) -> None:
+        """Wait until a stage has the alert."""
+        if not self.within_patience(has_it):
+            raise _stuck(why_not())
+        self.reached(stage)
+
+    def reached(self, stage: str) -> None:
+        """Print a stage with the time since the start."""
         show(f"{time.monotonic() - self._began:5.1f} s  {stage}")
+
+
+def _stuck(reason: str) -> RaftExporterError:
+    return RaftExporterError(f"stuck: {reason}")
 
 
 @click.command(epilog="Example: raft-exporter test-alert --prometheus http://10.0.0.9:9090")
 @click.option("--prometheus", default="http://127.0.0.1:9090", show_default=True, help="URL of Prometheus.")
-@click.option("--alertmanager", help="URL of Alertmanager. Default: the one that Prometheus uses.")
+@click.option(
+    "--alertmanager",
+    multiple=True,
+    help="URL of Alertmanager. Repeat it for each one of a cluster. Default: those that Prometheus uses.",
+)
 @click.option(
     "--patience", type=Duration(), default="1m", show_default=True, help="How long to wait for each stage."
 )
 @with_client
-def test_alert(client: SidecarClient, *, prometheus: str, alertmanager: str | None, patience: float) -> None:
+def test_alert(
+    client: SidecarClient, *, prometheus: str, alertmanager: tuple[str, ...], patience: float
+) -> None:
     """Send a harmless test alert the whole way: sidecar, Prometheus, Alertmanager, receiver.
 
-    Prints when each stage has it, or where it is stuck. It has the severity "critical", so it goes to your
-    pager. It requires access to the sidecar's Unix socket, or RAFT_EXPORTER_TOKEN in the environment.
+    Prints when each stage has it, or where it is stuck. Then it checks that Prometheus scrapes all sidecars
+    of this cluster, with labels that no other cluster has. The alert has the severity "critical", so it goes
+    to your pager. It requires access to the sidecar's Unix socket, or RAFT_EXPORTER_TOKEN in the environment.
     """
-    monitoring, journey = _Prometheus(prometheus), _Journey(patience)
-    if monitoring.finds(f'ALERTS{{alertname="{TEST_ALERT.alert}"}}'):
+    monitoring, journey = Prometheus(prometheus), _Journey(patience)
+    is_early = monitoring.has_earlier_test()
+    urls = [each for each in alertmanager if each] or monitoring.alertmanagers()
+    managers = Alertmanagers(urls) if urls else None
+    if is_early or (managers is not None and managers.have_it()):
         raise RaftExporterError("the previous test alert has not ended yet: try again in two minutes")
-    found = [alertmanager] if alertmanager else monitoring.alertmanagers()
-    manager = _Alertmanager(found[0]) if found else None
+    for error in managers.errors if managers else ():
+        show(f"warning: the test continues without an Alertmanager: {error}", err=True)
     client.start_test_alert()
     try:
-        _follow(client, journey, monitoring, manager)
+        _follow_to_rule(client, journey, monitoring)
+        if managers is None:
+            raise _stuck("Prometheus has no Alertmanager. Add one to its section alerting")
+        _follow_to_alertmanager(journey, monitoring, managers)
+        _follow_to_receiver(journey, managers)
+        _check_targets(client, journey, monitoring)
     finally:
         client.end_test_alert()
     show(f"The test alert ends by itself. Check that its receiver has {TEST_ALERT.alert}.")
 
 
-def _follow(
-    client: SidecarClient, journey: _Journey, monitoring: _Prometheus, manager: _Alertmanager | None
-) -> None:
+def _follow_to_rule(client: SidecarClient, journey: _Journey, monitoring: Prometheus) -> None:
     def is_raised() -> bool:
         return any(each.check == TEST_ALERT.name for each in client.health().checks)
 
     journey.arrives("the sidecar raised it", is_raised, lambda: "the sidecar does not raise it")
+    if any(each.check == TEST_ALERT.name and each.muted for each in client.health().checks):
+        raise _stuck(
+            "an override or a maintenance mutes the alerts of this node. Run the test on another host"
+        )
     journey.arrives(
         "Prometheus scraped it",
-        lambda: monitoring.finds(f'raft_health_check{{check="{TEST_ALERT.name}"}} == 1'),
+        monitoring.has_scraped,
         lambda: f"Prometheus does not scrape this sidecar. See {monitoring.url}/targets",
     )
-    journey.arrives(
-        "the alert rule fires",
-        lambda: monitoring.finds(f'ALERTS{{alertname="{TEST_ALERT.alert}", alertstate="firing"}}'),
-        monitoring.why_not_firing,
-    )
-    if manager is None:
-        raise RaftExporterError("stuck: Prometheus has no Alertmanager. Add one to its section alerting")
-    journey.arrives(
-        f"Alertmanager has it ({manager.url})",
-        manager.alerts,
-        lambda: f"Alertmanager does not receive it. See {monitoring.url}/status and its log",
-    )
-    journey.arrives("the receiver accepted a notification", manager.is_accepted, manager.why_not_accepted)
+    journey.arrives("the alert rule fires", monitoring.fires, monitoring.why_not_firing)
+
+
+def _follow_to_alertmanager(journey: _Journey, monitoring: Prometheus, managers: Alertmanagers) -> None:
+    see = f"See {monitoring.url}/status and its log"
+    if not journey.within_patience(managers.have_it):
+        raise _stuck(f"Alertmanager does not receive it. {see}")
+    # The alert of a sidecar replaces that of Prometheus, until Prometheus repeats it.
+    if not journey.within_patience(managers.have_it_from_prometheus, longer=_RESEND_DELAY):
+        raise _stuck(f"Alertmanager receives it from the sidecar, but not from Prometheus. {see}")
+    journey.reached(f"Alertmanager has it ({managers.urls})")
+
+
+def _follow_to_receiver(journey: _Journey, managers: Alertmanagers) -> None:
+    if mistake := managers.dead_end():
+        raise _stuck(mistake)
+    journey.reached(f"its receivers: {managers.receivers()}")
+    if rivals := managers.rivals():
+        # The first request can be that of another alert, and that of the test can fail later.
+        journey.reached("other alerts use the same integration, so the test waits for a failure")
+        journey.within_patience(lambda: bool(managers.failing()))
+    else:
+        journey.within_patience(lambda: managers.why_not_accepted() is None)
+    if reason := managers.why_not_accepted():
+        raise _stuck(reason)
+    if rivals := rivals or managers.rivals():
+        journey.reached(
+            "a notification was accepted, and none failed. Can't tell whether it was this one: "
+            f"Alertmanager counts it together with other alerts, such as {rivals[0]}"
+        )
+    else:
+        journey.reached("the receiver accepted a notification")
+
+
+def _check_targets(client: SidecarClient, journey: _Journey, monitoring: Prometheus) -> None:
+    def is_settled() -> bool:
+        return not any(each.can_end for each in scraping.findings(client.cluster(), monitoring.targets()))
+
+    journey.within_patience(is_settled)
+    view, targets = client.cluster(), monitoring.targets()
+    findings = scraping.findings(view, targets)
+    for each in findings:
+        show(f"{'mistake' if each.is_mistake else 'warning'}: {each.text}", err=True)
+    if any(each.is_mistake for each in findings):
+        raise RaftExporterError("the test alert was sent, but these mistakes can hide real alerts")
+    if not findings:
+        labels = " and ".join(map(written, scraping.own_clusters(view, targets)))
+        journey.reached(f"Prometheus scrapes the sidecars of all members, and no others, as {labels}")

@@ -2,6 +2,7 @@
 
 import base64
 import os
+import re
 
 import pytest
 import requests
@@ -101,6 +102,16 @@ def test_https_with_a_ca_and_a_client_certificate(tmp_path, monkeypatch):
         assert "TLS: " in failure(*doctor, "--ca-file", "ca", "--cert-file", "key")
         assert "--key-file requires --cert-file" in run(*doctor, "--key-file", "key").output
         assert run(*doctor, "--ca-file", "none").exit_code == 2
+
+
+@pytest.mark.parametrize("command", [("status", "--url"), ("test-alert", "--prometheus")])
+def test_commands_trust_the_cas_of_the_system(command, requests_mock, tmp_path, monkeypatch):
+    CA.cert_pem.write_to_path(tmp_path / "ca")
+    for name in ("REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"):
+        monkeypatch.delenv(name, raising=False)
+    requests_mock.get(re.compile("https://server/"), status_code=500)
+    failure(*command, "https://server", SSL_CERT_FILE=str(tmp_path / "ca"))
+    assert requests_mock.last_request.verify == str(tmp_path / "ca")
 
 
 def test_commands_use_the_unix_socket_by_default(tmp_path, monkeypatch):

@@ -1,0 +1,1 @@
+"""What ``test-alert`` reads from Prometheus and Alertmanager, and what it concludes."""

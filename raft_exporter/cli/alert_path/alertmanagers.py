@@ -1,0 +1,229 @@
+"""The test alert in Alertmanager: its receivers, and the notifications for it.
+
+Alertmanager does not report which alerts it has sent. It only counts the requests of each integration, such
+as ``webhook``, for all alerts together. In a cluster, any one of the peers sends.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from typing import Any, Final, NamedTuple
+
+import msgspec
+import yaml
+from msgspec import Struct, field
+
+from raft_exporter.cli.alert_path.server import Server, written
+from raft_exporter.health.checks.node import TEST_ALERT
+from raft_exporter.runtime.errors import ClientError
+
+_REQUESTS: Final = re.compile(
+    r'^alertmanager_notification_requests_(failed_)?total\{.*?integration="([^"]+)".*?\} ([\d.e+]+)$',
+    re.MULTILINE,
+)
+_STARTED: Final = re.compile(r"^process_start_time_seconds (\S+)", re.MULTILINE)
+
+
+class _Named(Struct):
+    name: str
+
+
+class _State(Struct):
+    state: str
+
+
+class _Alert(Struct):
+    labels: dict[str, str]
+    receivers: list[_Named]
+    status: _State
+    generator: str = field(default="", name="generatorURL")
+    """Prometheus sets it. A sidecar that notifies Alertmanager itself does not."""
+
+
+class _Cluster(Struct):
+    name: str = ""
+    peers: list[_Named] | None = None
+
+
+class _Text(Struct):
+    original: str
+
+
+class _Status(Struct):
+    config: _Text
+    cluster: _Cluster = field(default_factory=_Cluster)
+
+
+class _Config(Struct):
+    receivers: list[dict[str, Any]]
+
+
+class _Counters(NamedTuple):
+    """The requests by integration, and the start time of the process that counted them."""
+
+    sent: Counter[str]
+    failed: Counter[str]
+    started: list[str]
+
+
+class _Peer(Server):
+    """One Alertmanager. It counts requests from its creation on."""
+
+    def __init__(self, url: str) -> None:
+        super().__init__(url)
+        status = self.json("/api/v2/status", _Status)
+        self.cluster = status.cluster
+        self._receivers = self._integrations(status.config.original)
+        self._first = self._counters()
+
+    def alerts(self, **query: str) -> list[_Alert]:
+        return self.json("/api/v2/alerts", list[_Alert], **query)
+
+    def receivers(self, alert: _Alert) -> dict[str, Counter[str]]:
+        """Return the integrations of each receiver of an alert."""
+        if unknown := [each.name for each in alert.receivers if each.name not in self._receivers]:
+            raise ClientError(f"{self.url}: the receiver {unknown[0]} is new in its configuration: try again")
+        return {each.name: self._receivers[each.name] for each in alert.receivers}
+
+    def requests(self) -> _Counters:
+        now = self._counters()
+        if now.started != self._first.started:
+            raise ClientError(f"{self.url}: another process answers: try again, without a load balancer")
+        return now._replace(sent=now.sent - self._first.sent, failed=now.failed - self._first.failed)
+
+    def _counters(self) -> _Counters:
+        text = self.text("/metrics")
+        counters = _Counters(Counter(), Counter(), _STARTED.findall(text))
+        for is_failed, integration, number in _REQUESTS.findall(text):
+            (counters.failed if is_failed else counters.sent)[integration] += int(float(number))
+        return counters
+
+    def _integrations(self, text: str) -> dict[str, Counter[str]]:
+        try:  # BaseLoader creates only texts, lists and dictionaries
+            document = yaml.load(text, yaml.BaseLoader)  # noqa: S506 # nosec B506
+            config = msgspec.convert(document, _Config)
+        except (yaml.YAMLError, msgspec.ValidationError) as error:
+            raise ClientError(f"{self.url}/api/v2/status: expected a configuration with receivers") from error
+        return {
+            str(receiver.get("name")): Counter(
+                key.removesuffix("_configs")
+                for key, entries in receiver.items()
+                if key.endswith("_configs")
+                for _ in entries
+            )
+            for receiver in config.receivers
+        }
+
+
+class Alertmanagers:
+    """The Alertmanagers at ``urls`` that answer. ``errors`` are those of the others.
+
+    Create it before the test alert is raised. ClientError if none answers.
+    """
+
+    def __init__(self, urls: Sequence[str]) -> None:
+        self.errors: list[str] = []
+        peers: dict[str, _Peer] = {}
+        for url in urls:
+            try:
+                peer = _Peer(url)
+            except ClientError as error:
+                self.errors.append(str(error))
+            else:
+                peers.setdefault(peer.cluster.name or peer.url, peer)
+        if not peers:
+            raise ClientError(f"{self.errors[0]}. --alertmanager sets another URL of Alertmanager")
+        self._peers = list(peers.values())
+        self._unseen = {each.name for peer in self._peers for each in peer.cluster.peers or ()} - peers.keys()
+
+    @property
+    def urls(self) -> str:
+        """The URLs, without passwords."""
+        return ", ".join(each.url for each in self._peers)
+
+    def have_it(self) -> bool:
+        """Return whether one of them has a test alert."""
+        return bool(self._copies())
+
+    def have_it_from_prometheus(self) -> bool:
+        """Return whether Prometheus was the last sender of the test alert to one of them."""
+        return any(alert.generator for _, alert in self._copies())
+
+    def receivers(self) -> str:
+        """Return the receivers of the test alert, each with its integrations."""
+        return _listed(self._receivers())
+
+    def dead_end(self) -> str | None:
+        """Return the mistake if the test alert has only receivers without an integration."""
+        for peer, alert in self._copies():
+            receivers = peer.receivers(alert)
+            if not any(receivers.values()):
+                return (
+                    f"{peer.url} routes it only to {_listed(receivers)}. "
+                    f"Add a route for the labels {written(alert.labels)}"
+                )
+        return None
+
+    def failing(self) -> list[str]:
+        """Return the integrations of its receivers that have had a failed request."""
+        failed = _sum(each.requests().failed for each in self._peers)
+        return sorted(failed.keys() & _sum(self._receivers().values()).keys())
+
+    def why_not_accepted(self) -> str | None:
+        """Return None if each integration of its receivers has sent a request, and none has failed."""
+        for peer, alert in self._copies():
+            if alert.status.state == "suppressed":
+                return f"a silence or another alert suppresses it. See {peer.url}/#/alerts"
+        wanted = _sum(self._receivers().values())
+        if not wanted:
+            return "Alertmanager has lost the alert. See its log"
+        # In this order, a request that fails in between is not taken for a success.
+        missing = ", ".join(sorted(wanted - _sum(each.requests().sent for each in self._peers)))
+        if failing := self.failing():
+            whose = ", or that of another alert" if self.rivals() else ""
+            return f"the receiver fails ({', '.join(failing)}){whose}. See the log of Alertmanager"
+        if not missing:
+            return None
+        if self._unseen or self.errors:
+            return (
+                f"can't tell whether a notification was sent ({missing}): another Alertmanager may send it. "
+                "Repeat --alertmanager with the URL of each one"
+            )
+        return (
+            f"Alertmanager sends no notification ({missing}). Check its route: the time intervals, "
+            "a group_wait above --patience, or a group_interval that has not passed since the last test"
+        )
+
+    def rivals(self) -> list[str]:
+        """Return the names of the other alerts whose notifications are counted with those of the test."""
+        wanted = _sum(self._receivers().values()).keys()
+        names = {
+            alert.labels.get("alertname", "")
+            for peer in self._peers
+            for alert in peer.alerts(silenced="false", inhibited="false")
+            if wanted & _sum(peer.receivers(alert).values()).keys()
+        }
+        return sorted(names - {TEST_ALERT.alert})
+
+    def _copies(self) -> list[tuple[_Peer, _Alert]]:
+        """Return the test alert of each peer. Prometheus and a sidecar can send it with other labels."""
+        wanted = f"alertname={TEST_ALERT.alert}"
+        return [(peer, alert) for peer in self._peers for alert in peer.alerts(filter=wanted)]
+
+    def _receivers(self) -> dict[str, Counter[str]]:
+        return {
+            name: kinds for peer, alert in self._copies() for name, kinds in peer.receivers(alert).items()
+        }
+
+
+def _sum(counters: Iterable[Counter[str]]) -> Counter[str]:
+    return sum(counters, Counter())
+
+
+def _listed(receivers: dict[str, Counter[str]]) -> str:
+    return ", ".join(
+        f"{name} ({', '.join(sorted(kinds)) or 'sends no notifications'})"
+        for name, kinds in receivers.items()
+    )

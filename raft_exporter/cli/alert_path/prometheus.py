@@ -1,0 +1,107 @@
+"""The test alert and the sidecars in Prometheus."""
+
+from __future__ import annotations
+
+import re
+from typing import Final, Generic, TypeVar
+
+from msgspec import Struct
+
+from raft_exporter.cli.alert_path.scraping import Target
+from raft_exporter.cli.alert_path.server import Server
+from raft_exporter.health.checks.node import TEST_ALERT
+
+_T = TypeVar("_T")
+_ALERTS: Final = f'ALERTS{{alertname="{TEST_ALERT.alert}"}}'
+# A label of the target moves the sidecar's label of the same name to exported_NAME.
+_RAISED: Final = " or ".join(
+    f'raft_health_check{{{label}="{TEST_ALERT.name}"}} == 1' for label in ("check", "exported_check")
+)
+_CLUSTERS: Final = (
+    "cluster:raft_voting_sidecar:count or sum without (check, peer) (cluster:raft_health_check:active)"
+)
+"""Its series have only the labels by which the rules distinguish clusters."""
+
+
+class _Answer(Struct, Generic[_T]):
+    data: _T
+
+
+class _Series(Struct):
+    metric: dict[str, str]
+
+
+class _Vector(Struct):
+    result: list[_Series]
+
+
+class _Rule(Struct):
+    name: str
+
+
+class _Group(Struct):
+    rules: list[_Rule]
+
+
+class _Groups(Struct):
+    groups: list[_Group]
+
+
+class _Alertmanager(Struct):
+    url: str
+
+
+class _Alertmanagers(Struct, rename="camel"):
+    active_alertmanagers: list[_Alertmanager]
+
+
+class Prometheus(Server):
+    """The Prometheus that evaluates the rules."""
+
+    def has_earlier_test(self) -> bool:
+        """Return whether anything remains of a test alert, of any cluster."""
+        return bool(self._series(_ALERTS)) or self.has_scraped()
+
+    def has_scraped(self) -> bool:
+        """Return whether a sidecar has raised the test alert."""
+        return bool(self._series(_RAISED))
+
+    def fires(self) -> bool:
+        """Return whether the test alert fires."""
+        return any(each.get("alertstate") == "firing" for each in self._series(_ALERTS))
+
+    def why_not_firing(self) -> str:
+        """Return the reason and the next step."""
+        groups = self.json("/api/v1/rules", _Answer[_Groups]).data.groups
+        loaded = {rule.name for group in groups for rule in group.rules}
+        if {TEST_ALERT.alert, "cluster:raft_problem:active"} <= loaded:
+            return f"the rule does not fire. See {self.url}/rules"
+        return "a rule file is missing in Prometheus. Load all rules that 'raft-exporter rules' writes"
+
+    def alertmanagers(self) -> list[str]:
+        """Return the base URLs of the Alertmanagers that it sends alerts to."""
+        active = self.json("/api/v1/alertmanagers", _Answer[_Alertmanagers]).data.active_alertmanagers
+        return [re.sub(r"/api/v\d+/alerts$", "", each.url) for each in active]
+
+    def targets(self) -> list[Target]:
+        """Return the sidecars that answered their last scrape."""
+        names = {name for each in self._series(_CLUSTERS) for name in each} - {"__name__"}
+
+        def place(labels: dict[str, str]) -> tuple[str, str, dict[str, str]]:
+            cluster = {name: labels[name] for name in names & labels.keys()}
+            return labels.get("job", ""), labels.get("instance", ""), cluster
+
+        raised = [place(each) for each in self._series(_RAISED)]
+        outside = [place(each) for each in self._series("raft_node_in_configuration == 0")]
+        return [
+            Target(
+                *place(each),
+                node=each.get("exported_id", each.get("id", "")),
+                raised=place(each) in raised,
+                is_outside=place(each) in outside,
+            )
+            for each in self._series("raft_node_info")
+        ]
+
+    def _series(self, query: str) -> list[dict[str, str]]:
+        return [each.metric for each in self.json("/api/v1/query", _Answer[_Vector], query=query).data.result]

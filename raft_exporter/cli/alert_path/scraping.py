@@ -1,0 +1,118 @@
+"""Compares the members of a cluster with the sidecars that the rules count as this cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from raft_exporter.cli.alert_path.server import written
+from raft_exporter.views.cluster_view import ClusterView, MemberView
+
+
+class Target(NamedTuple):
+    """A sidecar in Prometheus.
+
+    ``cluster`` has the labels by which the rules distinguish clusters. ``node`` is the id of its node, or
+    empty. ``raised``: it has the test alert. Only this identifies a sidecar: clusters can have the same ids.
+    """
+
+    job: str
+    instance: str
+    cluster: dict[str, str]
+    node: str
+    raised: bool
+    is_outside: bool
+    """Its node knows that it is no member of any cluster, so the rules give it no vote."""
+
+
+class Finding(NamedTuple):
+    """A mistake in the set-up, or else a reason why the set-up is not known to be right."""
+
+    text: str
+    is_mistake: bool = False
+    can_end: bool = False
+    """It is also found while a target waits for its next scrape."""
+
+
+def own_clusters(view: ClusterView, targets: Sequence[Target]) -> list[dict[str, str]]:
+    """Return the labels of the sidecar's cluster. There are several if it is scraped more than once."""
+    own = (each.cluster for each in targets if each.raised and each.node == (view.node.id or ""))
+    return list({written(each): each for each in own}.values())
+
+
+def findings(view: ClusterView, targets: Sequence[Target]) -> list[Finding]:
+    """Return nothing if the labels of the cluster select one sidecar of each member, and no others."""
+    members = {each.id: each for each in view.members if not each.removed}
+    clusters = own_clusters(view, targets)
+    if not clusters:
+        return [Finding("can't check the targets: Prometheus has no raft_node_info of this sidecar")]
+    if view.node.removed or view.node.id not in members:
+        return [Finding("can't check the targets: this sidecar does not know the members. Run its doctor")]
+    found: list[Finding] = []
+    for cluster in clusters:
+        found += _strangers(view, [each for each in targets if each.cluster == cluster])
+        for member in members.values():
+            found += _of_member(view, member, cluster, targets)
+    return found
+
+
+def _strangers(view: ClusterView, targets: Sequence[Target]) -> Iterator[Finding]:
+    """Name the targets of a cluster whose node is not one of its members."""
+    targets = [each for each in targets if not each.is_outside]
+    if nameless := [each for each in targets if not each.node]:
+        yield Finding(f"can't tell the cluster of {_listed(nameless)}: the node has no id. Run doctor there")
+    known = {id_ for each in view.members for id_ in (each.id, each.address, each.raft_id)}
+    if others := [each for each in targets if each.node and each.node not in known]:
+        yield Finding(
+            f"the labels {written(targets[0].cluster)} are also on sidecars of nodes that are no members: "
+            f"{_listed(others)}. Give each cluster its own label, or remove the targets of former members",
+            is_mistake=True,
+        )
+
+
+def _of_member(
+    view: ClusterView, member: MemberView, cluster: dict[str, str], targets: Sequence[Target]
+) -> Iterator[Finding]:
+    ids = {member.id, member.address, member.raft_id} - {""}
+    found = [each for each in targets if each.node in ids]
+    here = [each for each in found if each.cluster == cluster]
+    # Another cluster with the same ids also has a node with the id of this one.
+    twins = [each.cluster for each in targets if each.node == view.node.id]
+    elsewhere = [each for each in found if each.cluster not in twins]
+    # Several jobs can scrape one sidecar. If it is this one, they all get the test alert.
+    is_one = len({each.instance for each in here}) == 1 and len({each.job for each in here}) == len(here)
+    is_late = member.id == view.node.id and not all(each.raised for each in here)
+    if len(here) > 1 and (not is_one or is_late):
+        yield Finding(
+            f"{len(here)} sidecars with the labels {written(cluster)} have the node {member.name}: "
+            f"{_listed(here)}. Give each cluster its own label, and scrape each sidecar once",
+            is_mistake=True,
+            can_end=is_one,
+        )
+    elif len(here) > 1:
+        jobs = ", ".join(sorted(each.job for each in here))
+        yield Finding(f"the sidecar of {member.name} has a vote for each of the jobs {jobs}. Scrape it once")
+    elif here:
+        return
+    elif elsewhere:
+        yield Finding(
+            f"the sidecar of {member.name} has the labels {written(elsewhere[0].cluster)}, and this one has "
+            f"{written(cluster)}. Give all sidecars of a cluster the same labels",
+            is_mistake=True,
+        )
+    elif any(each.id == member.id and each.credible for each in view.reporters):
+        yield Finding(
+            f"the sidecar of {member.name} runs, but Prometheus does not scrape it with the labels "
+            f"{written(cluster)}. Check its target, and the firewall or network policy",
+            is_mistake=True,
+            can_end=True,
+        )
+    else:
+        yield Finding(f"Prometheus has no sidecar of {member.name}. Check that it runs, and is a target")
+
+
+def _listed(targets: Sequence[Target]) -> str:
+    """Return the addresses of the first few targets."""
+    addresses = sorted({each.instance for each in targets})
+    more = f" and {len(addresses) - 5} more" if len(addresses) > 5 else ""
+    return ", ".join(addresses[:5]) + more

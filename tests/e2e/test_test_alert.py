@@ -1,0 +1,139 @@
+"""The command ``test-alert`` with real sidecars, Prometheus and Alertmanagers."""
+
+import shutil
+
+import pytest
+import requests
+import yaml
+
+from raft_exporter.demo.cluster import TOKEN, Cluster, Process, free_ports, until
+from raft_exporter.demo.monitoring import Watch, prometheus_config
+from raft_exporter.demo.receiver import Receiver
+from tests.cli.commands import run
+from tests.e2e.accelerated_sidecar import SPEED
+from tests.e2e.acceleration import accelerated_rules
+from tests.e2e.runner import TIMEOUT
+from tests.harness.home import QUICK
+from tests.integration.scrape import until_healthy
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(scope="module")
+def clusters(alerting_parts, tmp_path_factory):
+    """Two clusters. Both have a node n1."""
+    with (
+        Cluster(tmp_path_factory.mktemp("own"), 3, QUICK) as own,
+        Cluster(tmp_path_factory.mktemp("other"), 1, QUICK) as other,
+    ):
+        until_healthy(own)
+        until("n1 has its id", other.sidecars["n1"].states, TIMEOUT)
+        yield own, other
+
+
+@pytest.fixture
+def receiver():
+    with Receiver() as receiver:
+        yield receiver
+
+
+def answer(url, **query):
+    try:
+        return requests.get(url, params=query, timeout=5).json()
+    except requests.RequestException:
+        return None
+
+
+def alertmanagers(home, receiver, to, count=1):
+    """Start a cluster that routes the test alert ``to`` a receiver. The last address is the sender."""
+    fast = {"group_wait": "0s", "group_interval": "1s", "group_by": ["alertname"]}
+    watchdog = {"matchers": ["alertname = Watchdog"], "receiver": "pager", "repeat_interval": "1s"}
+    config = {
+        "route": {"receiver": to, **fast, "routes": [watchdog]},
+        "receivers": [{"name": "null"}, {"name": "pager", "webhook_configs": [{"url": receiver.url}]}],
+    }
+    (home.path / "alertmanager.yml").write_text(yaml.safe_dump(config))
+    program = shutil.which("prometheus-alertmanager") or shutil.which("alertmanager")
+    addresses = [f"127.0.0.1:{port}" for port in free_ports(2 * count)]
+    web, gossip = addresses[:count], addresses[count:]
+    for number in range(count):
+        command = [
+            *(program, f"--config.file={home.path}/alertmanager.yml", f"--storage.path={home.path}/{number}"),
+            *(f"--web.listen-address={web[number]}", f"--cluster.listen-address={gossip[number]}"),
+            *(f"--cluster.peer={each}" for each in gossip),
+            *("--cluster.gossip-interval=50ms", "--cluster.reconnect-interval=1s"),
+        ]
+        home.run(Process("alertmanager", command, home.path / f"alertmanager-{number}.log"))
+
+    def name(address):
+        cluster = (answer(f"http://{address}/api/v2/status") or {}).get("cluster", {})
+        return cluster.get("status") == "ready" and len(cluster["peers"]) == count and cluster["name"]
+
+    names = {each: until("the peers have joined", lambda each=each: name(each), TIMEOUT) for each in web}
+    return sorted(web, key=names.get, reverse=True)
+
+
+def prometheus(home, targets, managers):
+    """Start Prometheus with these labels for each list of targets. Return its URL when it has them all."""
+    config = yaml.safe_load(prometheus_config(Watch({}, accelerated_rules(home.path, SPEED)), None))
+    config["scrape_configs"][0]["static_configs"] = [
+        {"targets": each, "labels": its} for each, its in targets
+    ]
+    config["alerting"] = {"alertmanagers": [{"static_configs": [{"targets": managers}]}]}
+    (home.path / "prometheus.yml").write_text(yaml.safe_dump(config))
+    address = f"127.0.0.1:{free_ports(1)[0]}"
+    command = ["prometheus", f"--config.file={home.path}/prometheus.yml", f"--web.listen-address={address}"]
+    home.run(Process("prometheus", [*command, f"--storage.tsdb.path={home.path}/tsdb"], home.path / "p.log"))
+
+    def is_ready():
+        seen = answer(f"http://{address}/api/v1/query", query="last_over_time(raft_node_info[1m])")
+        found = answer(f"http://{address}/api/v1/alertmanagers")
+        has_targets = seen and len(seen["data"]["result"]) == sum(len(each) for each, _ in targets)
+        return has_targets and found and found["data"]["activeAlertmanagers"]
+
+    until("Prometheus has its targets", is_ready, TIMEOUT)
+    return f"http://{address}"
+
+
+def send(cluster, url):
+    flags = ("--url", cluster.sidecars["n1"].url, "--prometheus", url, "--patience", f"{TIMEOUT:g}s")
+    until("no test alert", lambda: not cluster.sidecars["n1"].client.health().checks, TIMEOUT)
+    return run("test-alert", *flags, RAFT_EXPORTER_TOKEN=TOKEN)
+
+
+def received(receiver):
+    return {alert.name for each in receiver.notifications for alert in each.alerts}
+
+
+def test_the_second_alertmanager_sends_and_the_targets_are_right(clusters, home, receiver):
+    own, other = clusters
+    targets = [(own.targets, {"cluster": "orders", "id": "x"}), (other.targets, {"cluster": "users"})]
+    result = send(own, prometheus(home, targets, alertmanagers(home, receiver, "pager", count=2)))
+    assert (result.exit_code, result.stderr) == (0, "")
+    assert "its receivers: pager (webhook)" in result.stdout
+    assert 'all members, and no others, as {cluster="orders"}' in result.stdout
+    assert received(receiver) == {"RaftTestAlert"}
+
+
+def test_the_notifications_of_a_watchdog_do_not_hide_a_route_to_nowhere(clusters, home, receiver):
+    own, _ = clusters
+    managers = alertmanagers(home, receiver, "null")
+    watchdog = [{"labels": {"alertname": "Watchdog"}}]
+    requests.post(f"http://{managers[0]}/api/v2/alerts", json=watchdog, timeout=30).raise_for_status()
+    until("the watchdog is sent", lambda: received(receiver), TIMEOUT)
+    result = send(own, prometheus(home, [(own.targets, {"cluster": "orders"})], managers))
+    assert result.exit_code == 1
+    assert "routes it only to null (sends no notifications). Add a route for the labels" in result.stderr
+    assert received(receiver) == {"Watchdog"}
+
+
+def test_a_shared_label_and_a_different_label_are_named(clusters, home, receiver):
+    own, other = clusters
+    targets = [
+        (own.targets[:2] + other.targets, {"cluster": "orders"}),
+        (own.targets[2:], {"cluster": "typo"}),
+    ]
+    result = send(own, prometheus(home, targets, alertmanagers(home, receiver, "pager")))
+    assert result.exit_code == 1
+    assert '2 sidecars with the labels {cluster="orders"} have the node n1' in result.stderr
+    assert 'the sidecar of n3 has the labels {cluster="typo"}' in result.stderr
