@@ -33,6 +33,12 @@ _PREFIX: Final = "RAFT_EXPORTER_"
 _CREDENTIALS: Final = {TOKEN, "RAFT_EXPORTER_USER", "RAFT_EXPORTER_PASSWORD"}
 _SERVICE_LINK: Final = re.compile(r"\w+_(SERVICE_HOST|SERVICE_PORT\w*|PORT|PORT_[0-9]+_\w+)")
 """Variables that Kubernetes sets in all pods for a Service whose name begins with 'raft-exporter'."""
+_NOT_READ: Final = {
+    **{f"{tool}_CAPATH": f"set {tool}_CACERT to a file" for tool in ("CONSUL", "NOMAD", "VAULT", "BAO")},
+    **{f"{tool}_HTTP_AUTH": "use a URL that needs no password" for tool in ("CONSUL", "NOMAD")},
+    "CONSUL_HTTP_TOKEN_FILE": "use --node-token-file",
+}
+"""Variables of the systems' own tools that the sidecar does not read, with the alternative."""
 _SEPARATOR: Final = re.compile(r"[\s,]+(?=[^\s,]*[=:])")
 """Separates the values in the text of one flag. A path can contain spaces, so another value must follow."""
 
@@ -104,11 +110,13 @@ def _values(texts: Iterable[str]) -> Iterator[str]:
 
 
 def variables_without_effect(environment: Iterable[str]) -> Iterator[str]:
-    """Yield a line for each environment variable that looks like a flag of ``run``, but is not one."""
+    """Yield a line for each environment variable that looks like a setting of ``run``, but is not one."""
     flags = [name.upper() for name in ("config", *FLAGS)]
     known = {f"{_PREFIX}RUN_{flag}" for flag in flags} | _CREDENTIALS
     others = tuple(f"{_PREFIX}{name.upper().replace('-', '_')}_" for name in main.commands if name != "run")
     for name in environment:
+        if name in _NOT_READ:
+            yield f"{name} has no effect: {_NOT_READ[name]}"
         if not name.startswith(_PREFIX) or name.startswith(others) or name in known:
             continue
         flag = name.removeprefix(_PREFIX).removeprefix("RUN_")

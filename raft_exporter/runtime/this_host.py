@@ -15,7 +15,7 @@ def is_this_host(host: str) -> bool:
     try:
         address = ipaddress.ip_address(host)
     except ValueError:
-        return _is_own_name(host.lower(), socket.gethostname().lower())
+        return host.lower() == "localhost" or _is_own_name(host.lower(), socket.gethostname().lower())
     # The source address of a connection to an address of this host is this address itself. With
     # net.ipv4.ip_nonlocal_bind, a socket can be bound to the addresses of other hosts, too.
     try:

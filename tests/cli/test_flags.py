@@ -106,6 +106,10 @@ def test_a_variable_without_effect_is_reported_with_the_right_name():
         "RAFT_EXPORTER_NODE has no effect: did you mean RAFT_EXPORTER_RUN_NODE?",
         "RAFT_EXPORTER_RUN_PEERS has no effect: did you mean RAFT_EXPORTER_RUN_PEER?",
     ]
+    assert list(variables_without_effect(["VAULT_CAPATH", "VAULT_CACERT", "CONSUL_HTTP_TOKEN_FILE"])) == [
+        "VAULT_CAPATH has no effect: set VAULT_CACERT to a file",
+        "CONSUL_HTTP_TOKEN_FILE has no effect: use --node-token-file",
+    ]
     (line,) = variables_without_effect(["RAFT_EXPORTER_XYZ"])
     assert line == "RAFT_EXPORTER_XYZ has no effect: 'run --help' lists the flags"
     (line,) = variables_without_effect(["RAFT_EXPORTER_RUN_ADVERTISE"])

@@ -74,6 +74,8 @@ class Adapter(ABC):
 
     api_port: ClassVar[int] = 0
     """The default port of the API. 0 if there is none."""
+    https_port: ClassVar[int | None] = None
+    """The usual port of the API with TLS, if that is another one."""
     variables: ClassVar[tuple[Variables, ...]] = ()
     """The environment variables of its own tools. The last ones take precedence."""
 

@@ -50,6 +50,7 @@ class ConsulAdapter(Agent):
     names = ("Consul",)
     detection_path = LEADER.partition("?")[0]
     api_port = 8500
+    https_port = 8501
     variables = (Variables("CONSUL_", "CONSUL_HTTP_ADDR", "CONSUL_HTTP_TOKEN"),)
     default_heartbeat_timeout = 5.0
     raft_port = 8300

@@ -17,18 +17,24 @@ _NO: Final = {"0", "f", "false"}
 
 
 class Variables(Struct, frozen=True):
-    """The names of a system's variables. ``prefix`` begins those for TLS."""
+    """The names of a system's variables. ``prefix`` begins those for TLS.
+
+    ``fallback`` is the prefix for each variable of TLS that is not set.
+    """
 
     prefix: str
     address: str
     token: str
+    fallback: str = ""
 
     @property
     def url(self) -> str | None:
         """The URL of the node, or None without a valid one."""
         address = os.environ.get(self.address, "")
         if address and "://" not in address:  # only Consul accepts this form
-            address = f"{'https' if self._is('HTTP_SSL', _YES) else 'http'}://{address}"
+            address = f"http://{address}"
+        if self._is("HTTP_SSL", _YES) and address.startswith("http://"):
+            address = address.replace("http", "https", 1)
         try:
             return parse_api_url(address) if address else None
         except ConfigError:
@@ -52,7 +58,8 @@ class Variables(Struct, frozen=True):
         )
 
     def _text(self, name: str) -> str | None:
-        return os.environ.get(f"{self.prefix}{name}") or None
+        values = (os.environ.get(f"{prefix}{name}") for prefix in (self.prefix, self.fallback) if prefix)
+        return next(filter(None, values), None)
 
     def _is(self, name: str, words: set[str]) -> bool:
-        return os.environ.get(f"{self.prefix}{name}", "").lower() in words
+        return (self._text(name) or "").lower() in words

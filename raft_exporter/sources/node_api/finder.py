@@ -54,9 +54,11 @@ class Finder:
         named = [each.url for system in systems for each in system.variables if each.url]
         usual = [f"http://127.0.0.1:{system.api_port}" for system in systems]
         secure = [url.replace("http:", "https:") for url in usual]
-        tls = {url: tls_of(replace(node.api, url=url)) for url in named + usual + secure}
+        # Last, because a server can listen on both of its ports.
+        second = [f"https://127.0.0.1:{system.https_port}" for system in systems if system.https_port]
+        tls = {url: tls_of(replace(node.api, url=url)) for url in named + usual + secure + second}
         self.hint = ""
-        for urls in (named, usual + [url for url in secure if tls[url] != TlsConfig()]):
+        for urls in (named, usual + [url for url in secure if tls[url] != TlsConfig()], second):
             asked = await asyncio.gather(*(self._ask(url, tls[url]) for url in dict.fromkeys(urls)))
             found = [each for each in asked if each is not None and each.id in {stored_id or each.id, None}]
             if len(found) == 1:

@@ -57,7 +57,7 @@ def tls_of(api: ApiConfig) -> TlsConfig:
     if api.tls != TlsConfig() or api.url is None:
         return api.tls
     named = [each for each in SYSTEMS.values() if api.url in {variables.url for variables in each.variables}]
-    usual = [each for each in SYSTEMS.values() if each.api_port == urlsplit(api.url).port]
+    usual = [each for each in SYSTEMS.values() if urlsplit(api.url).port in {each.api_port, each.https_port}]
     systems = [class_of(api.kind)] if api.kind else named or usual
     found = (variables.tls for each in systems for variables in reversed(each.variables))
     return next((each for each in found if each != api.tls), api.tls)

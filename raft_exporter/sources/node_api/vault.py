@@ -209,7 +209,10 @@ class VaultAdapter(Adapter):
     names = ("Vault", "OpenBao")
     detection_path = SEAL_STATUS
     api_port = 8200
-    variables = (Variables("VAULT_", "VAULT_ADDR", "VAULT_TOKEN"), Variables("BAO_", "BAO_ADDR", "BAO_TOKEN"))
+    variables = (
+        Variables("VAULT_", "VAULT_ADDR", "VAULT_TOKEN"),
+        Variables("BAO_", "BAO_ADDR", "BAO_TOKEN", fallback="VAULT_"),
+    )
     default_heartbeat_timeout = 5.0
     raft_port = 8201
     raft_port_hint = "the node is sealed or not started"

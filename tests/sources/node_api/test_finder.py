@@ -1,9 +1,11 @@
 """Without a configured source, the sidecar finds the Raft server on its host."""
 
+import ssl
 from contextlib import AsyncExitStack
 
 import aiohttp
 import pytest
+import trustme
 
 from raft_exporter.config.schema import ApiConfig, NodeConfig, TlsConfig
 from raft_exporter.demo.cluster import free_ports
@@ -29,6 +31,7 @@ def closed_ports(monkeypatch):
         for each in adapter.variables:
             monkeypatch.delenv(each.address, raising=False)
             monkeypatch.delenv(each.token, raising=False)
+    monkeypatch.setattr(ConsulAdapter, "https_port", *free_ports(1))
 
 
 @pytest.fixture
@@ -136,3 +139,47 @@ def test_a_configured_url_uses_the_tls_variables_of_its_system_only(monkeypatch,
     monkeypatch.setenv("CONSUL_HTTP_ADDR", "https://127.0.0.1:8501")
     monkeypatch.setenv("CONSUL_HTTP_SSL_VERIFY", "false")
     assert tls_of(api) == tls
+
+
+def test_each_tls_variable_of_openbao_falls_back_to_that_of_vault(monkeypatch):
+    variables = {"VAULT_CACERT": "ca.pem", "VAULT_TLS_SERVER_NAME": "vault", "BAO_TLS_SERVER_NAME": "bao"}
+    for name, value in variables.items():
+        monkeypatch.setenv(name, value)
+    api = ApiConfig(url="https://127.0.0.1:9", kind="vault")
+    assert tls_of(api) == TlsConfig(ca_file="ca.pem", server_name="bao")
+
+
+@pytest.mark.parametrize(
+    ("address", "url"),
+    [
+        ("localhost:8501", "https://localhost:8501"),
+        ("http://localhost:8501", "https://localhost:8501"),
+        ("https://localhost:8501", "https://localhost:8501"),
+        ("unix:///run/http.sock", "unix:///run/http.sock"),
+    ],
+)
+def test_consul_http_ssl_turns_on_tls(monkeypatch, address, url):
+    monkeypatch.setenv("CONSUL_HTTP_ADDR", address)
+    monkeypatch.setenv("CONSUL_HTTP_SSL", "true")
+    assert ConsulAdapter.variables[0].url == url
+
+
+async def test_a_variable_can_name_localhost(monkeypatch):
+    async with served(Node(CONSUL)) as url:
+        monkeypatch.setenv("CONSUL_HTTP_ADDR", url.replace("127.0.0.1", "localhost"))
+        assert (await search())[0].api.url == url.replace("127.0.0.1", "localhost")
+
+
+async def test_consul_is_found_at_its_port_for_tls(monkeypatch, tmp_path, at_its_port):
+    authority, context = trustme.CA(), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    authority.issue_cert("127.0.0.1").configure_cert(context)
+    authority.cert_pem.write_to_path(tmp_path / "ca.pem")
+    async with served(Node(CONSUL), tls=context) as url:
+        monkeypatch.setattr(ConsulAdapter, "https_port", int(url.rpartition(":")[2]))
+        found, hint = await search()
+        assert found is None
+        assert "certificate verify failed" in hint
+        monkeypatch.setenv("CONSUL_CACERT", str(tmp_path / "ca.pem"))
+        assert (await search())[0].api.url == url
+        plain = await at_its_port(ConsulAdapter, CONSUL)
+        assert (await search())[0].api.url == plain, "a server with both ports is one server"
