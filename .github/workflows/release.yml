@@ -73,10 +73,12 @@ jobs:
           helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
       - name: Publish the image
         run: |
+          sudo apt-get update
           sudo apt-get install --yes --no-install-recommends qemu-user-static
           docker buildx create --use
-          docker buildx build --platform linux/amd64,linux/arm64 --provenance true --sbom true --push \
-            --tag "$REGISTRY/raft-exporter:$VERSION" --tag "$REGISTRY/raft-exporter:latest" .
+          tags=(--tag "$REGISTRY/raft-exporter:$VERSION")
+          if [[ $VERSION =~ ^[0-9.]+$ ]]; then tags+=(--tag "$REGISTRY/raft-exporter:latest"); fi # not a release candidate
+          docker buildx build --platform linux/amd64,linux/arm64 --provenance true --sbom true --push "${tags[@]}" .
       - name: Publish the chart
         run: helm push "dist/raft-exporter-$VERSION.tgz" "oci://$REGISTRY/charts"
       - name: Publish the packages
