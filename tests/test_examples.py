@@ -56,7 +56,10 @@ def test_nodes_send_telemetry_to_the_address_of_the_sidecar():
         assert listen.removeprefix("udp:") in path.read_text(), path
 
 
-@pytest.mark.parametrize("path", files("*.yaml"), ids=ids(files("*.yaml")))
+SIDECARS = files("values*.yaml") + files("sidecar.yaml")
+
+
+@pytest.mark.parametrize("path", SIDECARS, ids=ids(SIDECARS))
 def test_a_helm_chart_gets_a_sidecar_with_valid_flags(path):
     values = yaml.safe_load(path.read_text())
     found = values.get("server", {}).get("extraContainers") or (

@@ -4,6 +4,7 @@ The environment variable CHARTS names a folder with the charts, as `helm pull --
 """
 
 import os
+import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -11,26 +12,116 @@ from pathlib import Path
 import pytest
 import yaml
 
+from raft_exporter import config
+from tests.deploy.restricted import violations
 from tests.systems.variants import EXAMPLES
 
-RAFT = "server.ha.enabled=true,server.ha.raft.enabled=true"
-SETTINGS = {"vault": RAFT, "openbao": RAFT, "consul": "server.replicas=3", "rqlite": "replicaCount=3"}
+MANUAL = (EXAMPLES.parents[1] / "docs/kubernetes.md").read_text()
+CA_VOLUME, RQLITE_CONFIG, POLICY = re.findall(r"```yaml\n(.*?)```", MANUAL, re.DOTALL)[:3]
+VALUES = [(system, name) for system in ("vault", "openbao", "consul") for name in ("values", "values-tls")]
 
 
-@pytest.mark.parametrize("system", SETTINGS)
-def test_each_server_pod_has_the_label_of_the_pod_monitor_and_a_sidecar(system):
+def example(system, name):
+    return yaml.safe_load((EXAMPLES / system / f"{name}.yaml").read_text())
+
+
+def sidecar_of(system, name):
+    found = example(system, name)
+    (sidecar,) = found["server"]["extraContainers"] if "server" in found else pod_of(found)["containers"]
+    return sidecar
+
+
+def pod_of(stateful_set):
+    return stateful_set["spec"]["template"]["spec"]
+
+
+def tool(name):
+    return shutil.which(name) or pytest.skip(f"needs {name}")
+
+
+def rendered(system, values, own):
+    """Return the resources of a chart by kind, with the example ``values`` after the user's ``own``."""
     chart = Path(os.environ.get("CHARTS", "")) / system
-    if not (chart / "Chart.yaml").is_file() or shutil.which("helm") is None:
-        pytest.skip(f"needs helm, and the official chart in $CHARTS/{system}")
-    values = ["--values", EXAMPLES / system / "values.yaml", "--set", SETTINGS[system]]
-    rendered = subprocess.check_output(["helm", "template", system, chart, *values], text=True)
-    (servers,) = (each for each in yaml.safe_load_all(rendered) if each and each["kind"] == "StatefulSet")
-    pod = servers["spec"]["template"]
-    assert pod["metadata"]["labels"]["raft-cluster"] == system
-    if system == "rqlite":
-        assert servers["metadata"]["name"] == "rqlite", "the documented patch adds the sidecar by this name"
-        return
-    server, sidecar = pod["spec"]["containers"]
+    if not (chart / "Chart.yaml").is_file():
+        pytest.skip(f"needs the official chart in $CHARTS/{system}")
+    command = [tool("helm"), "template", system, chart, "--namespace", system, "-f", "-", "-f", values]
+    text = subprocess.check_output(command, input=yaml.safe_dump(own), text=True)
+    return {each["kind"]: each for each in yaml.safe_load_all(text) if each}
+
+
+def check_pod(system, servers):
+    """Check the label, that each volume exists, and that the sidecar finds the data at the server's path."""
+    assert servers["spec"]["template"]["metadata"]["labels"]["raft-cluster"] == system
+    server, sidecar = pod_of(servers)["containers"]
     assert sidecar["name"] == "raft-exporter"
-    mounts = {each["name"]: each["mountPath"] for each in server["volumeMounts"]}
-    assert all(mounts[each["name"]] == each["mountPath"] for each in sidecar.get("volumeMounts", ()))
+    (data,) = (each["metadata"]["name"] for each in servers["spec"]["volumeClaimTemplates"])
+    own, its = ({each["name"]: each for each in one["volumeMounts"]} for one in (sidecar, server))
+    assert own.keys() <= {data, *(each["name"] for each in pod_of(servers)["volumes"])}
+    assert (own[data]["mountPath"], own[data]["readOnly"]) == (its[data]["mountPath"], True)
+
+
+@pytest.mark.parametrize(("system", "name"), [*VALUES, ("rqlite", "sidecar")])
+def test_the_sidecar_is_restricted_and_can_create_its_socket(system, name):
+    sidecar = sidecar_of(system, name)
+    assert list(violations({"containers": [sidecar]})) == []
+    assert sidecar["resources"]["limits"].keys() == {"memory"}
+    writable = [each["mountPath"] for each in sidecar["volumeMounts"] if not each.get("readOnly")]
+    assert writable == ["/run/raft-exporter"]
+
+
+@pytest.mark.parametrize("system", ["vault", "openbao", "consul"])
+def test_the_values_for_tls_only_add_the_address_and_the_ca(system):
+    values = example(system, "values-tls")
+    (sidecar,) = values["server"]["extraContainers"]
+    address, ca_file = (each["value"] for each in sidecar.pop("env"))
+    assert address.startswith("https://")
+    assert sidecar["volumeMounts"].pop()["mountPath"] == str(Path(ca_file).parent)
+    assert values == example(system, "values")
+
+
+def test_the_documented_configuration_for_rqlite_uses_the_files_of_the_secret():
+    api = config.parse(RQLITE_CONFIG, "kubernetes.md").node.api
+    sidecar = sidecar_of("rqlite", "sidecar-tls")
+    folder = sidecar["volumeMounts"][0]["mountPath"]
+    files = {f"{folder}/{name}" for name in re.findall(r"--from-file=(\S+)", MANUAL)}
+    assert files == {sidecar["args"][-1], api.token_file, api.tls.ca_file}
+
+
+@pytest.mark.parametrize(("system", "name"), VALUES)
+def test_each_server_pod_has_the_label_a_sidecar_and_its_volumes(system, name, tmp_path):
+    is_secure = name == "values-tls"
+    own = {"global": {"tls": {"enabled": is_secure}}}
+    if system != "consul":
+        volumes = yaml.safe_load(CA_VOLUME) if is_secure else None
+        own = {"server": {"ha": {"enabled": True, "raft": {"enabled": True}}, "volumes": volumes}}
+    values = tmp_path / "values.yaml"
+    values.write_text(
+        (EXAMPLES / system / f"{name}.yaml").read_text().replace("# - {name: data", "- {name: data")
+    )
+    check_pod(system, rendered(system, values, own)["StatefulSet"])
+
+
+@pytest.mark.parametrize("system", ["vault", "openbao"])
+def test_the_documented_policy_adds_one_port_to_those_of_the_chart(system):
+    def ports(own):
+        own["server"]["networkPolicy"]["enabled"] = True
+        policy = rendered(system, EXAMPLES / system / "values.yaml", own)["NetworkPolicy"]
+        return {each["port"] for rule in policy["spec"]["ingress"] for each in rule["ports"]}
+
+    assert ports(yaml.safe_load(POLICY)) == ports({"server": {"networkPolicy": {}}}) | {19641}
+
+
+def test_the_patches_and_the_policy_fit_the_chart_of_rqlite():
+    resources = rendered("rqlite", EXAMPLES / "rqlite/values.yaml", {"replicaCount": 3})
+    servers = resources["StatefulSet"]
+    assert servers["metadata"]["name"] == "rqlite", "the documented patch adds the sidecar by this name"
+    for name in ("sidecar", "sidecar-tls"):
+        command = [tool("kubectl"), "patch", "--local", "-f-", "-oyaml", "--patch-file"]
+        patch = EXAMPLES / f"rqlite/{name}.yaml"
+        servers = yaml.safe_load(
+            subprocess.check_output([*command, patch], input=yaml.dump(servers).encode())
+        )
+        check_pod("rqlite", servers)
+    assert "NetworkPolicy" in resources, "as the only policy, that of the example would block the clients"
+    selector = example("rqlite", "networkpolicy")["spec"]["podSelector"]["matchLabels"]
+    assert selector.items() <= servers["spec"]["template"]["metadata"]["labels"].items()

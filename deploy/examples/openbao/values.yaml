@@ -6,4 +6,15 @@ server:
       image: registry.example.org/raft-exporter:0.2.0
       args: [run, --node-role, raft-exporter, --data-dir, /openbao/data]
       ports: [{name: raft-exporter, containerPort: 19641}]
-      volumeMounts: [{name: data, mountPath: /openbao/data, readOnly: true}]
+      resources: # no CPU limit: a throttled sidecar reports healthy members as unreachable
+        requests: {cpu: 50m, memory: 64Mi}
+        limits: {memory: 256Mi}
+      securityContext:
+        runAsNonRoot: true
+        allowPrivilegeEscalation: false
+        readOnlyRootFilesystem: true
+        capabilities: {drop: [ALL]}
+        seccompProfile: {type: RuntimeDefault}
+      volumeMounts:
+        - {name: home, subPath: raft-exporter, mountPath: /run/raft-exporter} # for the socket
+        - {name: data, mountPath: /openbao/data, readOnly: true}

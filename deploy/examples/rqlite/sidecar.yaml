@@ -1,9 +1,28 @@
 # kubectl patch statefulset rqlite --patch-file sidecar.yaml
 spec:
   template:
+    metadata:
+      annotations: {kubectl.kubernetes.io/default-container: rqlite}
     spec:
+      # The sidecar is the last container, so that the node does not wait for its image.
+      $setElementOrder/containers: [{name: rqlite}, {name: raft-exporter}]
       containers:
         - name: raft-exporter
           image: registry.example.org/raft-exporter:0.2.0
           args: [run]
           ports: [{name: raft-exporter, containerPort: 19641}]
+          resources: # no CPU limit: a throttled sidecar reports healthy members as unreachable
+            requests: {cpu: 50m, memory: 64Mi}
+            limits: {memory: 256Mi}
+          securityContext:
+            runAsNonRoot: true
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
+          volumeMounts:
+            - {name: raft-exporter-socket, mountPath: /run/raft-exporter}
+            # To detect a full disk. The sidecar sees only an empty folder.
+            - {name: storage, subPath: raft-exporter, mountPath: /rqlite, readOnly: true}
+      volumes:
+        - {name: raft-exporter-socket, emptyDir: {medium: Memory, sizeLimit: 1Mi}}

@@ -1,0 +1,13 @@
+# A second patch after sidecar.yaml, if rqlite has TLS or users. It needs the Secret raft-exporter: see docs/kubernetes.md.
+spec:
+  template:
+    spec:
+      $setElementOrder/containers: [{name: rqlite}, {name: raft-exporter}]
+      containers:
+        - name: raft-exporter
+          args: [run, --config, /etc/raft-exporter/raft-exporter.yml]
+          volumeMounts:
+            - {name: raft-exporter, mountPath: /etc/raft-exporter, readOnly: true}
+      volumes:
+        # Optional, so that the node starts without it. The sidecar does not.
+        - {name: raft-exporter, secret: {secretName: raft-exporter, defaultMode: 0440, optional: true}}
