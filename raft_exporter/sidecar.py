@@ -256,6 +256,9 @@ class Sidecar:
             token_ends_in=self._node.token_ends_in,
             unreported=self._node.unreported,
             server_dir=self._node.server_dir,
+            system=self._node.kind or "",
+            node_failure=self._node.failure,
+            clocks=dict(self._peers.clocks),
             test_alert=self._real() < self._test_alert_until,
         )
 
@@ -310,7 +313,9 @@ class Sidecar:
             events=self._events.log,
             overrides=self.overrides,
             save=self._store.save,
-            report=lambda: self._peers.report(self._now(), self.overrides.entries(), self.health.own),
+            report=lambda: self._peers.report(
+                self.health.report(self.state, self._now()), self.overrides.entries()
+            ),
             evidence=self._evidence.export,
             checkup=self.checkup,
             restart_advice=lambda peer: restart_advice(self.state, self.health, peer, self._now()),

@@ -123,9 +123,31 @@ class NodeStatus(Struct, frozen=True, tag=True):
 
 
 class StatusLost(Struct, frozen=True, tag=True):
-    """The source of the node's status disconnected. ``sealed``: the node runs, but waits to be unsealed."""
+    """The source of the node's status disconnected.
+
+    ``sealed``: the node runs, but waits to be unsealed. ``refused``: the port of its API is closed.
+    """
 
     sealed: bool = False
+    refused: bool = False
+
+
+class ServerOpinion(Struct, frozen=True, tag=True):
+    """What the server knows besides Raft. It never overrules what the sidecar sees itself."""
+
+    cluster_id: str = ""
+    address: str = ""
+    """The Raft address that it advertises, which the Raft configuration may not have."""
+    expected_voters: int | None = None
+    """Its ``bootstrap_expect``."""
+    has_no_members: bool = False
+    """Its Raft configuration is empty: it has never been in a cluster."""
+    future_voters: tuple[str, ...] = ()
+    """The ids of the servers that are meant to vote."""
+    failed_in_gossip: tuple[str, ...] = ()
+    """The ids of the servers that its gossip does not reach."""
+    bootstrapped: tuple[str, ...] = ()
+    """The names of the servers in its gossip that have started a cluster of their own."""
 
 
 class Configuration(Struct, frozen=True, tag=True):
@@ -261,7 +283,8 @@ class ProbeResult(Struct, frozen=True, tag=True):
     host (an answer, a refusal or a TCP acknowledgement), None without one. ``waiting`` is how long a
     request that was sent has had no answer. ``certificate_left`` is the time until the member's certificate
     expires. All are in seconds. ``other_id`` is the id in the answer if another node answered.
-    ``answered_id`` is the id in the answer of a member that is only known by its address.
+    ``answered_id`` is the id in the answer of a member that is only known by its address. If the probe failed
+    because the certificate has expired, ``certificate_left`` is 0.
     """
 
     peer: str
@@ -318,7 +341,9 @@ class Report(Struct, frozen=True, tag=True):
     with the member that it is about. ``leads``: that node is the leader. ``muted`` are the members with an
     override that only that sidecar has, each with the seconds until it ends. ``has_leader``: that node leads
     or follows a leader, so its configuration is current. ``sealed``: it waits to be unsealed.
-    ``api_down``: its API does not answer its sidecar.
+    ``api_down``: its API does not answer its sidecar. ``causes`` has the name of the cause for some of the
+    ``checks``. ``address`` and ``cluster_id`` are those of that node, ``leader`` is the id of its leader, and
+    ``commit_seconds`` how long a commit usually took while it led.
     """
 
     reporter: str
@@ -335,6 +360,18 @@ class Report(Struct, frozen=True, tag=True):
     has_leader: bool = False
     sealed: bool = False
     api_down: bool = False
+    causes: tuple[tuple[str, str, str], ...] = ()
+    address: str = ""
+    cluster_id: str = ""
+    leader: str = ""
+    commit_seconds: float | None = None
+
+
+class OtherReport(Struct, frozen=True, tag=True):
+    """The sidecar that should be that of ``peer`` has sent the report of another node."""
+
+    peer: str
+    report: Report
 
 
 Evidence = (
@@ -354,5 +391,7 @@ Evidence = (
     | Timed
     | ProbeResult
     | Report
+    | OtherReport
+    | ServerOpinion
     | SidecarPaused
 )

@@ -20,6 +20,7 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.facts import MemberEvidence, probe_unanswered
 from raft_exporter.cluster.histogram import Histogram
+from raft_exporter.cluster.identity import Stranger
 from raft_exporter.cluster.reports import ReportSummary
 from raft_exporter.cluster.rules import detect
 from raft_exporter.cluster.saved_state import RememberedMember
@@ -113,6 +114,8 @@ class Member:
         """What this sidecar knows by itself. :meth:`detect` adds the rest."""
         self.other_id = ""
         """The id of another node that answers at its address."""
+        self.stranger: Stranger | None = None
+        """The node that the sidecar at its address last reported instead of this member."""
         self.sidecar_at = NEVER
         """The last report of the member's own sidecar."""
         self.answered_id = ""
@@ -195,6 +198,11 @@ class Member:
         self.evidence.heartbeat_at = max(self.evidence.heartbeat_at, at)
         self._add_process_contact(self.evidence.heartbeat_at, thresholds, forgeable=forgeable)
 
+    def add_stranger(self) -> None:
+        """Add that another node has its address. The heartbeats that this node answers do not count."""
+        self.evidence.path_proven = True
+        self.evidence.heartbeat_at = self.evidence.vouched_at = self.evidence.opaque_at = NEVER
+
     def add_status(self, status: NodeStatus, at: float, thresholds: Thresholds) -> None:
         """Use a status of this node as evidence."""
         self.evidence.status_at = at
@@ -249,6 +257,8 @@ class Member:
             return
         self.evidence.host_at = max(self.evidence.host_at, host_at)
         self.other_id = result.other_id
+        if result.outcome is Outcome.BAD_ANSWER and result.certificate_left is not None:
+            self.certificate_end = at + result.certificate_left
         self._probe_failed = result.outcome is not Outcome.OK
         if self._probe_failed:
             self._add_failure(result, at, thresholds)

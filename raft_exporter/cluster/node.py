@@ -5,7 +5,15 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Final
 
-from raft_exporter.cluster.evidence import NodeStatus, RequestServed, Role, TelemetryHeard, Timed, Timer
+from raft_exporter.cluster.evidence import (
+    NodeStatus,
+    RequestServed,
+    Role,
+    ServerOpinion,
+    TelemetryHeard,
+    Timed,
+    Timer,
+)
 from raft_exporter.cluster.states import NEVER
 
 _MIN_PAUSE: Final = 3.0
@@ -13,6 +21,8 @@ _MIN_PAUSE: Final = 3.0
 
 With a long HeartbeatTimeout, an idle leader can pause for half of it.
 """
+_STEP_DOWN: Final = 10.0
+"""Seconds within which a server that steps down names its successor."""
 
 
 @dataclass(slots=True)
@@ -21,12 +31,19 @@ class Node:
 
     id: str | None = None
     address: str = ""
+    left_address: str = ""
+    """Its address that the Raft configuration has replaced while the node ran."""
     introduced_at: float = NEVER
     """When a source last reported the id. The observer does so when it connects."""
     status: NodeStatus | None = None
     status_at: float = NEVER
     sealed_at: float = NEVER
     """When the node last reported that it is sealed."""
+    closed_since: float | None = None
+    """Since when the port of its API is closed, after the node had answered there."""
+    opinion: ServerOpinion = field(default_factory=ServerOpinion)
+    committed_at: float = NEVER
+    """When its commit index last grew."""
     telemetry_at: float = NEVER
     main_loop_at: float = NEVER
     """The last sign of the main loop in the telemetry."""
@@ -57,6 +74,8 @@ class Node:
     _last_leader_id: str = ""
     _former_leader_id: str = ""
     _last_leader_term: int | None = None
+    _new_term_at: float = NEVER
+    """When the last leader was last reported with a new term."""
 
     @property
     def introduced(self) -> bool:
@@ -77,6 +96,16 @@ class Node:
         longest = heartbeat_timeout + (0.25 if leads and others else 1)
         until = self.telemetry_at if leads else min(self.telemetry_at, heard_at)
         return until - self.main_loop_at >= max(_MIN_PAUSE, longest)
+
+    def has_ended(self, now: float) -> bool:
+        """Return whether its process has ended, whatever answers at its Raft port."""
+        if self.closed_since is None:
+            return False
+        return min(now - self.closed_since, now - self.telemetry_at) >= _MIN_PAUSE
+
+    def add_opinion(self, opinion: ServerOpinion, _: float) -> None:
+        """Replace what the server knows besides Raft."""
+        self.opinion = opinion
 
     def add_telemetry(self, heard: TelemetryHeard, now: float) -> None:
         """Add a sign of the node's telemetry."""
@@ -118,20 +147,22 @@ class Node:
         if leader_id and leader_id != self._last_leader_id:
             self._former_leader_id = self._last_leader_id
         if leader_id:
-            self._count_leader_change(leader_id, term)
+            self._count_leader_change(leader_id, term, at)
         if leader_id == self.leader_id:
             return False
         self.leader_id = leader_id
         self.leader_since = at
         return True
 
-    def _count_leader_change(self, leader_id: str, term: int | None) -> None:
+    def _count_leader_change(self, leader_id: str, term: int | None, at: float) -> None:
         """Count a new leader, or a new term of the same one, but not a lost contact that is restored."""
         same_id = leader_id == self._last_leader_id
         if term is None or self._last_leader_term is None:
-            changed = not same_id
+            # An active Vault that steps down has the new term before it names the new leader.
+            changed = not same_id and at - self._new_term_at >= _STEP_DOWN
         else:
             changed = term != self._last_leader_term  # a term has at most one leader
+            self._new_term_at = at if changed and same_id else self._new_term_at
         self.leader_changes_total += changed and self._last_leader_id != ""
         self._last_leader_id = leader_id
         if term is not None or not same_id:

@@ -56,6 +56,7 @@ _BASE_URL = re.compile(
     r"(?P<scheme>https?)://(?P<host>\[[^\[\]%]+\]|[^\[\]/:@?#%]+)(?::(?P<port>[0-9]{1,5}))?/?"
 )
 _NODE_URL = re.compile(rf"{_BASE_URL.pattern.removesuffix('/?')}(?:[/?][!-~]*)?")
+_BARE_IPV6 = re.compile(r"https?://(?:[0-9A-Fa-f]*:){2}")
 # The path of a Unix socket has 108 bytes on Linux, including a zero byte at the end.
 _SOCKET_PATH_BYTES = 107
 INVISIBLE = re.compile(r"[\u00a0\u1680\u2000-\u200b\u200e\u200f\u202f\u205f\u2060\u3000\ufeff]")
@@ -268,7 +269,8 @@ def same_address_key(text: str) -> tuple[str, int]:
 
 
 def _fault(expected: str, text: str) -> ConfigError:
-    return ConfigError([f"expected {expected}, got {shown(text)}"])
+    hint = ": write an IPv6 address in brackets, as in http://[::1]:8500" if _BARE_IPV6.match(text) else ""
+    return ConfigError([f"expected {expected}, got {shown(text)}{hint}"])
 
 
 @lru_cache  # the addresses of all members are parsed at each run of the failure detector

@@ -90,6 +90,8 @@ def assess(
 
 def _blocks_all(state: ClusterState, problem: Problem, now: float) -> bool:
     """Return whether it is certain that a problem blocks the writes through all servers."""
+    if problem.cause is not None and not problem.cause.blocks_all:
+        return False
     if problem.check is NO_LEADER:  # another node can have contact with one
         return state.reports.leader(state.thresholds, now) is None
     # The other servers forward their writes to another port than that of the API.

@@ -5,11 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import Report
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.assessment import Assessment, assess
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.check import Check, Need, Problem, Seen, Subject, problems
+from raft_exporter.health.checks.check import Check, Need, Problem, Seen, Subject, problems, summary_of
 from raft_exporter.health.checks.members import (
     PEER_FLAPPING,
     PEER_OFFLINE,
@@ -18,7 +21,7 @@ from raft_exporter.health.checks.members import (
     REPLICATION_STALLED,
 )
 from raft_exporter.health.checks.node import DISK_FULL, NODE_REMOVED
-from raft_exporter.health.checks.quorum import LEADER_STALLED, QUORUM_AT_RISK
+from raft_exporter.health.checks.quorum import LEADER_STALLED, QUORUM_AT_RISK, TWO_CLUSTERS
 from raft_exporter.health.logs import LogHistory
 from raft_exporter.health.trends import SidecarStatus, Trends
 from raft_exporter.health.voters import Troubles, voters_of
@@ -91,10 +94,12 @@ class HealthChecks:
         """What the sidecar can't see at the moment, and the checks that can't work without it."""
         return self._blind
 
-    @property
-    def own(self) -> tuple[_Key, ...]:
-        """The active checks that this sidecar detected, for its report."""
-        return tuple(key for key, problem in self._active.items() if not problem.reported)
+    def report(self, state: ClusterState, now: float) -> Report | None:
+        """Return the report for the other sidecars, with the active checks that this sidecar detected."""
+        own = {key: problem for key, problem in self._active.items() if not problem.reported}
+        causes = tuple((*key, problem.cause.name) for key, problem in own.items() if problem.cause)
+        report = state.report(now, tuple(own))
+        return report and replace(report, causes=causes, commit_seconds=self._trends.usual_commit)
 
     def assessment(self, state: ClusterState, now: float) -> Assessment:
         """Return all conclusions about the cluster at the observed time ``now``."""
@@ -112,9 +117,8 @@ class HealthChecks:
         self.sidecar, self._is_removed = sidecar, state.current_members is not None
         troubles = self._troubles()
         voters = voters_of(state, self.log, troubles, now)
-        seen = Seen(
-            state, now, sidecar, self._trends, voters, {*troubles.without_entries, *troubles.full_disk}
-        )
+        without_entries = {*troubles.without_entries, *troubles.full_disk}
+        seen = Seen(state, now, sidecar, self._trends, voters, without_entries, troubles.full_disk)
         self._observe(state, now, seen)
         self._started |= now - state.started_at >= _START or _has_run(state)
         self._blind = _blind(seen) if self._started else {}
@@ -199,7 +203,7 @@ def _find(seen: Seen) -> Iterator[Problem]:
     if seen.state.current_members is None:
         yield from _reported(seen.state, seen.now)
     for check in CHECKS:
-        if check.subject is Subject.NODE or seen.state.speaks_for_cluster:
+        if check.subject is Subject.NODE or check is TWO_CLUSTERS or seen.state.speaks_for_cluster:
             yield from problems(check, seen)
 
 
@@ -219,8 +223,10 @@ def _reported(state: ClusterState, now: float) -> Iterator[Problem]:
             check = _NEED_ONE_SIDECAR.get(name)
             known = peer == reporter or (check is not None and check.subject is not Subject.NODE)
             if check is not None and known and peer in {"", *state.members}:
-                summary = check.summary.format(member=state.names().get(peer))
-                yield Problem(check, now, 0.0, summary, peer, reported=True)
+                named = (each for each in check.causes if (name, peer, each.name) in received.report.causes)
+                cause = next(named, None)
+                summary = summary_of(check, cause, state.names().get(peer, ""))
+                yield Problem(check, now, 0.0, summary, peer, reported=True, cause=cause)
 
 
 def _importance(item: tuple[Problem, float]) -> tuple[int, str, bool]:

@@ -83,6 +83,10 @@ class LogHistory:
         """Return the seconds for which a member has tried to catch up. 0 if it is not known to be behind."""
         return now - self._away_at[peer] if peer in self._catching_up else 0.0
 
+    def returns_for(self, peer: str, now: float) -> float:
+        """Return the seconds since a member that is ``returning`` was down or new."""
+        return now - self._away_at[peer]
+
     def lagging(self, now: float) -> Iterator[tuple[str, float]]:
         """Yield each follower that does not catch up, with the seconds that it is behind, at most 60.
 

@@ -11,6 +11,7 @@ from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.assessment import REMOVED, Assessment
+from raft_exporter.health.checks.causes import EXPIRED
 from raft_exporter.health.checks.check import Problem, Restart
 from raft_exporter.health.checks.needs import LOGS
 from raft_exporter.health.health_checks import HealthChecks
@@ -52,7 +53,7 @@ def restart_advice(state: ClusterState, health: HealthChecks, peer: str, now: fl
 
 
 def _with(restart: Restart, problems: Iterable[Problem]) -> Problem | None:
-    return next((problem for problem in problems if problem.check.restart is restart), None)
+    return next((problem for problem in problems if problem.restart is restart), None)
 
 
 def _reasons(
@@ -63,8 +64,13 @@ def _reasons(
         if peer != state.node.id:
             yield REMOVED
         return
-    if state.isolated:
-        yield "This node reaches no majority of the voters. Ask the sidecar of another node."
+    if not state.speaks_for_cluster:
+        why = (
+            "is in another cluster than most voters"
+            if state.is_outsider
+            else "reaches no majority of the voters"
+        )
+        yield f"This node {why}. Ask the sidecar of another node."
         return
     first = _with(Restart.FIRST, health.active)
     if first is None and _with(Restart.FIRST, health.confirming) is not None:
@@ -78,7 +84,9 @@ def _reasons(
     member = state.members[peer]
     if not member.is_voter or member.detected.state in {State.OFFLINE, State.STALLED}:
         return  # the quorum does not depend on it
-    if leadership(state, now).exists is False:
+    if expired := [each for each in health.active if each.cause is EXPIRED]:
+        yield f"{expired[0].summary} A server that restarts can't connect again."
+    elif leadership(state, now).exists is False:
         yield "The cluster has no leader."
     elif risk := list(_risk(state, health, assessment, peer)):
         yield from risk

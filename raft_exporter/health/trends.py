@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
+from collections.abc import Mapping
 from typing import Final
 
 from msgspec import Struct
@@ -14,9 +15,18 @@ from raft_exporter.health.logs import LogHistory
 _SLOW_COMMIT: Final = 0.1
 """Seconds. A commit that takes less is never slow."""
 
+_ALWAYS_SLOW: Final = 0.5
+"""Seconds. A healthy cluster commits faster, also across continents."""
+
 _MIN_COMMITS: Final = 5
-_USUAL_MINUTES: Final = 5
-"""The least commits in a minute, and the least minutes, after which the usual time of a commit is known."""
+_COMMIT_SPAN: Final = 15.0
+"""The least commits and seconds whose mean time is compared. They must be within a minute."""
+_USUAL_SPANS: Final = 20
+"""So many mean times show the usual time of this leader. Until then, that of its predecessors counts."""
+
+_SETTLED_VOTERS: Final = 3600.0
+"""Seconds after which a number of voters is meant to stay. A replacement of hosts has more for a while."""
+_REMEMBERED_VOTERS: Final = 86_400.0
 
 _LITTLE_DISK: Final = 256 * 2**20
 _DISK_HOURS: Final = 12.0
@@ -54,6 +64,12 @@ class SidecarStatus(Struct, frozen=True):
     """The names of the needs that no setting meets on the system of the node."""
     server_dir: str = ""
     """The directory with the folder ``raft`` of the node, if its API reports it."""
+    system: str = ""
+    """The kind of the node's API, such as ``consul``."""
+    node_failure: str = ""
+    """The kind of ``node_error``, such as ``sealed``."""
+    clocks: Mapping[str, float] = {}
+    """By how many seconds the clock of each member's sidecar is ahead."""
     test_alert: bool = False
     """An operator tests the way of the alerts."""
 
@@ -76,33 +92,70 @@ class Counter:
 
 
 class CommitTimes:
-    """The mean time of the commits in each minute of the last hour."""
+    """The mean times of the commits in the last hour in which this node led."""
 
     def __init__(self) -> None:
-        self._minutes: deque[float] = deque(maxlen=60)
+        self._means: deque[float] = deque(maxlen=round(3600 / _COMMIT_SPAN))
         self._start = (0.0, 0, 0.0)
         self._problem = ""
+        self.usual: float | None = None
+        """Their median in seconds."""
 
-    def problem(self, count: int, total: float, now: float) -> str:
-        """Return what is wrong, or an empty text, after ``count`` commits that took ``total`` seconds."""
+    def problem(self, count: int, total: float, now: float, before: float | None = None) -> str:
+        """Return what is wrong, or an empty text, after ``count`` commits that took ``total`` seconds.
+
+        ``before`` is the usual time of the earlier leaders.
+        """
         start, count_before, total_before = self._start
-        if now - start >= 60:
-            self._start = now, count, total
-            self._problem = self._compare(count - count_before, total - total_before)
+        new = count - count_before
+        if new >= _MIN_COMMITS and now - start >= _COMMIT_SPAN:
+            self._problem = self._compare((total - total_before) / new, before)
+        elif now - start >= 60:
+            self._problem = ""
+        else:
+            return self._problem
+        self._start = now, count, total
         return self._problem
 
-    def _compare(self, count: int, total: float) -> str:
-        """Compare the commits of the last minute with the minutes before."""
-        if count < _MIN_COMMITS:
-            return ""
-        before, latest = sorted(self._minutes), total / count
-        self._minutes.append(latest)
-        if len(before) < _USUAL_MINUTES:
-            return ""
-        usual = before[len(before) // 2]
-        if latest < max(_SLOW_COMMIT, 10 * usual):
-            return ""
-        return f"A commit takes {latest * 1000:.0f} ms, usually {usual * 1000:.0f} ms."
+    def _compare(self, latest: float, before: float | None) -> str:
+        is_known = len(self._means) >= _USUAL_SPANS
+        usual = self.usual if is_known else before
+        self._means.append(latest)
+        self.usual = sorted(self._means)[len(self._means) // 2]
+        took = f"A commit takes {latest * 1000:.0f} ms"
+        if usual is not None and latest >= max(_SLOW_COMMIT, 10 * usual):
+            return f"{took}, {'usually' if is_known else 'with an earlier leader'} {usual * 1000:.0f} ms."
+        return f"{took}." if latest >= _ALWAYS_SLOW else ""
+
+
+class VoterCounts:
+    """How many voters the cluster has had in the last day."""
+
+    def __init__(self) -> None:
+        self._spans: dict[int, tuple[float, bool]] = {}
+        """When the cluster last had each number, and whether it was meant to stay."""
+        self._present = (0, 0.0)
+
+    def update(self, voters: int, now: float) -> None:
+        """Add the present number. Up to three voters are never a passing state."""
+        if voters != self._present[0]:
+            self._present = voters, now
+        self._spans = {
+            count: each for count, each in self._spans.items() if now - each[0] < _REMEMBERED_VOTERS
+        }
+        was_settled = self._spans.get(voters, (now, False))[1]
+        self._spans[voters] = now, was_settled or now - self._present[1] >= _SETTLED_VOTERS
+
+    def most(self, now: float) -> int:
+        """Return the highest number in the last 15 minutes."""
+        return max((count for count, (at, _) in self._spans.items() if now - at < _CHURN), default=0)
+
+    @property
+    def usual(self) -> int:
+        """The highest number that was meant to stay."""
+        return max(
+            (count if stays else min(count, 3) for count, (_, stays) in self._spans.items()), default=0
+        )
 
 
 class DiskHistory:
@@ -153,8 +206,7 @@ class Trends:
         self.log = LogHistory()
         self.leader_changes = 0
         """How often the leader changed in the last 15 minutes."""
-        self._voters_at: dict[int, float] = {}
-        """When the cluster last had each number of voters."""
+        self.voters = VoterCounts()
         self.dropped = 0
         """How often the observer lately dropped observations."""
         self.store_errors = 0
@@ -170,19 +222,20 @@ class Trends:
         self._disk = DiskHistory()
 
     @property
-    def most_voters(self) -> int:
-        """The highest number of voters in the last 15 minutes."""
-        return max(self._voters_at, default=0)
+    def usual_commit(self) -> float | None:
+        """The usual seconds of a commit while this node leads. None if it has not led."""
+        return self._commits.usual
 
     def update(self, state: ClusterState, now: float, sidecar: SidecarStatus) -> None:
         """Add the figures at the observed time ``now``."""
         if not state.isolated:  # all changes that an isolated node missed count as one
             self.leader_changes = self._leader_changes.within(_CHURN, state.node.leader_changes_total, now)
-        recent = {count: at for count, at in self._voters_at.items() if now - at < _CHURN}
-        self._voters_at = recent | {len(state.members.voters): now}
+        self.voters.update(len(state.members.voters), now)
         self.dropped = self._dropped.within(_DROPPING, state.inputs.dropped, now)
         self.store_errors = self._store_errors.within(_RECENT, sidecar.store_errors, now)
-        self.slow_commits = self._commits.problem(*state.node.timers.get(Timer.COMMIT, (0, 0.0)), now)
+        reported = (each.report.commit_seconds for each in state.reports.latest().values())
+        before = max((each for each in reported if each is not None), default=None)
+        self.slow_commits = self._commits.problem(*state.node.timers.get(Timer.COMMIT, (0, 0.0)), now, before)
         self.disk = self._disk.problem(sidecar.free_disk, now)
         status = state.recent_status(now)
         pending, applied = (status.fsm_pending or 0, status.applied_index or 0) if status else (0, 0)

@@ -31,6 +31,10 @@ class TlsError(WireError):
     """A failed TLS handshake or connection, such as an untrusted certificate or an alert."""
 
 
+class ExpiredError(TlsError):
+    """The certificate of the other side has expired."""
+
+
 class _CountedError(RaftExporterError):
     """An error that a metric counts. ``reason`` is the label of the counter."""
 
@@ -96,4 +100,8 @@ def system_reason(error: OSError) -> str:
         return (error.reason or str(error)).replace("_", " ").lower()
     if error.errno is not None and error.errno > 0:
         return os.strerror(error.errno)
-    return error.strerror or str(error) or type(error).__name__
+    return (
+        error.strerror
+        or str(error)
+        or ("no answer in time" if isinstance(error, TimeoutError) else "the connection failed")
+    )

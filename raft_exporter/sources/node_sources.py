@@ -166,6 +166,11 @@ class NodeSources:
         return "" if self._api is None else self._api.error
 
     @property
+    def failure(self) -> str:
+        """The kind of that error, such as ``sealed``, or an empty text."""
+        return "" if self._api is None else self._api.failure
+
+    @property
     def _adapter(self) -> Adapter | None:
         return None if self._api is None else self._api.adapter
 

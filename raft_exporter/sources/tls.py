@@ -8,9 +8,11 @@ from pathlib import Path
 from typing import Final
 
 from raft_exporter.config.schema import TlsConfig
-from raft_exporter.runtime.errors import NodeError, TlsError, system_reason
+from raft_exporter.runtime.errors import ExpiredError, NodeError, TlsError, system_reason
 
 _PIECE: Final = 64 * 1024
+_EXPIRED: Final = 10
+"""X509_V_ERR_CERT_HAS_EXPIRED of OpenSSL."""
 
 
 def tls_context(tls: TlsConfig) -> ssl.SSLContext:
@@ -80,7 +82,8 @@ class TlsLayer:
         except ssl.SSLWantReadError:
             pass
         except ssl.SSLError as error:
-            raise TlsError(_reason(error)) from error
+            is_expired = getattr(error, "verify_code", None) == _EXPIRED
+            raise (ExpiredError if is_expired else TlsError)(_reason(error)) from error
         return bytes(decrypted)
 
     def send(self, data: bytes) -> None:

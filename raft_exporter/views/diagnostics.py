@@ -88,6 +88,8 @@ def _node(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
         yield Check("node", True, f"{name} at {node.address or 'an unknown address'}{kind}")
     if not state.knows_members:
         hint = "configure a source that reports them, or add --peer ID=HOST:PORT"
+        if node.opinion.has_no_members:
+            hint = "the server has not formed or joined a cluster yet"
         yield Check("members", False, "no known members", hint)
     elif state.configuration is None:
         hint = "a source that reports the members would also report changes"
@@ -123,6 +125,14 @@ def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Itera
     names = state.names()
     for peer, member in sorted(state.members.items(), key=lambda each: names[each[0]]):
         name = names[peer]
+        if peer in state.at_loopback:
+            hint = "the other hosts can't connect to it: raft-exporter health has the steps"
+            yield Check(f"Raft port of {name}", False, f"{member.server.address} is a loopback address", hint)
+            continue
+        if other_id := state.other_id(peer, now):
+            text = "belongs to another cluster" if other_id == peer else f"answers as {other_id}"
+            yield Check(f"Raft port of {name}", False, text, "another node has the address of this member")
+            continue
         yield _raft_port(name, member, around, state.thresholds, now)
         if peer == state.node.id or member.removed:
             continue
@@ -173,6 +183,8 @@ def _raft_port(
         return Check(name, True, f"last answer {duration(answer_age)} ago")
     if now - member.evidence.vouched_at < _MAX_PROBE_AGE:
         return Check(name, True, "open for members only; its own sidecar reports its state")
+    if member.evidence.bad_answers and (member.certificate_end or now) < now:
+        return Check(name, False, "its certificate has expired", "renew it before any server restarts")
     return _failed_port(name, member, around, thresholds)
 
 

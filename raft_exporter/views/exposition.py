@@ -208,6 +208,15 @@ class Exposition:
         yield metrics.HEALTH_CHECK_ACTIVE, ones.items()
         yield metrics.HEALTH_CHECK_CAUSE, self._with_causes(problems, now)
         yield metrics.HEALTH_CHECK_SINCE, sorted(active.items())
+        known = (
+            each
+            for each in self._health.active
+            if not each.reported and (each.check.name, each.peer) in active
+        )
+        yield (
+            metrics.HEALTH_CHECK_STEP,
+            [((each.check.name, each.peer, each.cause.name), 1) for each in known if each.cause],
+        )
         yield metrics.WRITES, _one(assessment.writes)
 
         blind = {check.name for checks in self._health.blind.values() for check in checks}

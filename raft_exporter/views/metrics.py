@@ -190,6 +190,13 @@ HEALTH_CHECK_SINCE: Final = Metric(
     "Unix time since when each active health check has had its reason.",
     ("check", "peer"),
 )
+HEALTH_CHECK_STEP: Final = Metric(
+    "raft_cluster_check_step",
+    _G,
+    "1 for each active health check whose cause is known. The alerts choose their first step by the label "
+    "step, whose values can change in any version.",
+    ("check", "peer", "step"),
+)
 WRITES: Final = Metric("raft_cluster_writes_possible", _G, f"Whether the cluster accepts writes. {_UNKNOWN}")
 
 BLIND_CHECK: Final = Metric(

@@ -315,7 +315,7 @@ def test_a_server_that_the_autopilot_removed_may_start_again():
     story = healthy()
     story.run(10.0, leading(), probe("n1"), probe("n2"), refused("n3"))
     story.run(40.0, leading(), Configuration((N1, N2)), probe("n1"), probe("n2"), refused("n3"))
-    assert [each.action.split()[0] for each in view(story).health.checks] == ["Bring", "Start"]
+    assert [each.action.split()[0] for each in view(story).health.checks] == ["Start", "Start"]
 
 
 def test_a_wiped_server_with_a_new_id_is_neither_offline_nor_cut_off():

@@ -83,7 +83,7 @@ def test_an_offline_member_is_a_problem_after_longer_than_a_restart_takes(story)
         "The next failure loses the quorum. 2 of 3 voters are online. Lost: n3.",
         "n3 is offline: the Raft port refuses connections.",
     ]
-    own = story.table.report(story.now, story.health.own)
+    own = story.health.report(story.table, story.now)
     assert own.checks == (("quorum_at_risk", ""), ("peer_offline", "n3"))
     story.run(50.0, leading(), *ANSWERS)
     assert story.names() == set()
@@ -562,7 +562,7 @@ def test_problems_that_only_another_sidecar_can_detect_are_shown_but_not_passed_
         "The sidecar of n2 can't read or write its database.",
     ]
     assert story.health.agreed(story.table, story.now) == []
-    assert story.table.report(story.now, story.health.own).checks == ()
+    assert story.health.report(story.table, story.now).checks == ()
 
 
 def test_every_text_can_name_the_member():

@@ -101,25 +101,36 @@ def test_isolation_is_detected_before_members_are_offline(h, gone, alone):
 
 
 @examples(
-    "minutes, problem",
+    "quarters, problem",
     {
         "no commits yet": ([], ""),
-        "what is usual is not known yet": ([0.01] * 4 + [0.5], ""),
-        "slow": ([0.01] * 2 + [0.02] * 3 + [0.5], "A commit takes 500 ms, usually 20 ms."),
-        "never slow": ([0.01] * 5 + [0.09], ""),
-        "less than ten times as long": ([0.1] * 5 + [0.95], ""),
-        "ten times as long": ([0.1] * 5 + [1.05], "A commit takes 1050 ms, usually 100 ms."),
-        "it is usual after half an hour": ([0.01] * 100 + [0.5] * 31, ""),
+        "what is usual is not known yet": ([0.01] * 19 + [0.4], ""),
+        "no healthy cluster is so slow": ([0.7], "A commit takes 700 ms."),
+        "slow": ([0.01] * 9 + [0.02] * 11 + [0.3], "A commit takes 300 ms, usually 20 ms."),
+        "never slow": ([0.001] * 20 + [0.09], ""),
+        "less than ten times as long": ([0.04] * 20 + [0.39], ""),
+        "ten times as long": ([0.04] * 20 + [0.41], "A commit takes 410 ms, usually 40 ms."),
+        "it is usual after half an hour": ([0.01] * 400 + [0.3] * 122, ""),
     },
 )
-def test_commits_are_slow_compared_with_the_last_hour(minutes, problem):
-    """Each minute has five commits."""
+def test_commits_are_slow_compared_with_the_last_hour(quarters, problem):
+    """Each quarter of a minute has five commits."""
     commits, total = CommitTimes(), 0.0
     found = commits.problem(0, total, 0.0)
-    for minute, seconds in enumerate(minutes, 1):
+    for quarter, seconds in enumerate(quarters, 1):
         total += 5 * seconds
-        found = commits.problem(5 * minute, total, 60.0 * minute)
+        found = commits.problem(5 * quarter, total, 15.0 * quarter)
     assert found == problem
+
+
+def test_a_new_leader_is_compared_with_its_predecessors_until_it_commits_nothing():
+    commits = CommitTimes()
+    assert commits.problem(4, 0.8, 20.0, before=0.01) == ""
+    assert (
+        commits.problem(5, 1.0, 21.0, before=0.01) == "A commit takes 200 ms, with an earlier leader 10 ms."
+    )
+    assert commits.problem(6, 1.2, 80.0, before=0.01)
+    assert commits.problem(6, 1.2, 81.0, before=0.01) == ""
 
 
 @examples(

@@ -1,5 +1,7 @@
 """A Raft port that answers only members: the sidecar of each member reports its state and its log."""
 
+import re
+
 import pytest
 
 from raft_exporter.cluster.evidence import (
@@ -205,7 +207,8 @@ def test_a_voter_that_installs_a_snapshot_is_missing_and_has_time_for_it(evidenc
     busy(story, 125.0, lambda _: evidence)
     risk, warning = story.summaries()
     assert "installs a snapshot" in risk
-    assert "installs a snapshot" in warning
+    assert re.search("installs (a|one) snapshot", warning)
+    assert {each.cause.name for each in story.health.active} == {"snapshot_loop"}
     busy(story, 130.0, level)
     assert (story.names(), advice(story, "n2").safe) == (set(), True)
 

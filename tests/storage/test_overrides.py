@@ -150,7 +150,7 @@ def sent(sidecar):
     sidecar.state.node.id = "n1"
     peers = Peers(sidecar.state, lambda _: None, sidecar.overrides.take, lambda: token)
     with patch("time.time", return_value=sidecar.wall):
-        body = peers.report(0.0, sidecar.overrides.entries(), ())
+        body = peers.report(sidecar.state.report(0.0), sidecar.overrides.entries())
     assert b"ends_at" not in body
     return decode(body, sidecar.wall, token).overrides
 

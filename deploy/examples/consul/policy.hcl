@@ -3,3 +3,7 @@ agent_prefix "" {
   policy = "read"
 }
 operator = "read"
+# The servers in the gossip: they show a blocked gossip port, and a second cluster.
+node_prefix "" {
+  policy = "read"
+}

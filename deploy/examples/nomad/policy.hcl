@@ -2,3 +2,7 @@
 agent {
   policy = "read"
 }
+# The servers in the gossip: they show a blocked gossip port, and a second cluster.
+node {
+  policy = "read"
+}

@@ -68,6 +68,7 @@ class Seen:
     """The standing of each voter, and of each removed member."""
     without_entries: Collection[str] = ()
     """The members for which an active check says that they store no log entries."""
+    full_disk: Collection[str] = ()
 
     @cached_property
     def status(self) -> NodeStatus | None:
@@ -100,9 +101,26 @@ class Seen:
         free = self.sidecar.free_disk
         return free is not None and free < _FULL
 
+    @property
+    def has_seal(self) -> bool:
+        """The servers are sealed after each start."""
+        return self.sidecar.system == "vault"
+
     def name(self, peer: str) -> str:
         """Return the name of a member. Without a member, it is this node."""
         return self.state.names().get(peer, peer) or "this node"
+
+
+class Cause(Struct, frozen=True):
+    """A known cause of a problem. Its first step replaces that of the check."""
+
+    name: str
+    action: str
+    """``{member}`` is the name of the member, or of the lost voters."""
+    summary: str = ""
+    """What is wrong, if the summary of the check would mislead."""
+    blocks_all: bool = True
+    """False if writes through some servers still work, so that no restart is urgent."""
 
 
 class Found(NamedTuple):
@@ -121,6 +139,7 @@ class Found(NamedTuple):
     """It is about a member without which the cluster was recovered."""
     hold: float = 0.0
     """More seconds for which it does not become active, because it is about to end."""
+    cause: Cause | None = None
 
 
 class Need(Struct, frozen=True):
@@ -168,6 +187,8 @@ class Check(Struct, frozen=True):
     replaces: tuple[str, ...] = ()
     """The checks, of the cluster or of the same member, that are part of this problem, or a milder form."""
     restart: Restart = Restart.ANY
+    causes: tuple[Cause, ...] = ()
+    """The causes that the condition can name."""
 
     @property
     def runbook_url(self) -> str:
@@ -178,6 +199,11 @@ class Check(Struct, frozen=True):
     def headline(self) -> str:
         """What is wrong, and the effect on writes: the summary of its alert."""
         return f"{self.summary} {self.effect}".strip()
+
+    def step(self, cause: Cause | None, name: str, *, abandoned: bool = False) -> str:
+        """Return the first thing to do. ``name`` is that of the member, if the check is about one."""
+        text = self.abandoned_action if abandoned else (cause or self).action
+        return text.format(member="each lost voter" if self.subject is Subject.CLUSTER else name)
 
     @property
     def stops_writes(self) -> bool:
@@ -206,11 +232,16 @@ class Problem(NamedTuple):
     hold: float = 0.0
     replaced_by: str = ""
     """The check that it turned into, if it was cleared without being solved."""
+    cause: Cause | None = None
+
+    @property
+    def restart(self) -> Restart:
+        """What it means for restarts."""
+        return self.check.restart if self.cause is None or self.cause.blocks_all else Restart.ANY
 
     def action(self, name: str) -> str:
         """Return the first thing to do. ``name`` is that of its member."""
-        text = self.check.abandoned_action if self.abandoned else self.check.action
-        return text.format(member=name or "this node")
+        return self.check.step(self.cause, name or "this node", abandoned=self.abandoned)
 
     def replaces(self, other: Problem) -> bool:
         """Return whether the other problem is part of this one, or a milder form of it."""
@@ -244,9 +275,22 @@ def problems(check: Check, seen: Seen) -> Iterable[Problem]:
     """Yield a problem for each member, or for the cluster, for which the check is true."""
     for found in check.condition(seen):
         peer = (seen.state.node.id or "") if check.subject is Subject.NODE else found.peer
-        summary = found.summary or check.summary.format(member=seen.name(peer))
+        summary = found.summary or summary_of(check, found.cause, seen.name(peer))
         since = seen.now if found.since is None else found.since
         wait = check.raise_after(seen.state.thresholds) if found.raise_after is None else found.raise_after
         yield Problem(
-            check, since, wait, summary, peer, found.progress, abandoned=found.abandoned, hold=found.hold
+            check,
+            since,
+            wait,
+            summary,
+            peer,
+            found.progress,
+            abandoned=found.abandoned,
+            hold=found.hold,
+            cause=found.cause,
         )
+
+
+def summary_of(check: Check, cause: Cause | None, name: str) -> str:
+    """Return what is wrong with the member ``name``, without details."""
+    return ((cause and cause.summary) or check.summary).format(member=name)

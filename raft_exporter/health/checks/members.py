@@ -7,8 +7,10 @@ from typing import Final
 
 from raft_exporter.cluster.evidence import EXPIRES_SOON, Role
 from raft_exporter.cluster.states import REASONS, Reason, State
+from raft_exporter.health.checks import causes, connections, size
 from raft_exporter.health.checks.check import (
     NO_WRITES,
+    Cause,
     Check,
     Found,
     Seen,
@@ -47,19 +49,30 @@ def _in_state(seen: Seen, states: Collection[State]) -> Iterator[Found]:
     """Yield the members in one of these states, with the reason."""
     for peer, member in seen.failing.items():
         detected = member.detected
-        if detected.state in states:
-            why = "it is sealed" if seen.state.is_sealed(peer, seen.now) else REASONS[detected.reason]
-            summary = f"{seen.name(peer)} is {detected.state}: {why}."
-            if detected.reason is Reason.MAIN_LOOP_SILENT:
-                summary += _snapshot(seen, peer)
-            hold = recovery_time(seen.state.thresholds) if detected.state is State.RECOVERING else 0.0
-            yield Found(summary, peer, detected.since, abandoned=member.abandoned, hold=hold)
+        if detected.state not in states:
+            continue
+        cause, why, more = None, "", ""
+        if detected.state in {State.OFFLINE, State.RECOVERING}:
+            cause, why = causes.why_offline(seen, peer)
+        elif detected.reason is Reason.MAIN_LOOP_SILENT:
+            cause, more = _snapshot(seen, peer)
+        elif detected.reason is Reason.PROCESS_SILENT:
+            cause = causes.FROZEN
+        elif member.evidence.bad_answers and causes.has_expired(seen, peer):
+            cause, why = causes.EXPIRED, "its certificate has expired"
+        summary = f"{seen.name(peer)} is {detected.state}: {why or REASONS[detected.reason]}.{more}"
+        hold = recovery_time(seen.state.thresholds) if detected.state is State.RECOVERING else 0.0
+        yield Found(summary, peer, detected.since, abandoned=member.abandoned, hold=hold, cause=cause)
 
 
-def _snapshot(seen: Seen, peer: str) -> str:
-    """Return a sentence for a member that stores no entries, if it has not caught up since it returned."""
-    installs = peer in seen.trends.log.returning
-    return " It has not caught up since it started, so it probably installs a snapshot." if installs else ""
+def _snapshot(seen: Seen, peer: str) -> tuple[Cause | None, str]:
+    """Return cause and sentence for a member that stores no entries, if it has not caught up yet."""
+    cause = causes.snapshot(seen, peer)
+    if cause is None:
+        return None, ""
+    if cause is causes.SNAPSHOT:
+        return cause, " It has not caught up since it started, so it probably installs a snapshot."
+    return cause, " It can't catch up, and probably installs one snapshot after the other."
 
 
 PEER_OFFLINE: Final = Check(
@@ -69,8 +82,8 @@ PEER_OFFLINE: Final = Check(
     lambda thresholds: thresholds.join_grace,
     "{member} is offline.",
     "{member} was offline.",
-    "Start or restart the node on {member}, and unseal it if it is sealed. If its host does not answer, "
-    "check the host first.",
+    "Check whether the host of {member} answers, and read the end of the log of {member}. Start it if it "
+    "does not run.",
     lambda seen: _in_state(seen, {State.OFFLINE, State.RECOVERING}),
     Subject.MEMBER,
     evident=True,
@@ -78,6 +91,7 @@ PEER_OFFLINE: Final = Check(
     abandoned_action="The cluster was recovered without {member}, so it must never run with its old data. "
     "Add a server with an empty data directory instead.",
     replaces=("peer_stalled", "peer_unreachable", "replication_stalled", "follower_lagging"),
+    causes=causes.OFFLINE,
 )
 PEER_STALLED: Final = Check(
     "peer_stalled",
@@ -87,12 +101,13 @@ PEER_STALLED: Final = Check(
     "{member} runs, but its Raft main loop does not answer.",
     "{member} ran, but its Raft main loop did not answer.",
     "Read the log of {member}. If it installs a snapshot, wait: a restart begins that anew. Otherwise, check "
-    "its disk, then restart the node.",
+    "whether its disk hangs, for example with iostat -x 1.",
     lambda seen: (each for each in _in_state(seen, {State.STALLED}) if each.peer != seen.leader.id),
     Subject.MEMBER,
     evident=True,
     needs=(MAIN_LOOPS,),
     replaces=("replication_stalled", "follower_lagging"),
+    causes=(causes.FROZEN, *causes.SNAPSHOTS),
 )
 
 
@@ -103,7 +118,10 @@ def _replication_stalled(seen: Seen) -> Iterator[Found]:
         since = max(exceeded_at, member.log_changed_at, member.returned_at)
         if member.log_at - since >= _WITHOUT_ENTRIES and has_answered(seen.state, peer, seen.now):
             summary = REPLICATION_STALLED.summary.format(member=seen.name(peer))
-            yield Found(summary + _snapshot(seen, peer), peer, since)
+            cause, more = (
+                (causes.FULL_DISK, " Its disk is full.") if peer in seen.full_disk else _snapshot(seen, peer)
+            )
+            yield Found(summary + more, peer, since, cause=cause)
 
 
 REPLICATION_STALLED: Final = Check(
@@ -113,12 +131,13 @@ REPLICATION_STALLED: Final = Check(
     seconds(_WITHOUT_ENTRIES),
     "{member} answers, but receives no log entries.",
     "{member} answered, but received no log entries.",
-    "Read the log of {member}. If it installs a snapshot, wait. Otherwise, check its free disk space, and if "
-    "its disk works, transfer the leadership.",
+    "Its disk can be full, or the network can lose large packets. Run df on the host of {member}, and "
+    "ping -M do -s 1472 from there to the leader. If both are right, read its log.",
     _replication_stalled,
     Subject.MEMBER,
     replaces=("follower_lagging",),
     needs=(LOGS,),
+    causes=(causes.FULL_DISK, *causes.SNAPSHOTS),
 )
 
 
@@ -147,7 +166,7 @@ COMMIT_STALLED: Final = Check(
 
 
 def _commit_slow(seen: Seen) -> Iterator[Found]:
-    # The times are those of the last whole minute. The node may have lost the leadership since then.
+    # The times are up to a minute old. The node may have lost the leadership since then.
     if seen.trends.slow_commits and seen.state.role(seen.now) is Role.LEADER:
         yield Found(seen.trends.slow_commits)
 
@@ -159,20 +178,12 @@ COMMIT_SLOW: Final = Check(
     seconds(60),
     "Commits take much longer than usual.",
     "Commits took much longer than usual.",
-    "Check the disks and the network of the leader and its followers.",
+    "Compare the disks of the leader and its followers with iostat -x 1, then check the network between "
+    "them. If only the disk of the leader is slow, transfer the leadership.",
     _commit_slow,
     one_sidecar=True,
     needs=(COMMIT_TIMES,),
 )
-
-
-def _voters_missing(seen: Seen) -> Iterator[Found]:
-    members, expected = seen.state.members, seen.sidecar.expected_voters
-    voters = len(members.voters)
-    if expected is not None and 0 < voters < expected:
-        others = [peer for peer, member in members.items() if not member.is_voter]
-        listed = f" Not a voter: {seen.state.names_of(others)}." if others else ""
-        yield Found(f"The cluster has {voters} voters, {expected} are expected.{listed}")
 
 
 VOTERS_MISSING: Final = Check(
@@ -183,8 +194,9 @@ VOTERS_MISSING: Final = Check(
     "The cluster has fewer voters than expected.",
     "The cluster had fewer voters than expected.",
     "Add the missing voters. If a member stays a non-voter, find out why it is not promoted.",
-    _voters_missing,
+    size.too_small,
     needs=(EXPECTED_VOTERS,),
+    causes=size.CAUSES,
 )
 
 
@@ -206,6 +218,14 @@ PEER_FLAPPING: Final = Check(
     Subject.MEMBER,
     keep_minutes=3,
 )
+
+
+def _peer_unreachable(seen: Seen) -> Iterator[Found]:
+    at_loopback = seen.state.at_loopback
+    yield from (each for each in _in_state(seen, {State.ASYMMETRIC}) if each.peer not in at_loopback)
+    yield from connections.broken(seen)
+
+
 PEER_UNREACHABLE: Final = Check(
     "peer_unreachable",
     "RaftPartialPartition",
@@ -214,10 +234,11 @@ PEER_UNREACHABLE: Final = Check(
     "{member} is unreachable from another node, but not from all.",
     "{member} was unreachable from another node, but not from all.",
     "Find the broken connection with raft-exporter status --details. Then check network and firewalls.",
-    lambda seen: _in_state(seen, {State.ASYMMETRIC}),
+    _peer_unreachable,
     Subject.MEMBER,
     one_sidecar=True,
     evident=True,
+    causes=(causes.EXPIRED, *connections.CAUSES),
 )
 
 
@@ -231,9 +252,8 @@ def _follower_lagging(seen: Seen) -> Iterator[Found]:
         if peer in seen.without_entries or member.detected.state is not State.ONLINE:
             continue
         if member.detected.reason is Reason.INSTALLING_SNAPSHOT and tried > CATCH_UP_TIME:
-            yield Found(
-                f"{seen.name(peer)} installs a snapshot, and has not caught up for {tried:.0f} s.", peer
-            )
+            summary = f"{seen.name(peer)} installs a snapshot, and has not caught up for {tried:.0f} s."
+            yield Found(summary, peer, cause=causes.snapshot(seen, peer))
         elif behind > _BEHIND:
             yield Found(f"{seen.name(peer)} is {behind:.0f} s behind the log of the leader.", peer)
 
@@ -250,6 +270,7 @@ FOLLOWER_LAGGING: Final = Check(
     Subject.MEMBER,
     one_sidecar=True,
     needs=(LOGS,),
+    causes=tuple(causes.SNAPSHOT_LOOPS.values()),
 )
 
 
@@ -278,7 +299,9 @@ TERM_TOO_HIGH: Final = Check(
 
 def _leader_unstable(seen: Seen) -> Iterator[Found]:
     changes = seen.trends.leader_changes
-    if changes > seen.trends.most_voters > 0:  # a rolling restart can change the leader once for each voter
+    if (
+        changes > seen.trends.voters.most(seen.now) > 0
+    ):  # a rolling restart can change the leader once for each voter
         yield Found(f"The leader changed {changes} times in the last 15 minutes.")
 
 
@@ -299,7 +322,12 @@ def _certificate_expiring(seen: Seen) -> Iterator[Found]:
         if member.certificate_end is not None and member.certificate_end - seen.now < EXPIRES_SOON:
             left = member.certificate_end - seen.now
             when = f"expires in {in_words(left)}" if left > 0 else "has expired"
-            yield Found(f"The certificate of {seen.name(peer)} {when}.", peer)
+            yield Found(
+                f"The certificate of {seen.name(peer)} {when}.",
+                peer,
+                raise_after=None if left > 0 else 10.0,
+                cause=None if left > 0 else causes.EXPIRED,
+            )
 
 
 CERTIFICATE_EXPIRING: Final = Check(
@@ -307,10 +335,11 @@ CERTIFICATE_EXPIRING: Final = Check(
     "RaftCertificateExpiring",
     _W,
     seconds(60),
-    "The certificate of {member} expires soon.",
+    "The certificate of {member} expires soon, or has expired.",
     "The certificate of {member} was about to expire.",
     "Renew the certificate of {member}. Without a valid one, the other members reject its connections.",
     _certificate_expiring,
     Subject.MEMBER,
     needs=(CERTIFICATES,),
+    causes=(causes.EXPIRED,),
 )

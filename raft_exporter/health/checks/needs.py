@@ -111,5 +111,5 @@ EXPECTED_VOTERS: Final = Need(
     "expected_voters",
     "how many voters the cluster should have",
     "set cluster.expected_voters",
-    lambda seen: seen.sidecar.expected_voters is not None,
+    lambda seen: bool(seen.sidecar.expected_voters or seen.state.node.opinion.expected_voters),
 )

@@ -2,18 +2,33 @@
 
 from __future__ import annotations
 
-import ipaddress
 from collections.abc import Iterator
+from statistics import median_low
 from typing import Final
 
+from raft_exporter.cluster.evidence import Role
+from raft_exporter.cluster.identity import differ
 from raft_exporter.cluster.states import DOWN, Reason, State
-from raft_exporter.health.checks.check import Check, Found, Seen, Severity, Subject, after, in_words, seconds
+from raft_exporter.health.checks.check import (
+    Cause,
+    Check,
+    Found,
+    Seen,
+    Severity,
+    Subject,
+    after,
+    in_words,
+    seconds,
+)
 from raft_exporter.health.checks.needs import DISK, SNAPSHOTS
 
 _W: Final = Severity.WARNING
 
 _UNSAVED: Final = 100_000
 """Log entries since the last snapshot: more than ten times what hashicorp/raft and its products expect."""
+
+_CLOCK_DIFFERENCE: Final = 10.0
+"""Seconds. The sidecars know the difference to within a second or two."""
 
 NODE_ISOLATED: Final = Check(
     "node_isolated",
@@ -29,6 +44,27 @@ NODE_ISOLATED: Final = Check(
 )
 
 
+_NOT_FORMED: Final = Cause(
+    "not_formed",
+    "List the gossip members on {member} (consul members, nomad server members). The cluster forms when it "
+    "has bootstrap_expect servers with the same setting, and the same datacenter or region.",
+    "{member} has no leader: it has not formed or joined a cluster yet.",
+)
+
+
+def _node_removed(seen: Seen) -> Iterator[Found]:
+    opinion = seen.state.node.opinion
+    if seen.status and opinion.has_no_members:
+        name = f"The server at {opinion.address}" if opinion.address else "This server"
+        expects = f" Its bootstrap_expect is {opinion.expected_voters}." if opinion.expected_voters else ""
+        yield Found(
+            _NOT_FORMED.summary.format(member=name) + expects,
+            cause=_NOT_FORMED,
+        )
+    elif seen.status and seen.state.is_member is False:
+        yield Found()
+
+
 NODE_REMOVED: Final = Check(
     "node_removed",
     "RaftNotInConfiguration",
@@ -38,33 +74,34 @@ NODE_REMOVED: Final = Check(
     "{member} ran, but it was not a member of the cluster.",
     "Check the list of members on another server. Then stop {member}, or let it join the cluster again with "
     "an empty data directory.",
-    lambda seen: [Found()] if seen.status and seen.state.is_member is False else [],
+    _node_removed,
     Subject.NODE,
     evident=True,
+    causes=(_NOT_FORMED,),
+)
+
+
+_ID_TWICE: Final = Cause(
+    "id_twice",
+    "Compare the node id of {member} with that of the server at the other address. If they are the same, "
+    "stop the newer server, and give it its own id and an empty data directory. Then let {member} join "
+    "again.",
+    "The Raft configuration has the id of {member} at the address of another server.",
 )
 
 
 def _address_changed(seen: Seen) -> Iterator[Found]:
-    own, address = seen.state.own, seen.state.node.address
-    # With a leader, the others do reach this node. Then the address is only written in another way.
-    if own is not None and seen.leader.exists is False and _differ(address, own.server.address):
-        yield Found(f"The node has the address {address}, the others use {own.server.address}.")
-
-
-def _differ(address: str, other: str) -> bool:
-    """Return whether two addresses are different ones. A name can stand for any IP address."""
-    (host, _, port), (other_host, _, other_port) = address.rpartition(":"), other.rpartition(":")
-    if not address or port != other_port:
-        return bool(address)
-    return host.lower() != other_host.lower() and _is_ip(host) == _is_ip(other_host)
-
-
-def _is_ip(host: str) -> bool:
-    try:
-        ipaddress.ip_address(host.strip("[]"))
-    except ValueError:
-        return False
-    return True
+    node, own = seen.state.node, seen.state.own
+    address = node.opinion.address or node.address
+    if own is None or own.server.id in seen.state.at_loopback or not differ(address, own.server.address):
+        return
+    summary = f"The node has the address {address}, the others use {own.server.address}."
+    if node.left_address == address:
+        yield Found(f"Another server may have the same id. {summary}", cause=_ID_TWICE)
+    elif seen.leader.exists is False or (
+        seen.state.role(seen.now) is Role.LEADER and (own.evidence.unanswered or own.evidence.refusals)
+    ):
+        yield Found(summary)
 
 
 ADDRESS_CHANGED: Final = Check(
@@ -77,6 +114,7 @@ ADDRESS_CHANGED: Final = Check(
     "Give {member} its old address, or add it to the cluster again with the new one.",
     _address_changed,
     Subject.NODE,
+    causes=(_ID_TWICE,),
 )
 
 
@@ -134,12 +172,28 @@ def _down_sources(seen: Seen) -> list[str]:
     return [source for source, up in seen.state.inputs.up.items() if up is False]
 
 
+_API_FAILURES: Final = {
+    "sealed": Cause("sealed", "Unseal {member}, if it is meant to be a member."),
+    "not_initialized": Cause(
+        "not_initialized",
+        "Read in the log of {member} why it does not join. Do not initialize it if the cluster exists: that "
+        "starts a second one.",
+    ),
+    "tls": Cause(
+        "tls", "Check the certificate of the API of {member}, and the files in node.api.tls of its sidecar."
+    ),
+}
+
+
 def _source_down(seen: Seen) -> Iterator[Found]:
     own, down = seen.state.own, _down_sources(seen)
     is_gone = seen.state.current_members is not None or (own is not None and own.detected.state in DOWN)
     if down and not is_gone:  # then its sources are, too
         why = f": {seen.sidecar.node_error}" if seen.sidecar.node_error else ""
-        yield Found(f"The sidecar is not connected to its source {', '.join(down)}{why}.")
+        yield Found(
+            f"The sidecar is not connected to its source {', '.join(down)}{why}.",
+            cause=_API_FAILURES.get(seen.sidecar.node_failure),
+        )
 
 
 SOURCE_DOWN: Final = Check(
@@ -152,6 +206,7 @@ SOURCE_DOWN: Final = Check(
     "Run raft-exporter doctor on the host of {member}.",
     _source_down,
     Subject.NODE,
+    causes=tuple(_API_FAILURES.values()),
 )
 TOKEN_REFUSED: Final = Check(
     "token_refused",
@@ -188,7 +243,11 @@ TOKEN_EXPIRING: Final = Check(
 
 
 def _state_unknown(seen: Seen) -> Iterator[Found]:
-    if _down_sources(seen) or seen.state.current_members is not None:
+    if (
+        _down_sources(seen)
+        or seen.state.current_members is not None
+        or seen.state.node.opinion.has_no_members
+    ):
         return  # this is the cause
     if not seen.state.knows_members:
         yield Found("The sidecar does not know the members of the cluster.")
@@ -199,6 +258,7 @@ def _state_unknown(seen: Seen) -> Iterator[Found]:
         if member.detected.state is State.UNKNOWN
         and member.detected.reason in {Reason.NO_EVIDENCE, Reason.BAD_ANSWER}
         and member.is_probed
+        and peer not in seen.state.at_loopback
     }
     if unknown:
         others = [f"{peer} answers as {each.other_id}" for peer, each in unknown.items() if each.other_id]
@@ -215,6 +275,32 @@ STATE_UNKNOWN: Final = Check(
     "The sidecar of {member} could not tell the state of all members.",
     "Run raft-exporter doctor on the host of {member}. It names the missing or wrong setting.",
     _state_unknown,
+    Subject.NODE,
+)
+
+
+def _clock_differs(seen: Seen) -> Iterator[Found]:
+    """Yield this node if its clock differs from that of most hosts. Of two hosts, both differ."""
+    state = seen.state
+    reporting = state.reports.credible(state.thresholds, seen.now)
+    others = [ahead for peer, ahead in seen.sidecar.clocks.items() if peer in reporting]
+    differing = [ahead for ahead in others if abs(ahead) >= _CLOCK_DIFFERENCE]
+    if 2 * len(differing) > len(others):
+        ahead, name = median_low(differing), seen.name(state.node.id or "")
+        how = f"{abs(ahead):.0f} s {'behind' if ahead > 0 else 'ahead of'}"
+        yield Found(f"The clock of {name} is {how} those of the other hosts.")
+
+
+CLOCK_DIFFERS: Final = Check(
+    "clock_differs",
+    "RaftClockDiffers",
+    _W,
+    seconds(60),
+    "The clock of {member} differs from those of the other hosts.",
+    "The clock of {member} differed from those of the other hosts.",
+    "Check the time synchronization on the host of {member}, for example with timedatectl. Tokens, leases "
+    "and certificates end at the wrong time there.",
+    _clock_differs,
     Subject.NODE,
 )
 OBSERVATIONS_DROPPED: Final = Check(

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from typing import Final
+
+from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.states import DOWN, NEVER, Reason, State
+from raft_exporter.health.checks import causes, connections
 from raft_exporter.health.checks.check import (
     NO_WRITES,
+    Cause,
     Check,
     Found,
     Restart,
@@ -44,8 +48,25 @@ def _lost(seen: Seen, peers: Collection[str]) -> str:
     catching_up = (peer for peer in peers if seen.voters[peer].absence is Absence.CATCHING_UP)
     sealed = (peer for peer in peers if seen.state.is_sealed(peer, seen.now))
     explained = dict.fromkeys((*running, *catching_up, *sealed))
-    causes = "".join(f" {seen.name(peer)} {seen.voters[peer].cause}." for peer in explained)
-    return f"Lost: {seen.state.names_of(peers)}.{causes}"
+    sentences = "".join(f" {seen.name(peer)} {seen.voters[peer].cause}." for peer in explained)
+    return f"Lost: {seen.state.names_of(peers)}.{sentences}"
+
+
+def _for_quorum(causes: Iterable[Cause], warning: str) -> dict[Cause | None, Cause]:
+    """Return the causes of lost voters, each with a sentence that protects the remaining ones."""
+    return {each: replace(each, action=f"{each.action} {warning}") for each in causes}
+
+
+_KEEP_DATA: Final = "Do not remove members, and do not delete any data."
+_NO_RESTART: Final = "Do not restart any other voter before that."
+# Without a quorum, no member can be removed or join.
+_WITHOUT_QUORUM: Final = _for_quorum(
+    (each for each in causes.LOST if each not in {causes.STRANGER, causes.OTHER_CLUSTER}), _KEEP_DATA
+)
+_AT_RISK: Final = _for_quorum(causes.LOST, _NO_RESTART)
+_START_AND_UNSEAL: Final = Cause(
+    "with_seal", f"Start the voters that are down, and unseal those that are sealed. {_KEEP_DATA}"
+)
 
 
 def _quorum_lost(seen: Seen) -> Iterator[Found]:
@@ -57,6 +78,9 @@ def _quorum_lost(seen: Seen) -> Iterator[Found]:
         yield Found(
             f"{QUORUM_LOST.summary} {_online(quorum)}, {quorum.quorum} are needed. {_lost(seen, lost)}",
             hold=_RESTORE if quorum.voters - failed >= quorum.quorum else 0.0,
+            cause=_WITHOUT_QUORUM.get(
+                causes.why_lost(seen, lost), _START_AND_UNSEAL if seen.has_seal else None
+            ),
         )
 
 
@@ -67,14 +91,57 @@ QUORUM_LOST: Final = Check(
     after(2),
     "The cluster has lost its quorum.",
     "The cluster had lost its quorum.",
-    "Start the voters that are down, and unseal them if they are sealed. Do not remove members, and do not "
-    "delete any data.",
+    f"Start the voters that are down, and check the network to those that run. {_KEEP_DATA}",
     _quorum_lost,
     effect=NO_WRITES,
     evident=True,
     keep_minutes=3,
     replaces=("quorum_at_risk", "no_leader"),
     restart=Restart.NO_OTHER,
+    causes=(*_WITHOUT_QUORUM.values(), _START_AND_UNSEAL),
+)
+_BOOTSTRAPPED: Final = Cause(
+    "bootstrapped",
+    "Send clients to only one of the clusters, and keep all data directories. Then stop the servers of the "
+    "other one, remove bootstrap from their configuration, and let them join with empty data directories.",
+    "{member} and another server have each started a cluster of their own.",
+)
+
+
+def _two_clusters(seen: Seen) -> Iterator[Found]:
+    state, own = seen.state, seen.state.node.id or ""
+    others = [peer for peer, each in state.strangers(seen.now).items() if each.in_other_cluster]
+    yield from (Found(peer=peer) for peer in ([own] if state.is_outsider else others))
+    if seen.leader.id == own and (names := ", ".join(state.node.opinion.bootstrapped)):
+        summary = f"{seen.name(own)} leads, but {names} in its gossip has started another cluster."
+        yield Found(summary, own, cause=_BOOTSTRAPPED)
+
+
+TWO_CLUSTERS: Final = Check(
+    "two_clusters",
+    "RaftTwoClusters",
+    Severity.CRITICAL,
+    seconds(10),
+    "There are two clusters, and their data diverges: {member} is not in the same one as the other servers.",
+    "There were two clusters: {member} was not in the same one as the other servers.",
+    causes.OTHER_CLUSTER.action,
+    _two_clusters,
+    Subject.MEMBER,
+    one_sidecar=True,
+    keep_minutes=3,
+    replaces=("peer_offline", "peer_unreachable", "replication_stalled", "follower_lagging"),
+    causes=(_BOOTSTRAPPED,),
+)
+_NOT_ACTIVE: Final = Cause(
+    "not_active",
+    "Look for 'post-unseal setup failed' in the logs of the servers. The usual cause is an audit device that "
+    "can't be opened: repair its file or socket on all servers.",
+    "Raft elects leaders, but no server becomes active.",
+)
+_NO_ELECTION_OR_AUDIT: Final = Cause(
+    "no_election_or_audit",
+    "Read the logs of the voters. If elections fail, check the network between them. If a new leader does "
+    "not become active, check the audit devices.",
 )
 
 
@@ -82,8 +149,16 @@ def _no_leader(seen: Seen) -> Iterator[Found]:
     quorum = seen.quorum
     if quorum is None or quorum.lost:
         return
-    if seen.leader.exists is False:
-        yield Found("This node has no contact with a leader.", since=seen.leader.missing_since)
+    if (since := seen.leader.missing_since) is None:
+        return
+    # The last entries of the old leader can be committed after this node has lost it.
+    if seen.has_seal and seen.state.node.committed_at > seen.state.node.leader_since + _SLOW_ANSWER:
+        yield Found(since=since, cause=_NOT_ACTIVE)
+        return
+    cause = _NO_ELECTION_OR_AUDIT if seen.has_seal else None
+    if any(causes.has_expired(seen, peer) for peer in seen.voters):
+        cause = causes.EXPIRED
+    yield Found("This node has no contact with a leader.", since=since, cause=cause)
 
 
 NO_LEADER: Final = Check(
@@ -99,6 +174,7 @@ NO_LEADER: Final = Check(
     evident=True,
     needs=(LEADER,),
     restart=Restart.NO_OTHER,
+    causes=(_NOT_ACTIVE, _NO_ELECTION_OR_AUDIT, causes.EXPIRED),
 )
 
 
@@ -133,15 +209,33 @@ LEADER_STALLED: Final = Check(
 )
 
 
+_AUDIT: Final = Cause(
+    "audit",
+    "Check each audit device on {member}, such as the disk of its audit log: the server answers no requests "
+    "while that is full or hangs, also after a restart. If they work, restart {member}.",
+)
+_API_DOWN: Final = Cause(
+    "api_down",
+    "Check the firewall of the API port on the host of {member}, and its open files. If both are right, "
+    "restart {member}.",
+)
+
+
 def _leader_unresponsive(seen: Seen) -> Iterator[Found]:
     """Yield this node if its Raft works, and no other one leads. Its API may report nothing at all."""
+    if seen.leader.id in connections.failed_in_gossip(seen):
+        yield Found(peer=seen.leader.id or "", cause=connections.GOSSIP_OF_LEADER)
+        return
     state, node, own = seen.state, seen.state.node, seen.state.own
     if node.unserved_since is None or own is None or own.detected.state is not State.ONLINE:
         return
     since = max(node.unserved_since, own.detected.since)
     waits = node.requested_at - since >= _SLOW_ANSWER and seen.now - node.requested_at < 2 * _SLOW_ANSWER
     if waits and state.reports.leader(state.thresholds, seen.now) in {None, node.id}:
-        yield Found(peer=own.server.id, since=since, progress=since)  # each answer restarts the time
+        cause = _API_DOWN if state.is_api_down(own.server.id, seen.now) else _AUDIT if seen.has_seal else None
+        yield Found(
+            peer=own.server.id, since=since, progress=since, cause=cause
+        )  # each answer restarts the time
 
 
 LEADER_UNRESPONSIVE: Final = Check(
@@ -151,8 +245,8 @@ LEADER_UNRESPONSIVE: Final = Check(
     seconds(10),
     "The leader {member} answers no requests, although its Raft works.",
     "The leader {member} answered no requests, although its Raft worked.",
-    "Check the disk of the audit log on {member}, if it has one: Vault and OpenBao answer no requests "
-    "while it is full or hangs, also after a restart. Otherwise, restart {member}.",
+    "Read the log of {member} for what it waits for, such as a full disk or an audit device. If that shows "
+    "no cause, restart {member}.",
     _leader_unresponsive,
     Subject.MEMBER,
     effect="Writes may be blocked.",
@@ -160,6 +254,7 @@ LEADER_UNRESPONSIVE: Final = Check(
     evident=True,
     needs=(REQUESTS,),
     restart=Restart.FIRST,
+    causes=(_AUDIT, _API_DOWN, connections.GOSSIP_OF_LEADER),
 )
 
 
@@ -220,6 +315,7 @@ def _quorum_at_risk(seen: Seen) -> Iterator[Found]:
             since=seen.now - thresholds.join_grace if repeated else None,
             abandoned=any(state.members[peer].abandoned for peer in missing),
             hold=0.0 if repeated else max(holds.get(each, 0.0) for each in absences),
+            cause=_AT_RISK.get(causes.why_lost(seen, missing)),
         )
 
 
@@ -230,10 +326,11 @@ QUORUM_AT_RISK: Final = Check(
     lambda thresholds: thresholds.join_grace,
     "The next failure loses the quorum.",
     "The next failure would have lost the quorum.",
-    "Bring the lost voters back, or replace them. Do not restart any other voter before that.",
+    f"Bring the lost voters back, or replace them. {_NO_RESTART}",
     _quorum_at_risk,
     evident=True,
     abandoned_action="The cluster was recovered without the lost voters, so they must never run with their "
     "old data. Add servers with empty data directories. Do not restart any other voter before that.",
     restart=Restart.NO_OTHER,
+    causes=tuple(_AT_RISK.values()),
 )

@@ -12,7 +12,8 @@ from typing import ClassVar, Final, TypeVar
 import msgspec
 from msgspec.json import Decoder
 
-from raft_exporter.cluster.evidence import Configuration, Evidence, NodeIdentity, Server
+from raft_exporter.cluster.evidence import Configuration, Evidence, NodeIdentity, Server, ServerOpinion
+from raft_exporter.cluster.identity import at_loopback
 from raft_exporter.config.schema import Kind, NodeConfig
 from raft_exporter.config.types import parse_address, same_host_key
 from raft_exporter.health.checks import needs
@@ -39,6 +40,7 @@ _REASONS: Final = {401: "permission", 403: "permission", 404: "not_found"}
 NO_CONFIG: Final = NodeConfig()
 
 _T = TypeVar("_T")
+_Lasting = NodeIdentity | Configuration | ServerOpinion
 
 
 class Condition(StrEnum):
@@ -156,10 +158,13 @@ class Adapter(ABC):
         If there is none, add a hint.
         """
         hosts = {each: _host(each.address) for each in servers}
+        everywhere = at_loopback(servers)  # each host has such an address
+        real = {each: host for each, host in hosts.items() if each.id not in everywhere}
         found = (
             [each for each in hosts if each.id == own_id]
-            or [each for each, host in hosts.items() if host == same_host_key(api_host)]
-            or [each for each, host in hosts.items() if is_this_host(host)]
+            or [each for each, host in real.items() if host == same_host_key(api_host)]
+            or [each for each, host in real.items() if is_this_host(host)]
+            or [each for each in hosts if each.id in everywhere]
         )
         if len(found) == 1:
             self.hints.pop("id", None)
@@ -222,7 +227,7 @@ class Turns:
 
     def __init__(self) -> None:
         self._count = 0
-        self._reported: dict[type, NodeIdentity | Configuration] = {}
+        self._reported: dict[type, _Lasting] = {}
 
     def begin(self) -> bool:
         """Begin a turn. Return whether it is a tenth turn."""
@@ -232,7 +237,7 @@ class Turns:
             self._reported.clear()
         return is_full
 
-    def news(self, *evidence: NodeIdentity | Configuration | None) -> list[NodeIdentity | Configuration]:
+    def news(self, *evidence: _Lasting | None) -> list[_Lasting]:
         """Return the evidence that changed."""
         changed = [each for each in evidence if each is not None and self._reported.get(type(each)) != each]
         self._reported |= {type(each): each for each in changed}

@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import copy
 import logging
+import re
 import ssl
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping
@@ -44,8 +45,8 @@ TIMEOUT_SHARE: Final = 0.8
 
 _TLS_REQUIRED: Final = b"Client sent an HTTP request to an HTTPS server"
 """The answer of Go's HTTP server."""
-_NO_TLS: Final = "WRONG_VERSION_NUMBER"
-"""The error of OpenSSL if the answer is not TLS."""
+_OPENSSL_CODE: Final = re.compile(r"\[SSL: ([A-Z0-9_/]+)\]")
+_CLIENT_CERTIFICATE: Final = "If it requires a client certificate, set node.api.tls.cert_file and key_file"
 _DOWN_AFTER: Final = 3
 """The number of successive failures after which an endpoint is down. One refused connection is enough."""
 
@@ -162,17 +163,40 @@ class Api:
         except TimeoutError as error:
             raise NodeError("timeout", f"{name}: no answer within {self.timeout:g} s") from error
         except (aiohttp.ClientSSLError, ssl.SSLError) as error:
-            hint = "the server answers without TLS: begin the URL with http:"
-            fault = hint if _NO_TLS in str(error) else error
-            raise NodeError("tls", f"{name}: {fault}") from error
+            raise NodeError("tls", f"{name}: {self._tls_fault(error)}") from error
         except aiohttp.ClientConnectorError as error:
             refused = isinstance(error.os_error, ConnectionRefusedError)
             reason = "refused" if refused else "unreachable"
             raise NodeError(reason, f"{name}: {system_reason(error.os_error)}", refused=refused) from error
         except (aiohttp.ClientError, OSError, ValueError) as error:
             # The text of the error can contain a part of the response, and so a token.
-            fault = type(error).__name__
-            raise NodeError("broken", f"{name}: expected an HTTP response, got {fault}") from None
+            if not isinstance(error, aiohttp.ClientConnectionError | ConnectionError):
+                raise NodeError("broken", f"{name}: expected an HTTP response, got something else") from None
+            if self._context is not None and self._tls.cert_file is None:
+                raise NodeError(
+                    "broken", f"{name}: the server closed the connection. {_CLIENT_CERTIFICATE}"
+                ) from None
+            if "ALERT" in str(error):  # with TLS 1.3, it arrives after the handshake
+                raise NodeError("tls", f"{name}: {self._tls_fault(error)}") from None
+            raise NodeError("broken", f"{name}: the server closed the connection without an answer") from None
+
+    def _tls_fault(self, error: Exception) -> str:
+        """Return why TLS has failed, with the setting that helps."""
+        cause = getattr(error, "certificate_error", error)
+        if isinstance(cause, ssl.SSLCertVerificationError):
+            setting = "" if "expired" in cause.verify_message else ": set node.api.tls.ca_file"
+            if "mismatch" in cause.verify_message:
+                setting = ": set node.api.tls.server_name to one of its names"
+            return f"the certificate is not trusted ({cause.verify_message.rstrip('.')}){setting}"
+        code = _OPENSSL_CODE.search(str(error))
+        words = code[1].replace("_", " ").lower() if code else "the handshake failed"
+        if words == "wrong version number":
+            return "the server answers without TLS: begin the URL with http:"
+        if "alert" not in words:
+            return f"TLS: {words}"
+        if self._tls.cert_file is None:
+            return f"the server refuses TLS ({words}). {_CLIENT_CERTIFICATE}"
+        return f"the server refuses the certificate in node.api.tls.cert_file ({words})"
 
 
 class Poller(ABC):
@@ -198,6 +222,8 @@ class Poller(ABC):
         self._logged = ""
         self.error = ""
         """The error of the latest poll, or an empty text."""
+        self.failure = ""
+        """Its reason, one of :data:`REASONS`."""
         inputs.up[source] = False
         for reason in reasons:
             inputs.rejected.setdefault((source, reason), 0)
@@ -221,7 +247,7 @@ class Poller(ABC):
         except NodeError as error:
             self._failed(error)
             return
-        self._failures, self.error = 0, ""
+        self._failures, self.error, self.failure = 0, "", ""
         if not self._inputs.up[self._source]:
             self._inputs.up[self._source] = True
             self._log_change(logging.INFO, "endpoint of the node up")
@@ -246,7 +272,7 @@ class Poller(ABC):
     def _failed(self, error: NodeError) -> None:
         self._inputs.rejected[self._source, error.reason] += 1
         self._failures += 1
-        self.error = str(error)
+        self.error, self.failure = str(error), error.reason
         if error.reason == "tls":
             self._context = None  # read the files again next time
         if self._inputs.up[self._source] and (error.refused or self._failures >= _DOWN_AFTER):

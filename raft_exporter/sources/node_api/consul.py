@@ -11,6 +11,7 @@ from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.node_api.adapter import parse_heartbeat_timeout, read
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.environment import Variables
+from raft_exporter.sources.node_api.gossip import GossipMember
 from raft_exporter.sources.node_api.hashicorp_agent import LEADER, SELF, Agent, OwnServer
 from raft_exporter.sources.raft_stats import Address, GoDuration, Id, RaftStats
 
@@ -38,6 +39,7 @@ class _Self(Struct, frozen=True, rename="pascal"):
     config: _Config
     stats: _Stats
     debug_config: _DebugConfig = _DebugConfig()
+    member: GossipMember = GossipMember()
 
 
 _SELF: Final = Decoder(_Self)
@@ -61,6 +63,8 @@ class ConsulAdapter(Agent):
     metrics_permission = "the token needs agent:read for this node"
     auth_header = "X-Consul-Token"
     configuration_permission = "operator:read"
+    gossip_permission = "node:read"
+    gossip_query = "?filter=Tags.role%3D%3Dconsul"
     peers_file = "raft/peers.json in its data_dir"
     id_file = "the file node-id in its data_dir"
     non_voter_setting = "read_replica from its configuration"
@@ -83,4 +87,5 @@ class ConsulAdapter(Agent):
             parse_heartbeat_timeout(SELF, found.debug_config.consul_raft_heartbeat_timeout),
             data_dir=found.debug_config.data_dir,
             server_dir=found.debug_config.data_dir,
+            member=found.member,
         )

@@ -23,6 +23,7 @@ from raft_exporter.cluster.evidence import (
     NodeStatus,
     Role,
     Server,
+    ServerOpinion,
     Suffrage,
 )
 from raft_exporter.config.schema import NodeConfig
@@ -39,6 +40,7 @@ from raft_exporter.sources.node_api.adapter import (
     read,
 )
 from raft_exporter.sources.node_api.client import Api
+from raft_exporter.sources.node_api.gossip import MEMBERS, Gossip, GossipMember
 from raft_exporter.sources.node_api.intervals import Intervals
 from raft_exporter.sources.raft_stats import Address, Id, RaftStats, number
 
@@ -69,6 +71,7 @@ class OwnServer(Struct, frozen=True):
     server_dir: str = ""
     name: str = ""
     """Its name, if the names of all servers need more permissions than the example has."""
+    member: GossipMember = GossipMember()
 
 
 class _Member(
@@ -85,11 +88,12 @@ class _Member(
 
 
 class _Members(Struct, frozen=True, rename="pascal"):
-    servers: list[_Member]
+    servers: list[_Member] | None
+    """None until the cluster has formed."""
 
 
 _LEADER: Final = Decoder(Address)
-_PEERS: Final = Decoder(list[Id])
+_PEERS: Final[Decoder[list[str] | None]] = Decoder(list[Id] | None)
 _CONFIGURATION: Final = Decoder(_Members)
 
 
@@ -103,6 +107,8 @@ class Agent(Adapter):
     raft_port_hint = "if the port uses TLS, let the sidecars reach each other: each reports its own server"
     configuration_permission: ClassVar[str]
     """The permission to read the Raft configuration."""
+    gossip_permission: ClassVar[str]
+    gossip_query: ClassVar[str] = ""
 
     def __init__(self, node: NodeConfig = NO_CONFIG) -> None:
         super().__init__(node)
@@ -115,6 +121,7 @@ class Agent(Adapter):
         """The name of each known server id. It can be empty."""
         self._servers: tuple[Server, ...] = ()
         self._intervals = Intervals()
+        self._gossip = Gossip(self.gossip_query, self.gossip_permission)
 
     @classmethod
     def headers(cls, token: Secret | None) -> dict[str, str]:
@@ -144,10 +151,22 @@ class Agent(Adapter):
         if self._led in {1, SETTLED}:
             # A restarted server refuses every token until a leader sends it the commit index.
             self._refused.clear()
+        opinion = await self._opinion(api, own, members)
         identity = self._identity(api, own)
         status = self._status(own, leader_address, identity)
         age = asyncio.get_running_loop().time() - received_at
-        return [*self._turns.news(identity, members), *main_loop, replace(status, age=age)]
+        return [*self._turns.news(opinion, identity, members), *main_loop, replace(status, age=age)]
+
+    async def _opinion(self, api: Api, own: OwnServer | None, members: Configuration | None) -> ServerOpinion:
+        opinion = ServerOpinion()
+        if own is not None and self._led:
+            await self._gossip.update(api)
+        if own is not None:
+            opinion = self._gossip.opinion(own.member, self._servers)
+        self.hints.pop(MEMBERS, None)
+        if self._gossip.hint:
+            self.hints[MEMBERS] = self._gossip.hint
+        return replace(opinion, has_no_members=members is not None and not members.servers)
 
     async def _ask_own(self, api: Api, *, is_settled: bool) -> OwnServer | None:
         if SELF in self._refused:
@@ -197,7 +216,7 @@ class Agent(Adapter):
             return Configuration(tuple(servers), found.index)
         if own is not None or self._names:
             return None  # the members have ids, so their addresses can't replace those
-        return configuration(PEERS, (Server(each, each) for each in await read(api, PEERS, _PEERS)))
+        return configuration(PEERS, (Server(each, each) for each in await read(api, PEERS, _PEERS) or ()))
 
     async def _ask_configuration(self, api: Api) -> Configuration | None:
         if CONFIGURATION in self._refused:
@@ -206,7 +225,7 @@ class Agent(Adapter):
             # A restarted Consul server holds this request until it hears from a leader, for up to 7 s.
             async with asyncio.timeout(OPTIONAL_SHARE * api.timeout):
                 found = await read(api, CONFIGURATION, _CONFIGURATION)
-            members = configuration(CONFIGURATION, (each.server() for each in found.servers))
+            members = configuration(CONFIGURATION, (each.server() for each in found.servers or ()))
         except TimeoutError:
             return None
         except NodeError as error:

@@ -11,17 +11,9 @@ from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.node_api.adapter import read
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.environment import Variables
+from raft_exporter.sources.node_api.gossip import GossipMember
 from raft_exporter.sources.node_api.hashicorp_agent import SELF, Agent, OwnServer
-from raft_exporter.sources.raft_stats import Address, Id, RaftStats
-
-
-class _Tags(Struct, frozen=True):
-    id: Id | None = None
-
-
-class _Member(Struct, frozen=True, rename="pascal"):
-    name: Address = ""
-    tags: _Tags | None = None
+from raft_exporter.sources.raft_stats import Address, RaftStats
 
 
 class _Nomad(Struct, frozen=True):
@@ -46,7 +38,7 @@ class _Config(Struct, frozen=True, rename="pascal"):
 
 class _Self(Struct, frozen=True):
     stats: _Stats
-    member: _Member = _Member()
+    member: GossipMember = GossipMember()
     config: _Config = _Config()
 
 
@@ -69,6 +61,7 @@ class NomadAdapter(Agent):
     metrics_permission = "Nomad needs no token here: check the proxy in front of it"
     auth_header = "X-Nomad-Token"
     configuration_permission = "a management token"
+    gossip_permission = "node:read"
     peers_file = "server/raft/peers.json in its data_dir (raft/peers.json in server.data_dir, if that is set)"
     id_file = "the file server/node-id in its data_dir (node-id in server.data_dir, if that is set)"
     non_voter_setting = "non_voting_server from its configuration"
@@ -97,4 +90,5 @@ class NomadAdapter(Agent):
             data_dir=own_dir or data_dir,
             server_dir=own_dir or (data_dir and f"{data_dir}/server"),
             name=found.member.name,
+            member=found.member,
         )

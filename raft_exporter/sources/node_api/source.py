@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import re
 from collections.abc import Callable
 from typing import Final
 
@@ -25,6 +26,8 @@ from raft_exporter.sources.node_api.vault_token import TokenKeeper
 _log = logging.getLogger(__name__)
 
 SOURCE: Final = "node"
+_WEB_INTERFACE: Final = re.compile(r"\A(https?://[^/]+(?:/[^/?]+)*?)/ui(?:[/?].*)?\Z")
+"""A URL that was copied from the browser. The API is beside the web interface."""
 
 
 class ApiTiming(Struct, frozen=True):
@@ -52,8 +55,14 @@ class NodeSource(Poller):
         take: Callable[[Evidence], None],
         inputs: InputCounters,
     ) -> None:
+        url = config.api.url or ""
         super().__init__(
-            session, config.api.url or "", config.api.tls, inputs=inputs, source=SOURCE, reasons=REASONS
+            session,
+            url if config.api.kind == "json" else _WEB_INTERFACE.sub(r"\1", url),
+            config.api.tls,
+            inputs=inputs,
+            source=SOURCE,
+            reasons=REASONS,
         )
         self._node = config
         self._timing = timing
@@ -138,4 +147,4 @@ class NodeSource(Poller):
             self._slow.send(await self._connect(patience, self.token), now)
 
     def _lost(self) -> None:
-        self._take(StatusLost(sealed=self._sealed))
+        self._take(StatusLost(sealed=self._sealed, refused=self.failure == "refused"))

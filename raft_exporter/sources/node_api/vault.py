@@ -35,8 +35,10 @@ from raft_exporter.cluster.evidence import (
     NodeStatus,
     Role,
     Server,
+    ServerOpinion,
     Suffrage,
 )
+from raft_exporter.cluster.identity import host_of
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.health.checks import needs
@@ -44,6 +46,7 @@ from raft_exporter.health.checks.members import PEER_STALLED
 from raft_exporter.health.checks.quorum import LEADER_DEPOSED
 from raft_exporter.runtime.errors import NodeError, SealedError
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.sources.node_api.adapter import (
     NO_CONFIG,
     OPTIONAL_SHARE,
@@ -107,6 +110,7 @@ class _Health(Struct, frozen=True):
     """Whether this is a standby of Vault Enterprise that answers requests by itself."""
     replication_dr_mode: str = ""
     removed_from_cluster: bool = False
+    cluster_id: Annotated[str, Meta(pattern=r"\A[ -~]{0,256}\Z")] = ""
     ha_connection_healthy: bool | None = None
     """Whether the active node answered in the last ten seconds. Only a Vault standby reports it."""
 
@@ -168,6 +172,7 @@ class _Log(Struct, frozen=True):
     last_index: _Index
     last_contact: GoDuration
     last_term: _Index = 0
+    node_type: str = ""
 
 
 class _Autopilot(Struct, frozen=True):
@@ -253,6 +258,9 @@ class VaultAdapter(Adapter):
         self._failed: dict[str, str] = {}
         """The reason why an endpoint failed in this turn."""
         self._address = ""
+        self._local_address = ""
+        """Its last address in the configuration that belongs to this host."""
+        self._future_voters: tuple[str, ...] = ()
         self._members = PatientRequest(CONFIGURATION)
         self._forwarded = PatientRequest(CONFIGURATION)
         self._names_active = False
@@ -344,7 +352,8 @@ class VaultAdapter(Adapter):
         if has_no_leader:
             self._intervals.reset()
         identity = None if own_id is None else NodeIdentity(own_id, self._address, self._heartbeat_timeout)
-        news = self._turns.news(identity, None if servers is None else servers.configuration)
+        opinion = self._opinion(health, own_address, logs)
+        news = self._turns.news(opinion, identity, None if servers is None else servers.configuration)
         is_active = claims_active and self._leads is not False and not self._is_deposed
         if is_active and not self._was_active:
             self._intervals.hurry(loop.time())  # a Vault standby redirects the request
@@ -354,6 +363,21 @@ class VaultAdapter(Adapter):
         is_current = logs is not None and named is not None and logs.leader == named.node_id
         known = _member_logs(logs, loop.time() - began) if logs is not None and is_current else []
         return [*news, *main_loop, *known, *([] if served is None else [served]), status]
+
+    def _opinion(self, health: _Health, own_address: str, logs: _Autopilot | None) -> ServerOpinion:
+        """Return what the server knows besides Raft. Only the active node reports its ``own_address``."""
+        if self._address != self._local_address:
+            local = (each for each in (self._address, self._local_address) if is_this_host(host_of(each)))
+            self._local_address = next(local, "")
+        if logs is not None:
+            self._future_voters = tuple(
+                each.id for each in logs.servers.values() if each.node_type == "voter"
+            )
+        return ServerOpinion(
+            cluster_id=health.cluster_id,
+            address=own_address or self._local_address,
+            future_voters=self._future_voters,
+        )
 
     async def _check_storage(
         self, api: Api, health: _Health, leader: _Leader | None, servers: _Servers | None

@@ -13,7 +13,7 @@ from collections.abc import Callable
 from typing import ClassVar, Final, Generic, Protocol, TypeVar
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult
-from raft_exporter.runtime.errors import TlsError, WireError
+from raft_exporter.runtime.errors import ExpiredError, TlsError, WireError
 from raft_exporter.runtime.logs import event
 from raft_exporter.sources.member_tasks import Clock
 from raft_exporter.sources.probe.connection import R, outcome_of
@@ -156,7 +156,8 @@ class Prober(ABC, Generic[R]):
         self._unanswered += 1
         if isinstance(error, TlsError) or self._unanswered == _LOGGED_AFTER:
             self._log_bad_answer(error)
-        self._report(Outcome.BAD_ANSWER, host_age=0.0)
+        left = 0.0 if isinstance(error, ExpiredError) else None
+        self._report(Outcome.BAD_ANSWER, host_age=0.0, certificate_left=left)
 
     def _log_bad_answer(self, reason: object) -> None:
         """Log each reason once, until the next valid answer."""

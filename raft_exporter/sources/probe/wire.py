@@ -63,7 +63,7 @@ class AnswerReader:
             self._unpacker.feed(data)
             self._objects.extend(self._unpacker)
         except Exception as error:  # msgpack raises many types of exceptions
-            raise WireError(f"expected msgpack, got {type(error).__name__}") from error
+            raise WireError("expected msgpack, got something else") from error
         answers = []
         while len(self._objects) >= 2:
             answers.append(_answer(self._objects.popleft(), self._objects.popleft()))

@@ -20,7 +20,7 @@ from typing import Final
 import aiohttp
 from msgspec import Struct
 
-from raft_exporter.cluster.evidence import Outcome, ProbeResult, Report
+from raft_exporter.cluster.evidence import OtherReport, Outcome, ProbeResult, Report
 from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
@@ -51,7 +51,7 @@ class Callbacks(Struct, frozen=True):
     other sidecar is ahead. ``token`` returns the operators' token, which authenticates overrides.
     """
 
-    evidence: Callable[[ProbeResult | Report], None]
+    evidence: Callable[[ProbeResult | Report | OtherReport], None]
     message: Callable[[Message], None]
     rejected: Callable[[str], None]
     clock: Callable[[float], None]
@@ -172,6 +172,7 @@ class ReportFetcher(FetchLoop):
             raise NoReportError(Outcome.BAD_ANSWER, error.reason, error) from error
         reporter = message.report.reporter
         if reporter != self.peer:
+            self._callbacks.evidence(OtherReport(self.peer, message.report))
             raise NoReportError(Outcome.BAD_ANSWER, "wrong_node", f"the report of {reporter}")
         return message
 

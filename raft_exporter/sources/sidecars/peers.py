@@ -13,7 +13,7 @@ import aiohttp
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import ProbeResult, Report
+from raft_exporter.cluster.evidence import OtherReport, ProbeResult, Report
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.reports import MAX_REPORTERS
@@ -60,7 +60,7 @@ class Peers:
     def __init__(
         self,
         state: ClusterState,
-        take: Callable[[ProbeResult | Report], None],
+        take: Callable[[ProbeResult | Report | OtherReport], None],
         overrides: TakeOverrides,
         token: Callable[[], Secret | None],
     ) -> None:
@@ -102,11 +102,9 @@ class Peers:
         for fetcher in self._fetchers.workers():
             fetcher.timing, fetcher.calm = timing, calm
 
-    def report(
-        self, now: float, overrides: Sequence[Override], checks: tuple[tuple[str, str], ...]
-    ) -> bytes | None:
+    def report(self, report: Report | None, overrides: Sequence[Override]) -> bytes | None:
         """Return the body of this sidecar's report, or None while the node's id is unknown."""
-        report, token, wall = self._state.report(now, checks), self._token(), time.time()
+        token, wall = self._token(), time.time()
         if report is None:
             return None
         if token is None:

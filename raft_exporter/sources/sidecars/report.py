@@ -62,7 +62,7 @@ class _Node(Struct):
     address: str = ""
     role: str = Role.UNKNOWN
     term: int | None = None
-    """The address, role and term are for other programs. Sidecars do not use them."""
+    """The role and term are for other programs. Sidecars do not use them."""
     isolated: bool = False
     installing_snapshot: bool = False
     heartbeat_timeout_seconds: Annotated[float, Meta(gt=0, le=600)] | None = None
@@ -71,6 +71,9 @@ class _Node(Struct):
     sealed: bool = False
     api_down: bool = False
     log: _Log | None = None
+    cluster_id: Annotated[str, Meta(max_length=_MAX_ID)] = ""
+    leader: _Address = ""
+    commit_seconds: _Age | None = None
 
 
 class _Server(Struct, omit_defaults=True):
@@ -105,6 +108,7 @@ class _Member(Struct, rename={"peer": "id", **_SECONDS}):
 class _Check(Struct, omit_defaults=True):
     check: _Id
     peer: Annotated[str, Meta(max_length=_MAX_ID)] = ""
+    cause: Annotated[str, Meta(max_length=_MAX_ID)] = ""
 
 
 class _Muted(Struct):
@@ -159,11 +163,12 @@ def encode(
     """
     encoded = _NO_OVERRIDES if token is None else msgspec.Raw(msgspec.json.encode(overrides[:MAX_ENTRIES]))
     members = [_Member(*astuple(member)) for member in report.members if is_text(member.peer, _MAX_ID)]
+    causes = {(check, peer): cause for check, peer, cause in report.causes}
     document = ReportDocument(
         version=VERSION,
         node=_Node(
             id=report.reporter,
-            address=node.address if node else "",
+            address=report.address,
             role=node.role if node else Role.UNKNOWN,
             term=node.status.term if node and node.status else None,
             isolated=report.isolated,
@@ -174,10 +179,13 @@ def encode(
             sealed=report.sealed,
             api_down=report.api_down,
             log=None if report.log is None else _Log(*astuple(report.log)),
+            cluster_id=report.cluster_id,
+            leader=report.leader,
+            commit_seconds=report.commit_seconds,
         ),
         configuration=_encode_configuration(report.configuration),
         members=members[:MAX_ENTRIES],
-        checks=[_Check(*each) for each in report.checks[:MAX_ENTRIES]],
+        checks=[_Check(*each, causes.get(each, "")) for each in report.checks[:MAX_ENTRIES]],
         muted=[_Muted(*each) for each in report.muted[:MAX_ENTRIES]],
         overrides=encoded,
         overrides_proof="" if token is None else prove_overrides(bytes(encoded), token),
@@ -221,6 +229,11 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
             api_down=node.api_down,
             log=None if node.log is None else ReportedLog(*astuple(node.log)),
             muted=tuple((each.id, each.seconds) for each in document.muted),
+            causes=tuple((each.check, each.peer, each.cause) for each in document.checks if each.cause),
+            address=node.address[:_MAX_ADDRESS],
+            cluster_id=node.cluster_id,
+            leader=node.leader,
+            commit_seconds=node.commit_seconds,
         ),
         overrides=tuple(each for each in overrides if each is not None),
         refused=overrides.count(None),

@@ -11,10 +11,13 @@ RQLITE = "rqlite-10"
 
 def captured(system, state="healthy-follower"):
     """Return the answers of one server by path. Each call returns new ones, for the caller to change."""
-    return {
+    found = {
         "/" + file.stem.removesuffix("-stale").replace("-", "/"): json.loads(file.read_text())["body"]
         for file in (SERVERS / system / state).iterdir()
     }
+    if own := found.get("/v1/agent/self"):  # its gossip has only itself
+        found["/v1/agent/members"] = [own["Member"]] if system == CONSUL else {"Members": [own["member"]]}
+    return found
 
 
 def consul_self():

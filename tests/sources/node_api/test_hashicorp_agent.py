@@ -46,7 +46,10 @@ class System(Struct, frozen=True):
     def node(self, changed=None, state="healthy-follower"):
         """Return a server with the recorded answers of a state, except for the ``changed`` ones."""
         recorded = {path: returns(body) for path, body in bodies.captured(self.captures, state).items()}
-        answers = {path: answer if path == SELF else forwards(answer) for path, answer in recorded.items()}
+        answers = {
+            path: answer if path.startswith("/v1/agent") else forwards(answer)
+            for path, answer in recorded.items()
+        }
         return Node(answers | (changed or {}))
 
     def own(self):
@@ -194,7 +197,7 @@ async def test_identity_and_members_are_repeated_every_tenth_turn(system):
     node = system.node()
     async with asking(node, system.adapter(), token="s3cret") as turns:
         lengths = [len((await turns()).evidence) for _ in range(EVERY + 2)]
-    assert lengths == [3, *[1] * (EVERY - 1), 3, 1]
+    assert lengths == [4, *[1] * (EVERY - 1), 4, 1]
     assert {headers[system.header] for headers in node.headers} == {"s3cret"}
 
 
@@ -333,7 +336,7 @@ async def test_a_revoked_token_changes_neither_ids_nor_the_heartbeat_timeout(sys
         before = (await turns()).identity
         node.answers |= NO_TOKEN
         later = [await turns() for _ in range(EVERY)]
-    assert [each for turn in later for each in turn.evidence if each is not turn.status] == [before]
+    assert [each for turn in later for each in (turn.identity, turn.members) if each] == [before]
     assert later[-1].status.role is Role.FOLLOWER
 
 
@@ -396,9 +399,9 @@ async def test_addresses_do_not_replace_ids(system):
     [
         (returns(b"No cluster leader", 500, "text/plain"), "500 (Internal Server Error)"),
         (returns({"Servers": [{"ID": "x", "Address": "a:1", "Voter": True}] * 2}), "each once"),
-        (returns({"Servers": None}), "expected"),
+        (returns({"Servers": 7}), "expected"),
     ],
-    ids=["no leader", "a server twice", "no servers"],
+    ids=["no leader", "a server twice", "no list"],
 )
 async def test_without_the_configuration_only_the_names_are_missing(system, answer, words):
     turn = await system.turn({CONFIGURATION: answer})

@@ -98,7 +98,7 @@ async def test_the_status_is_lost_at_once_when_the_connection_is_refused(caplog)
             source = Source(url, session, kind="rqlite")
             await source.update()
         caplog.clear()
-        assert await source.update() == [StatusLost()]
+        assert await source.update() == [StatusLost(refused=True)]
         assert await source.update() == []
     assert [record.levelno for record in caplog.records] == [logging.WARNING]  # one message for all failures
 

@@ -358,7 +358,7 @@ async def test_a_sealed_node_and_an_invalid_health_answer_are_errors(answer, rea
 async def test_without_a_token_a_standby_reports_only_its_indices():
     """The active node refuses the forwarded request (403), and the standby does not return metrics (400)."""
     found = await turn(standby(configuration=forwards_to_leader(DENIED), metrics=FORWARDED_METRICS))
-    (status,) = found.evidence
+    _, status = found.evidence
     assert (status.role, status.leader_id, status.term) == (Role.UNKNOWN, None, None)
     assert (status.commit_index, status.applied_index) == (33, 33)
     assert "read on sys/storage/raft/configuration" in found.hints[CONFIGURATION]
@@ -444,7 +444,7 @@ async def test_without_a_token_none_is_refused():
 
 async def test_with_metrics_alone_role_and_id_are_known():
     adapter, refused = VaultAdapter(), forwards_to_leader(DENIED)
-    identity, status = (await turn(standby(configuration=refused), adapter)).evidence
+    _, identity, status = (await turn(standby(configuration=refused), adapter)).evidence
     assert identity == NodeIdentity("n2", "", 5.0)
     assert (status.role, status.leader_id, status.term) == (Role.FOLLOWER, None, 3)
     candidate = standby(configuration=refused, metrics=scrape(follower=1, candidate=1))
@@ -462,7 +462,7 @@ async def test_a_restart_resets_the_state_counters():
 
 async def test_an_endpoint_that_hangs_does_not_take_the_whole_turn():
     found = await ask(VaultAdapter(), Direct({path: GOOD[path] for path in (HEALTH, LEADER)}, HASTE))
-    (status,) = found.evidence
+    _, status = found.evidence
     assert (status.role, status.commit_index, found.hints) == (Role.UNKNOWN, 33, {})
     assert status.age >= HASTE / 2
 

@@ -14,7 +14,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Outcome, ProbeKind, Report, ReportedMember
+from raft_exporter.cluster.evidence import OtherReport, Outcome, ProbeKind, Report, ReportedMember
 from raft_exporter.cluster.override import Override
 from raft_exporter.config.schema import ReportsConfig, SidecarConfig
 from raft_exporter.demo.cluster import free_ports
@@ -45,6 +45,7 @@ class Heard:
     def __init__(self):
         self.probes = []
         self.reports = []
+        self.others = []
         self.messages = []
         self.rejected = Counter()
         self.clocks = []
@@ -56,6 +57,8 @@ class Heard:
     def take(self, evidence):
         if isinstance(evidence, Report):
             self.reports.append(evidence)
+        elif isinstance(evidence, OtherReport):
+            self.others.append((evidence.peer, evidence.report.reporter))
         else:
             self.probes.append(evidence)
 
@@ -144,6 +147,7 @@ FOREIGN = encode(replace(MESSAGE.report, reporter="n9"))
 async def test_an_invalid_response_is_counted_and_proves_the_host(answer, reason):
     heard = await fetch(once(answer))
     assert heard.outcomes() == {(Outcome.BAD_ANSWER, 0.0)}
+    assert bool(heard.others) is (reason == "wrong_node")
     assert set(heard.rejected) == {reason}
     assert not heard.reports
     assert not heard.messages

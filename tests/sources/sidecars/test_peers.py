@@ -113,7 +113,7 @@ async def test_a_copied_report_does_not_bring_back_an_old_override(n1, copied):
 @pytest.mark.parametrize(("length", "shared"), [(15, False), (16, True)])
 async def test_a_report_has_overrides_only_if_the_token_is_hard_to_guess(n1, length, shared):
     n1.token = Secret("x" * length)
-    report = json.loads(n1.peers.report(0.0, [OVERRIDE], ()) or b"")
+    report = json.loads(n1.peers.report(n1.table.report(0.0), [OVERRIDE]) or b"")
     assert (bool(report["overrides"]), bool(report["overrides_proof"])) == (shared, shared)
 
 

@@ -50,6 +50,11 @@ REPORT = Report(
     has_leader=True,
     sealed=True,
     api_down=True,
+    causes=(("peer_offline", "n2", "refused"),),
+    address="a:1",
+    cluster_id="c-1",
+    leader="n1",
+    commit_seconds=0.004,
 )
 MESSAGE = Message(REPORT, (OVERRIDE,))
 WRITTEN = encode(REPORT, (OVERRIDE,), TOKEN)
@@ -58,7 +63,7 @@ BODY = {
     "version": 1,
     "node": {
         "id": "n1",
-        "address": "",
+        "address": "a:1",
         "role": "unknown",
         "term": None,
         "isolated": True,
@@ -69,6 +74,9 @@ BODY = {
         "sealed": True,
         "api_down": True,
         "log": {"index": 42, "age_seconds": 0.3, "term": 3},
+        "cluster_id": "c-1",
+        "leader": "n1",
+        "commit_seconds": 0.004,
     },
     "members": [
         {
@@ -99,7 +107,7 @@ BODY = {
         ],
         "index": 7,
     },
-    "checks": [{"check": "quorum_at_risk"}, {"check": "peer_offline", "peer": "n2"}],
+    "checks": [{"check": "quorum_at_risk"}, {"check": "peer_offline", "peer": "n2", "cause": "refused"}],
     "muted": [{"id": "n3", "seconds": 60.0}],
     "overrides": [
         {

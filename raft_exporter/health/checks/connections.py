@@ -1,0 +1,72 @@
+"""Members that work in Raft at present, although some connections to them are not possible."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.health.checks.check import Cause, Found, Seen
+
+_LOOPBACK: Final = Cause(
+    "loopback",
+    "While the other voters work, remove {member} from the cluster; transfer the leadership first if it "
+    "leads. Then set its real address, and let it join with an empty data directory.",
+    "{member} has a loopback address in the Raft configuration, so the other hosts can't connect to it.",
+)
+_ONE_WAY: Final = Cause(
+    "one_way",
+    "Check the firewalls and routes to the Raft port of {member}. raft-exporter doctor fails on the host "
+    "that can't connect.",
+    "{member} reaches another node, but that node can't connect to it.",
+)
+_GOSSIP: Final = Cause(
+    "gossip",
+    "Open the gossip port (TCP and UDP; Consul: 8301, Nomad: 4648) between {member} and the other servers, "
+    "and compare their gossip keys.",
+    "Raft reaches {member}, but gossip does not. Writes through it can fail.",
+)
+GOSSIP_OF_LEADER: Final = Cause(
+    "gossip",
+    _GOSSIP.action,
+    "The gossip of the other servers does not reach the leader {member}, so writes through them fail.",
+    blocks_all=False,
+)
+"""A server of Consul or Nomad forwards requests only to a leader that its gossip reaches."""
+CAUSES: Final = (_LOOPBACK, _ONE_WAY, _GOSSIP)
+
+_GOSSIP_AFTER: Final = 20.0
+"""Seconds for which the gossip of a follower must fail."""
+_REJOIN: Final = 35.0
+"""Seconds after the return of a member in which gossip finds it again: it tries every 30 s."""
+
+
+def broken(seen: Seen) -> Iterator[Found]:
+    """Yield each such member with its cause. The gossip of the leader is a problem of its own."""
+    state = seen.state
+    yield from (Found(peer=peer, cause=_LOOPBACK) for peer in sorted(state.at_loopback))
+    for peer, member in state.members.items():
+        # Its heartbeats arrive. But a follower forwards writes to the Raft port of its leader.
+        known = member.evidence
+        is_cut = seen.now - max(known.host_at, known.armed_at) >= state.thresholds.alone_after
+        is_other = peer not in seen.failing and member is not state.own
+        if is_cut and is_other and known.unanswered and known.host_at > NEVER:
+            summary = (
+                f"{seen.name(state.node.id or '')} can't connect to {seen.name(peer)}, but hears from it."
+            )
+            yield Found(summary, peer, cause=_ONE_WAY)
+    followers = (peer for peer in failed_in_gossip(seen) if peer != seen.leader.id)
+    yield from (Found(peer=peer, raise_after=_GOSSIP_AFTER, cause=_GOSSIP) for peer in followers)
+
+
+def failed_in_gossip(seen: Seen) -> list[str]:
+    """Return the members that are online, but have failed in gossip. If all others have, it is this node."""
+    state, own = seen.state, seen.state.own
+    if own is None or seen.status is None or not state.node.opinion.failed_in_gossip:
+        return []
+    others = {peer for peer, each in state.members.items() if each is not own and peer not in seen.failing}
+    failed = others.intersection(state.node.opinion.failed_in_gossip)
+    involved = (own, *(state.members[peer] for peer in failed))
+    if any(each.transitions[State.ONLINE] > 1 and seen.now - each.returned_at < _REJOIN for each in involved):
+        return []
+    return [own.server.id] if len(failed) > 1 and failed == others else sorted(failed)

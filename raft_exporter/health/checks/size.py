@@ -1,0 +1,45 @@
+"""Whether the cluster has as many voters as it is meant to have."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from raft_exporter.health.checks.check import Cause, Found, Seen
+
+_NOT_PROMOTED: Final = Cause(
+    "not_promoted",
+    "Read in the state of the autopilot why it does not promote them. It needs a recent contact "
+    "(last_contact_threshold) and a short lag (max_trailing_logs).",
+)
+_SHRUNK: Final = Cause(
+    "shrunk",
+    "Add the missing voters. If the cluster is meant to be smaller, set cluster.expected_voters.",
+)
+CAUSES: Final = (_NOT_PROMOTED, _SHRUNK)
+
+_SHRINKING: Final = 600.0
+"""Seconds for which a cluster that can still lose a voter may be smaller than it was."""
+
+
+def too_small(seen: Seen) -> Iterator[Found]:
+    """Compare the voters with the setting. Without one, use what the servers expect, and what there was."""
+    state, configured = seen.state, seen.sidecar.expected_voters
+    members, opinion, voters = state.members, state.node.opinion, len(state.members.voters)
+    others = [peer for peer, member in members.items() if not member.is_voter]
+    # These members are on their way in or out, or have an alert of their own.
+    arriving = {*seen.failing, *seen.trends.log.returning, *state.overrides}
+    waiting = [peer for peer in others if peer in opinion.future_voters and peer not in arriving]
+    listed = f" Not a voter: {state.names_of(others)}." if others else ""
+    cause = _NOT_PROMOTED if waiting else None
+    if configured is not None:
+        if 0 < voters < configured:
+            yield Found(f"The cluster has {voters} voters, {configured} are expected.{listed}", cause=cause)
+    elif waiting:
+        yield Found(f"The cluster has {voters} voters. Not promoted: {state.names_of(waiting)}.", cause=cause)
+    elif state.is_member and seen.leader.exists and arriving.isdisjoint(others):
+        planned, usual = opinion.expected_voters or 0, seen.trends.voters.usual
+        if voters < max(planned, usual):
+            basis = f"bootstrap_expect is {planned}" if planned >= usual else f"it had {usual}"
+            summary = f"The cluster has {voters} voters, but {basis}.{listed}"
+            yield Found(summary, raise_after=_SHRINKING if voters >= 3 else None, cause=_SHRUNK)

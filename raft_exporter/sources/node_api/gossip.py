@@ -1,0 +1,129 @@
+"""The gossip of Consul and Nomad: which servers an agent knows, and what they say about themselves."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from typing import Annotated, Final
+
+from msgspec import Meta, Struct
+from msgspec.json import Decoder
+
+from raft_exporter.cluster.evidence import Server, ServerOpinion
+from raft_exporter.config.types import is_text
+from raft_exporter.runtime.errors import NodeError
+from raft_exporter.sources.node_api.adapter import EVERY, OPTIONAL_SHARE, OptionalHint, read
+from raft_exporter.sources.node_api.client import Api
+from raft_exporter.sources.raft_stats import MAX_SERVERS, Address, Id
+
+MEMBERS: Final = "/v1/agent/members"
+
+_HURRY: Final = 2
+_PAUSE: Final = 300
+"""Turns until the next request while a server has failed, and after a refused or useless answer."""
+_ALIVE: Final = {1, "alive"}
+_FAILED: Final = {4, "failed"}
+"""Consul has numbers for the states, and Nomad words."""
+_MAX_NAME: Final = 256
+_Number = Annotated[str, Meta(pattern=r"\A[0-9]{0,5}\Z")]
+
+
+class Tags(Struct, frozen=True):
+    """What a member says about itself. A client of Consul has no ``port``."""
+
+    id: Id | None = None
+    port: _Number = ""
+    rpc_addr: Address = ""
+    region: str = ""
+    expect: _Number = ""
+    bootstrap: str = ""
+    nonvoter: str = ""
+    read_replica: str = ""
+    ap_zone: str = ""
+    """Its redundancy zone. Only one server of a zone votes."""
+
+
+class GossipMember(Struct, frozen=True, rename="pascal"):
+    """A member of the gossip."""
+
+    name: Address = ""
+    addr: Address | None = None
+    status: int | str = ""
+    tags: Tags | None = None
+
+    @property
+    def raft_address(self) -> str:
+        """The Raft address that it advertises, or an empty text."""
+        tags = self.tags or Tags()
+        host = tags.rpc_addr or self.addr
+        return f"{f'[{host}]' if ':' in host else host}:{tags.port}" if host and tags.port else ""
+
+
+class _Wrapped(Struct, frozen=True, rename="pascal"):
+    members: list[GossipMember]
+
+
+_MEMBERS: Final[Decoder[list[GossipMember] | _Wrapped]] = Decoder(list[GossipMember] | _Wrapped)
+
+
+class Gossip:
+    """Asks an agent for the servers in its gossip, in each tenth turn. ``query`` omits the clients."""
+
+    def __init__(self, query: str, permission: str) -> None:
+        self._path, self._permission = MEMBERS + query, permission
+        self._members: Sequence[GossipMember] = ()
+        self._wait = 0
+        self.hint = ""
+        """Why the agent does not report them, or an empty text."""
+
+    async def update(self, api: Api) -> None:
+        """Request the members if that is due. A failure only makes them unknown."""
+        self._wait -= 1
+        if self._wait > 0:
+            return
+        self._members, self._wait = (), EVERY
+        try:
+            async with asyncio.timeout(OPTIONAL_SHARE * api.timeout):
+                found = await read(api, self._path, _MEMBERS)
+        except TimeoutError:
+            return
+        except NodeError as error:
+            if error.reason in {"permission", "too_large", "malformed", "not_found"}:
+                self._wait = _PAUSE
+                self.hint = self._needs if error.reason == "permission" else OptionalHint(error)
+            return
+        members = found.members if isinstance(found, _Wrapped) else found
+        self._members = [each for each in members if each.raft_address][:MAX_SERVERS]
+        self.hint = "" if members else self._needs  # Consul omits what the token may not read
+        self._wait = _HURRY if any(each.status in _FAILED for each in self._members) else EVERY
+
+    @property
+    def _needs(self) -> str:
+        return OptionalHint(f"a token with {self._permission} shows failures of gossip, and a second cluster")
+
+    def opinion(self, own: GossipMember, servers: Sequence[Server]) -> ServerOpinion:
+        """Return what the gossip says about the cluster of ``own``, whose Raft has these ``servers``."""
+        own_tags, known = (
+            own.tags or Tags(),
+            {each.id for each in servers} | {each.address for each in servers},
+        )
+        # The gossip of Nomad has the servers of all regions.
+        near = [
+            (each, each.tags) for each in self._members if each.tags and each.tags.region == own_tags.region
+        ]
+        return ServerOpinion(
+            address=own.raft_address,
+            expected_voters=int(own_tags.expect or 0) or None,
+            future_voters=tuple(
+                tags.id
+                for _, tags in near
+                if tags.id and not (tags.nonvoter or tags.read_replica or tags.ap_zone)
+            ),
+            failed_in_gossip=tuple(tags.id for each, tags in near if tags.id and each.status in _FAILED),
+            bootstrapped=tuple(
+                each.name
+                for each, tags in near
+                if tags.bootstrap and each.status in _ALIVE and is_text(each.name, _MAX_NAME)
+                if own_tags.bootstrap and known.isdisjoint((tags.id, each.raft_address))
+            ),
+        )

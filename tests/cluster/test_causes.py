@@ -1,0 +1,320 @@
+"""The first step follows from the cause. n1 is the node of this sidecar."""
+
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import Configuration as Members
+from raft_exporter.cluster.evidence import (
+    LeaderHeard,
+    NodeIdentity,
+    Outcome,
+    RequestServed,
+    Role,
+    ServerOpinion,
+    StatusLost,
+    Suffrage,
+    Timed,
+    Timer,
+)
+from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.restart import restart_advice
+from raft_exporter.health.trends import SidecarStatus
+from tests.cluster.story import (
+    FIVE,
+    N1,
+    N2,
+    N3,
+    Story,
+    examples,
+    greeted,
+    probe,
+    reaches,
+    refused,
+    report,
+    row,
+    status,
+    unanswered,
+    unreachable,
+)
+
+TWO = (probe("n1"), probe("n2"))
+ALL = (*TWO, probe("n3"))
+CLOSES = probe("n3", Outcome.BAD_ANSWER)
+EXPIRED = probe("n3", Outcome.BAD_ANSWER, certificate_left=0.0)
+
+
+def leading(**more):
+    return status(Role.LEADER, "n1", None, commit_index=10, **more)
+
+
+def healthy(system="", servers=(), node=None):
+    story = Story(*servers)
+    story.sidecar = SidecarStatus(system=system)
+    story.run(10.0, node or leading(), *(probe(each.id) for each in servers or (N1, N2, N3)))
+    return story
+
+
+def causes(story):
+    """Return the name of the cause of each active check."""
+    assert all(each.cause in (None, *each.check.causes) for each in story.health.active)
+    return {
+        f"{each.check.name} {each.peer}".strip(): each.cause and each.cause.name
+        for each in story.health.active
+    }
+
+
+def advice(story, peer):
+    return restart_advice(story.table, story.health, peer, story.now)
+
+
+def test_the_causes_of_a_check_have_different_names_and_complete_texts():
+    for check in CHECKS:
+        assert len({each.name for each in check.causes}) == len(check.causes)
+        for each in check.causes:
+            assert check.step(each, "n3").endswith(".")
+            assert "{" not in check.step(each, "n3") + each.summary.format(member="n3")
+
+
+def test_only_vault_is_unsealed():
+    texts = [(each.name, each.action) for check in CHECKS for each in (check, *check.causes)]
+    assert {name for name, text in texts if "unseal" in text.lower()} == {
+        "sealed",
+        "refused_with_seal",
+        "with_seal",
+        "not_active",
+    }
+
+
+@examples(
+    "system, evidence, cause",
+    {
+        "refused": ("consul", [refused("n3")], "refused"),
+        "refused on Vault": ("vault", [refused("n3")], "refused_with_seal"),
+        "sealed": ("vault", [refused("n3"), report("n3", sealed=True)], "sealed"),
+        "perhaps sealed": ("vault", [greeted("n3", Outcome.BAD_ANSWER)], None),
+        "silent host": ("", [unreachable("n3")], "host_silent"),
+        "frozen": ("", [unanswered("n3")], "frozen"),
+        "a proxy": ("nomad", [CLOSES], "proxy"),
+        "another node": ("", [probe("n3", Outcome.BAD_ANSWER, other_id="x")], "stranger"),
+        "an expired certificate": ("nomad", [EXPIRED], "expired"),
+    },
+)
+def test_an_offline_voter_has_a_cause(system, evidence, cause):
+    story = healthy(system)
+    story.run(50.0, leading(), *TWO, *evidence)
+    found = causes(story)
+    assert (found["peer_offline n3"], found["quorum_at_risk"]) == (cause, cause)
+
+
+@pytest.mark.parametrize(
+    ("system", "evidence", "cause"),
+    [
+        ("", refused("n3"), "refused"),
+        ("", unanswered("n3"), None),
+        ("vault", unanswered("n3"), "with_seal"),
+    ],
+)
+def test_a_lost_quorum_has_the_cause_that_all_lost_voters_share(system, evidence, cause):
+    story = healthy(system)
+    story.run(50.0, leading(), probe("n1"), refused("n2"), evidence)
+    assert causes(story)["quorum_lost"] == cause
+    assert story.health.active[0].action("").endswith("do not delete any data.")
+
+
+def test_a_proxy_does_not_hide_that_the_own_node_has_ended():
+    story = Story()
+    closes = probe("n1", Outcome.BAD_ANSWER)
+    story.run(10.0, status(), closes, *ALL[1:])
+    story.take(StatusLost(refused=True))
+    story.run(12.0, closes, *ALL[1:])
+    assert story.state("n1") != "offline"
+    story.run(15.0, closes, *ALL[1:])
+    assert story.result("n1") == ("offline", "refused")
+    assert story.rows()["n1"].refusals > 1
+
+
+def test_no_member_may_restart_while_a_certificate_has_expired():
+    story = healthy()
+    story.run(21.0, leading(), *TWO, probe("n3", certificate_left=-1.0))
+    assert causes(story) == {"certificate_expiring n3": "expired"}
+    assert advice(story, "n2").reasons == (
+        "The certificate of n3 has expired. A server that restarts can't connect again.",
+    )
+
+
+def test_an_expired_certificate_is_no_broken_network():
+    story = healthy()
+    story.run(40.0, leading(), *TWO, EXPIRED, reaches("n2", "n3"))
+    assert story.table.members["n3"].certificate_end is not None
+    story = healthy(node=status())
+    story.run(20.0, status(Role.CANDIDATE, "", None), *TWO, probe("n3", certificate_left=-1.0))
+    assert causes(story)["no_leader"] == "expired"
+
+
+@pytest.mark.parametrize(("commits", "cause"), [(1, "not_active"), (0, "no_election_or_audit")])
+def test_vault_can_elect_leaders_that_do_not_become_active(commits, cause):
+    story = healthy("vault", node=status())
+    for second in range(11, 25):
+        story.run(second, status(Role.UNKNOWN, "", None, commit_index=9 + commits * second), *ALL)
+    assert causes(story) == {"no_leader": cause}
+
+
+@pytest.mark.parametrize(
+    ("system", "api_up", "cause"),
+    [("vault", True, "audit"), ("consul", True, None), ("vault", False, "api_down")],
+)
+def test_a_leader_that_serves_no_requests_has_a_cause(system, api_up, cause):
+    story = healthy(system)
+    story.table.inputs.up["node"] = api_up
+    for second in range(11, 25):
+        story.run(second, leading(), *ALL, RequestServed(served=False, waiting=second - 10.0))
+    assert causes(story) == {"leader_unresponsive n1": cause}
+
+
+def test_a_follower_that_can_not_connect_to_its_leader_is_noticed():
+    story = healthy(node=status())
+    cut = (status(), LeaderHeard(), probe("n1"), probe("n3"), unreachable("n2"))
+    assert story.run(30.0, *cut) == []
+    story.run(31.0, *cut)
+    assert (story.state("n2"), causes(story)) == ("online", {"peer_unreachable n2": "one_way"})
+    story.run(35.0, status(), *ALL)
+    assert causes(story) == {}
+
+
+def test_a_port_that_never_was_reachable_is_no_broken_connection():
+    story = Story()
+    story.run(90.0, status(), probe("n1"), probe("n3"), unreachable("n2"))
+    assert causes(story) == {}
+
+
+@examples(
+    "node, failed, found",
+    {
+        "the leader, seen by a follower": (status(), ("n2",), "leader_unresponsive n2"),
+        "the leader, seen by itself": (leading(), ("n2", "n3"), "leader_unresponsive n1"),
+        "a follower, seen by the leader": (leading(), ("n3",), "peer_unreachable n3"),
+        "a follower, seen by itself": (status(), ("n2", "n3"), "peer_unreachable n1"),
+    },
+)
+def test_gossip_that_disagrees_with_raft_names_the_member_that_is_cut_off(node, failed, found):
+    story = healthy("consul", node=node)
+    story.run(35.0, ServerOpinion(failed_in_gossip=failed), node, *ALL)
+    assert causes(story) == {found: "gossip"}
+    assert story.assessment().writes is not False
+    assert not advice(story, found[-2:]).urgent
+
+
+def test_gossip_has_time_to_find_a_member_that_returns():
+    story, failed = healthy("consul"), ServerOpinion(failed_in_gossip=("n3",))
+    story.run(15.0, failed, leading(), *TWO, refused("n3"))
+    assert story.run(60.0, failed, leading(), *ALL) == []
+    assert [name for _, name in story.run(80.0, leading(), *ALL)] == ["peer_unreachable n3"]
+
+
+def test_another_sidecar_reports_the_cause_that_only_it_can_see():
+    story = healthy("consul", node=status())
+    checks, why = (("leader_unresponsive", "n2"),), (("leader_unresponsive", "n2", "gossip"),)
+    story.run(12.0, status(), *ALL, report("n2", row("n2", raft=0.1), checks=checks, causes=why))
+    assert causes(story) == {"leader_unresponsive n2": "gossip"}
+    assert story.summaries()[0].startswith("The gossip of the other servers")
+    assert story.health.report(story.table, story.now).causes == ()
+
+
+NONVOTER = Members((N1, N2, replace(N3, suffrage=Suffrage.NONVOTER)))
+
+
+@examples(
+    "opinion, members, summary",
+    {
+        "not promoted": (
+            ServerOpinion(future_voters=("n3",)),
+            NONVOTER,
+            "The cluster has 2 voters. Not promoted: n3.",
+        ),
+        "fewer than the servers expect": (
+            ServerOpinion(expected_voters=3),
+            Members((N1,)),
+            "The cluster has 1 voters, but bootstrap_expect is 3.",
+        ),
+        "fewer than it had": (ServerOpinion(), Members((N1, N2)), "The cluster has 2 voters, but it had 3."),
+    },
+)
+def test_missing_voters_need_no_setting(opinion, members, summary):
+    story = healthy()
+    assert story.run(69.0, opinion, members, leading(), *ALL) == []
+    story.run(71.0, leading(), *ALL)
+    assert story.summaries() == [summary]
+    story.sidecar = SidecarStatus(expected_voters=1)
+    story.run(75.0, leading(), *ALL)
+    assert story.summaries() == []
+
+
+def test_a_read_replica_is_not_missing():
+    story = Story(*NONVOTER.servers)
+    story.run(200.0, ServerOpinion(future_voters=("n1", "n2")), leading(), *ALL)
+    assert causes(story) == {}
+
+
+@pytest.mark.parametrize(("had_five_for", "found"), [(3000.0, {}), (3700.0, {"voters_missing": "shrunk"})])
+def test_more_voters_for_a_while_are_a_replacement_of_hosts(had_five_for, found):
+    story, five = healthy(servers=FIVE), [probe(each.id) for each in FIVE]
+    story.run(had_five_for, leading(), *five, every=10.0)
+    story.take(Members((N1, N2, N3)))
+    assert story.run(had_five_for + 590.0, leading(), *ALL, every=10.0) == []
+    story.run(had_five_for + 620.0, leading(), *ALL, every=10.0)
+    assert causes(story) == found
+    story.run(had_five_for + 90_000.0, leading(), *ALL, every=600.0)
+    assert causes(story) == {}
+
+
+@pytest.mark.parametrize(
+    ("opinion", "summary"),
+    [
+        (ServerOpinion(), "This server has no leader: it has not formed or joined a cluster yet."),
+        (
+            ServerOpinion(address="a:1", expected_voters=3),
+            "The server at a:1 has no leader: it has not formed or joined a cluster yet. Its "
+            "bootstrap_expect is 3.",
+        ),
+    ],
+)
+def test_a_server_that_never_forms_a_cluster_is_no_missing_setting_of_its_sidecar(opinion, summary):
+    story = Story.without_node()
+    story.take(NodeIdentity("n1", ""))
+    story.run(130.0, replace(opinion, has_no_members=True), status(leader="", contact=None))
+    assert story.summaries() == [summary]
+
+
+@examples(
+    "clocks, summaries",
+    {
+        "ahead": (
+            {"n2": -7200.0, "n3": -7200.0},
+            ["The clock of n1 is 7200 s ahead of those of the other hosts."],
+        ),
+        "behind": ({"n2": 12.0, "n3": 11.0}, ["The clock of n1 is 11 s behind those of the other hosts."]),
+        "another host": ({"n2": 7200.0, "n3": 0.4}, []),
+        "a sidecar that is gone": ({"n2": 0.0, "n3": 0.0, "n4": 99.0, "n5": 99.0, "n6": 99.0}, []),
+    },
+)
+def test_the_host_with_the_wrong_clock_is_named(clocks, summaries):
+    story = healthy()
+    story.sidecar = SidecarStatus(clocks=clocks)
+    story.run(71.0, leading(), *ALL, reaches("n2", "n1"), reaches("n3", "n1"))
+    assert story.summaries() == summaries
+
+
+def test_a_new_leader_is_compared_with_the_slowest_of_its_predecessors():
+    story = healthy()
+    earlier = report("n2", commit_seconds=0.002), report("n3", commit_seconds=0.01)
+    story.run(80.0, leading(), *ALL, *earlier, Timed(Timer.COMMIT, 1, 0.2))
+    assert story.summaries() == ["A commit takes 200 ms, with an earlier leader 10 ms."]
+    assert story.health.report(story.table, story.now).commit_seconds == pytest.approx(0.2)
+
+
+def test_a_vault_that_steps_down_is_one_leader_change():
+    story = healthy()
+    story.take(leading(term=4), status(term=None), at=11.0)
+    assert story.table.node.leader_changes_total == 1
+    story.take(status(leader="n3", term=None), at=30.0)
+    assert story.table.node.leader_changes_total == 2

@@ -1,0 +1,90 @@
+"""What Consul and Nomad know besides Raft."""
+
+import pytest
+
+from raft_exporter.cluster.evidence import ServerOpinion
+from raft_exporter.sources.node_api.adapter import EVERY, OptionalHint
+from raft_exporter.sources.node_api.gossip import MEMBERS
+from tests.sources.node_api.fake import asking, denied, returns
+from tests.sources.node_api.test_hashicorp_agent import CONFIGURATION, CONSUL, NOMAD, SELF
+
+both = pytest.mark.parametrize("system", [CONSUL, NOMAD], ids=["consul", "nomad"])
+
+
+def own_member(system, body=None):
+    return (body or system.own())["Member" if system is CONSUL else "member"]
+
+
+def gossip(system, *members):
+    """Answer with these members, each a name, whether it is alive, and some tags."""
+    alive, failed = (1, 4) if system is CONSUL else ("alive", "failed")
+    tags = own_member(system)["Tags"]
+    found = [
+        {
+            "Name": name,
+            "Addr": "10.0.0.9",
+            "Status": alive if up else failed,
+            "Tags": tags | {"id": name, "rpc_addr": ""} | more,
+        }
+        for name, up, more in members
+    ]
+    return {MEMBERS: returns(found if system is CONSUL else {"Members": found})}
+
+
+async def opinion(system, answers):
+    (found,) = (await system.turn(answers)).of(ServerOpinion)
+    return found
+
+
+@both
+async def test_the_gossip_names_the_servers_that_fail_and_those_that_should_vote(system):
+    members = [
+        ("a", True, {}),
+        ("b", False, {}),
+        ("c", True, {"nonvoter": "1"}),
+        ("d", True, {"ap_zone": "z"}),
+    ]
+    others = [("client", False, {"port": ""}), ("far", False, {"region": "other"})]
+    assert await opinion(system, gossip(system, *members, *others)) == ServerOpinion(
+        address=system.addresses[0], expected_voters=3, future_voters=("a", "b"), failed_in_gossip=("b",)
+    )
+
+
+@both
+@pytest.mark.parametrize(("own", "up", "found"), [("1", True, ("a",)), ("1", False, ()), ("", True, ())])
+async def test_another_server_in_bootstrap_mode_is_a_second_cluster(system, own, up, found):
+    """The leader adds it to its own cluster, unless both are in this mode."""
+    body = system.own()
+    tags = own_member(system, body)["Tags"]
+    tags["bootstrap"] = own
+    members = gossip(system, ("a", up, {"bootstrap": "1"}), (tags["id"], True, {"bootstrap": own}))
+    assert (await opinion(system, {SELF: returns(body)} | members)).bootstrapped == found
+
+
+@pytest.mark.parametrize(("system", "answer"), [(CONSUL, returns([])), (NOMAD, denied())])
+async def test_a_token_of_an_earlier_example_loses_nothing(system, answer):
+    turn = await system.turn({MEMBERS: answer})
+    assert (turn.status.term, turn.of(ServerOpinion)[0].expected_voters) == (2, 3)
+    assert list(map(type, turn.hints.values())) == [OptionalHint]
+    assert "node:read" in turn.hints[MEMBERS]
+
+
+@pytest.mark.parametrize(
+    ("answers", "requests"),
+    [(gossip(NOMAD, ("a", True, {})), 2), (gossip(NOMAD, ("a", False, {})), EVERY), ({MEMBERS: denied()}, 1)],
+    ids=["healthy", "a server has failed", "refused"],
+)
+async def test_the_gossip_is_requested_rarely_while_all_is_well(answers, requests):
+    node = NOMAD.node(answers)
+    async with asking(node, NOMAD.adapter()) as turns:
+        await turns(2 * EVERY)
+    assert node.paths().count(MEMBERS) == requests
+
+
+@both
+async def test_a_server_without_members_has_not_formed_a_cluster(system):
+    turn = await system.turn(
+        system.own_with(latest_configuration="[]") | {CONFIGURATION: returns({"Servers": None})}
+    )
+    assert turn.of(ServerOpinion)[0].has_no_members
+    assert not turn.hints
