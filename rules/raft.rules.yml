@@ -38,7 +38,7 @@ groups:
             instance:raft_health_check:last{check="node_isolated"}
             or instance:raft_voteless_node:last and on (cluster, namespace, peer) instance_peer:raft_override_expiry:last
           ))
-          or group by (cluster, namespace, check, peer) (instance:raft_health_check:last{check=~"leader_unresponsive|apply_stalled|leader_deposed|commit_stalled|commit_slow|peer_unreachable|follower_lagging|node_isolated|node_removed|address_changed|log_growing|disk_full|disk_full_soon|source_down|token_refused|token_expiring|state_unknown|observations_dropped|reload_failed|store_failing|test_alert"})
+          or group by (cluster, namespace, check, peer) (instance:raft_health_check:last{check=~"two_clusters|leader_unresponsive|apply_stalled|leader_deposed|commit_stalled|commit_slow|peer_unreachable|follower_lagging|node_isolated|node_removed|address_changed|log_growing|disk_full|disk_full_soon|source_down|token_refused|token_expiring|state_unknown|clock_differs|observations_dropped|reload_failed|store_failing|test_alert"})
           unless on (cluster, namespace, peer) instance_peer:raft_override_expiry:last
           or count by (cluster, namespace, check, peer) (
             instance:raft_health_check:last unless on (cluster, namespace, job, instance) (instance:raft_voteless_sidecar:max or instance:raft_target_down:group)
@@ -163,8 +163,9 @@ groups:
           dashboard_url: >-
             {{ $in := printf "cluster=%q, namespace=%q" (or $labels.cluster "") (or $labels.namespace "") }}{{ $found := printf `raft_exporter_https{%s}` $in | query }}{{ if not $found }}{{ $found = printf `0 * raft_node_info{%[1]s} or on () 0 * instance:raft_voteless_node:last{%[1]s}` $in | query }}{{ end }}{{ with $found }}{{ with sortByLabel "instance" . | first }}http{{ if .Value }}s{{ end }}://{{ reReplaceAll "^[^:]+$" "${0}:19641" .Labels.instance }}/{{ end }}{{ end }}
 
+      # Each sidecar counts the events of 15 minutes by itself, and one that restarts forgets some.
       - alert: RaftReportersDisagree
-        expr: cluster:raft_health_check:ratio{check!="quorum_at_risk"} < 1 unless on (cluster, namespace) cluster:raft_shared_label:votes
+        expr: cluster:raft_health_check:ratio{check!~"quorum_at_risk|leader_unstable|peer_flapping"} < 1 unless on (cluster, namespace) cluster:raft_shared_label:votes
         for: 5m
         labels:
           severity: info

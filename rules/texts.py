@@ -91,20 +91,28 @@ _IS_OF_MEMBER: Final = f"eq (or {_own('peer')} ``) (or $labels.peer ``)"
 
 
 def cause(check: Check) -> str:
-    """Return what a sidecar reports about the problem, if that is more than the summary."""
-    if check is NO_LEADER:
-        return ""  # each sidecar reports its own node
+    """Return what a sidecar reports about the problem, and define ``$step``. A known cause comes first."""
     matches = f'eq {_own("check")} "{check.name}"'
     if check.subject is not Subject.CLUSTER:
         matches = f"and ({matches}) ({_IS_OF_MEMBER})"
     found = _query("raft_cluster_check_cause{%s}") + ' | sortByLabel "instance"'
-    search = _block(f"range {found}", _block(f"if {matches}", _shown(f"$cause = {_own('cause')}")))
-    return _shown("$cause := ``") + search + _block("with $cause", "{{ . }} ")
+    # Without a cause, the sidecar has no label step, but its target can.
+    step = f"(or {_own('step')} ``)"
+    names = " ".join(f'"{each.name}"' for each in check.causes)
+    take = _shown(f"$cause = {_own('cause')}")
+    if names:
+        take = _block(f"if eq {step} {names}", take + _shown(f"$step = {step}"), _block("if not $step", take))
+    search = _shown("$step := ``") * bool(names) + _block(f"range {found}", _block(f"if {matches}", take))
+    # The text of no_leader is about the node of one sidecar.
+    return _shown("$cause := ``") + search + _block("with $cause", "{{ . }} ") * (check is not NO_LEADER)
 
 
 def action(check: Check, name: str) -> str:
-    """Return the first step. It is another one if the cluster was recovered without the member."""
-    usual = check.action.format(member=name)
+    """Return the first step for the cause, unless the cluster was recovered without the member."""
+    usual = check.step(None, name)
+    if check.causes:
+        known = (_shown(f'else if eq $step "{each.name}"') + check.step(each, name) for each in check.causes)
+        usual = _block("if not $step", usual + "".join(known))
     if not check.abandoned_action:
         return usual
     found, instead = _query("raft_peer_abandoned{%s}"), check.abandoned_action.format(member=name)

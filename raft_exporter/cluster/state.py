@@ -386,7 +386,7 @@ class ClusterState:
         if reporter is None or report.reporter == self.node.id:
             self.inputs.rejected["report", "not_a_member"] += 1
         elif reporter.removed:
-            pass  # its sidecar uses an old configuration
+            self._is_stranger(reporter, report, now)  # apart from that, it has an old configuration
         elif self._is_stranger(reporter, report, now) or self.is_foreign(report):
             self.inputs.rejected["report", "another_cluster"] += 1
         else:

@@ -208,31 +208,26 @@ class Exposition:
         yield metrics.HEALTH_CHECK_ACTIVE, ones.items()
         yield metrics.HEALTH_CHECK_CAUSE, self._with_causes(problems, now)
         yield metrics.HEALTH_CHECK_SINCE, sorted(active.items())
-        known = (
-            each
-            for each in self._health.active
-            if not each.reported and (each.check.name, each.peer) in active
-        )
-        yield (
-            metrics.HEALTH_CHECK_STEP,
-            [((each.check.name, each.peer, each.cause.name), 1) for each in known if each.cause],
-        )
         yield metrics.WRITES, _one(assessment.writes)
 
         blind = {check.name for checks in self._health.blind.values() for check in checks}
         yield metrics.BLIND_CHECK, [((name,), 1) for name in sorted(blind)]
 
     def _with_causes(self, problems: Iterable[Problem], now: float) -> list[Sample]:
-        """Return a sample for each problem whose summary has more than that of its check."""
+        """Return a sample for each problem with a known cause, or with details in its summary."""
         before, self._causes = self._causes, {}
-        for check, peer, summary in ((each.check, each.peer, each.summary) for each in problems):
+        samples: list[Sample] = []
+        for problem in problems:
+            check, peer, step = problem.check, problem.peer, problem.cause.name if problem.cause else ""
             usual = check.summary.format(member=self._state.names().get(peer, peer) or "this node")
-            if cause := summary.removeprefix(usual).strip():
+            cause = problem.summary.removeprefix(usual).strip()
+            if cause or step:
                 key = check.name, peer, _NUMBER.sub("", cause)
                 known, at = before.get(key, ("", NEVER))
                 short = cause if len(cause) <= _CAUSE_LENGTH else f"{cause[: _CAUSE_LENGTH - 3]}..."
                 self._causes[key] = (known, at) if now - at < _CAUSE_SECONDS else (short, now)
-        return [((name, peer, cause), 1) for (name, peer, _), (cause, _) in self._causes.items()]
+                samples.append(((check.name, peer, self._causes[key][0], step), 1))
+        return samples
 
     def _led_lately(self, now: float) -> bool:
         """Return whether members have answered heartbeats of this node lately."""

@@ -181,21 +181,15 @@ HEALTH_CHECK_CAUSE: Final = Metric(
     "raft_cluster_check_cause",
     _G,
     "1 for each active health check of which the sidecar knows details. cause is a text for notifications, "
-    "and can change in any version. Its numbers are up to ten minutes old.",
-    ("check", "peer", "cause"),
+    "whose numbers are up to ten minutes old, and step chooses their first step. Both can change in any "
+    "version.",
+    ("check", "peer", "cause", "step"),
 )
 HEALTH_CHECK_SINCE: Final = Metric(
     "raft_health_check_since_timestamp_seconds",
     _G,
     "Unix time since when each active health check has had its reason.",
     ("check", "peer"),
-)
-HEALTH_CHECK_STEP: Final = Metric(
-    "raft_cluster_check_step",
-    _G,
-    "1 for each active health check whose cause is known. The alerts choose their first step by the label "
-    "step, whose values can change in any version.",
-    ("check", "peer", "step"),
 )
 WRITES: Final = Metric("raft_cluster_writes_possible", _G, f"Whether the cluster accepts writes. {_UNKNOWN}")
 

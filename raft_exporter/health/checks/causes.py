@@ -94,8 +94,8 @@ def why_offline(seen: Seen, peer: str) -> tuple[Cause | None, str]:
     if member.evidence.bad_answers:
         if has_expired(seen, peer):
             return EXPIRED, "its certificate has expired"
-        if seen.has_seal:  # the cluster port of a sealed server refuses the probe in this way
-            return None, ""
+        if seen.has_seal and state.reports.own_report(peer, state.thresholds, seen.now) is None:
+            return None, ""  # a sealed server refuses the probe in this way, too
         return PROXY, "its Raft port accepts connections, but no Raft node answers"
     by_reason = {
         Reason.REFUSED: REFUSED_WITH_SEAL if seen.has_seal else REFUSED,

@@ -134,8 +134,8 @@ TWO_CLUSTERS: Final = Check(
 )
 _NOT_ACTIVE: Final = Cause(
     "not_active",
-    "Look for 'post-unseal setup failed' in the logs of the servers. The usual cause is an audit device that "
-    "can't be opened: repair its file or socket on all servers.",
+    "Look in the logs for why no server becomes active (post-unseal setup failed). The usual cause is an "
+    "audit device that can't be opened: repair its file or socket on all servers.",
     "Raft elects leaders, but no server becomes active.",
 )
 _NO_ELECTION_OR_AUDIT: Final = Cause(

@@ -214,9 +214,14 @@ class Agent(Adapter):
         if found := printed or named:
             servers = (replace(each, name=self._names[each.id]) for each in found.servers)
             return Configuration(tuple(servers), found.index)
-        if own is not None or self._names:
-            return None  # the members have ids, so their addresses can't replace those
-        return configuration(PEERS, (Server(each, each) for each in await read(api, PEERS, _PEERS) or ()))
+        if own is not None or (self._names and not (due and SELF in self._refused)):
+            return None
+        peers = await read(api, PEERS, _PEERS) or ()
+        if not self._names:
+            return configuration(PEERS, (Server(each, each) for each in peers))
+        # Addresses can't replace the ids. But a server that starts a new cluster also refuses the token.
+        alone = tuple(each for each in self._servers if [each.address] == peers and each.id == self._node_id)
+        return Configuration(alone) if alone else None
 
     async def _ask_configuration(self, api: Api) -> Configuration | None:
         if CONFIGURATION in self._refused:
