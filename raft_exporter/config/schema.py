@@ -466,7 +466,10 @@ class ClusterConfig(Struct, frozen=True):
     ] = None
     expected_voters: Annotated[
         Annotated[int, Meta(ge=1, le=99)] | None,
-        Meta(description="Number of voters. If the cluster has fewer, the check voters_missing is active."),
+        Meta(
+            description="Number of voters. If the cluster has fewer, the check voters_missing is active. By "
+            "default, the sidecar uses bootstrap_expect, and the voters that the cluster had."
+        ),
     ] = None
 
 

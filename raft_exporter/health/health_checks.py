@@ -21,7 +21,7 @@ from raft_exporter.health.checks.members import (
     REPLICATION_STALLED,
 )
 from raft_exporter.health.checks.node import DISK_FULL, NODE_REMOVED
-from raft_exporter.health.checks.quorum import LEADER_STALLED, QUORUM_AT_RISK, TWO_CLUSTERS
+from raft_exporter.health.checks.quorum import LEADER_STALLED, NO_LEADER, QUORUM_AT_RISK, TWO_CLUSTERS
 from raft_exporter.health.logs import LogHistory
 from raft_exporter.health.trends import SidecarStatus, Trends
 from raft_exporter.health.voters import Troubles, voters_of
@@ -103,7 +103,7 @@ class HealthChecks:
 
     def assessment(self, state: ClusterState, now: float) -> Assessment:
         """Return all conclusions about the cluster at the observed time ``now``."""
-        voters = voters_of(state, self.log, self._troubles(), now)
+        voters = voters_of(state, self.log, self._troubles(state, now), now)
         return assess(state, voters, self.active, self._confirming, now, node_error=self.sidecar.node_error)
 
     def update(
@@ -115,7 +115,7 @@ class HealthChecks:
         """
         self._trends.update(state, now, sidecar)
         self.sidecar, self._is_removed = sidecar, state.current_members is not None
-        troubles = self._troubles()
+        troubles = self._troubles(state, now)
         voters = voters_of(state, self.log, troubles, now)
         without_entries = {*troubles.without_entries, *troubles.full_disk}
         seen = Seen(state, now, sidecar, self._trends, voters, without_entries, troubles.full_disk)
@@ -170,9 +170,21 @@ class HealthChecks:
                 agreed.append(problem)
         return agreed
 
-    def _troubles(self) -> Troubles:
-        checks = REPLICATION_STALLED, DISK_FULL, PEER_UNREACHABLE
-        return Troubles(*({peer for name, peer in self._active if name == each.name} for each in checks))
+    def _troubles(self, state: ClusterState, now: float) -> Troubles:
+        def members(check: Check) -> set[str]:
+            return {peer for name, peer in self._active if name == check.name}
+
+        reports = state.reports.credible(state.thresholds, now) if state.node.has_leader else {}
+        return Troubles(
+            without_entries=members(REPLICATION_STALLED),
+            full_disk=members(DISK_FULL),
+            partitioned=members(PEER_UNREACHABLE),
+            without_leader={
+                peer
+                for peer, each in reports.items()
+                if (NO_LEADER.name, "") in each.report.checks and not each.report.has_leader
+            },
+        )
 
     def _replacement(self, problem: Problem) -> str | None:
         """Return the name of the check that a problem has turned into, or None if there is none."""

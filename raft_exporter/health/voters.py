@@ -75,6 +75,8 @@ class Troubles(Struct, frozen=True):
     full_disk: Collection[str] = ()
     partitioned: Collection[str] = ()
     """The members that another node can't reach."""
+    without_leader: Collection[str] = ()
+    """The members whose sidecars report that they have no leader, although this node has one."""
 
 
 _COUNTS: Final = Voter(Standing.COUNTS, confirms=True)
@@ -168,6 +170,8 @@ def _doubt(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
     if detected is State.ASYMMETRIC:
         # If the leader fails, the two ends of the broken connection can't vote for each other.
         return Voter(Standing.AT_RISK, "is asymmetric", confirms=_leader_reaches(state, peer, now))
+    if peer in troubles.without_leader:
+        return Voter(Standing.AT_RISK, "has no contact with the leader")
     if peer in troubles.partitioned:
         return Voter(Standing.AT_RISK, "is unreachable from another node", confirms=True)
     if (behind := log.behind.get(peer) or 0.0) > CAUGHT_UP:

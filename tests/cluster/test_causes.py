@@ -142,10 +142,17 @@ def test_no_member_may_restart_while_a_certificate_has_expired():
     )
 
 
+def test_a_voter_without_contact_to_the_leader_does_not_count():
+    story = healthy()
+    story.run(12.0, leading(), *ALL, report("n3", checks=(("no_leader", ""),)))
+    assert story.assessment().quorum.failure_tolerance == 0
+    assert advice(story, "n2").reasons[0] == "n3 has no contact with the leader."
+
+
 def test_an_expired_certificate_is_no_broken_network():
     story = healthy()
-    story.run(40.0, leading(), *TWO, EXPIRED, reaches("n2", "n3"))
-    assert story.table.members["n3"].certificate_end is not None
+    story.run(40.0, leading(), *TWO, EXPIRED, report("n2", row("n3", raft=2.5)))
+    assert causes(story)["peer_offline n3"] == "expired"
     story = healthy(node=status())
     story.run(20.0, status(Role.CANDIDATE, "", None), *TWO, probe("n3", certificate_left=-1.0))
     assert causes(story)["no_leader"] == "expired"

@@ -69,7 +69,7 @@ def test_the_answer_of_this_host_is_not_that_of_a_member_at_a_loopback_address()
 
 def test_heartbeats_that_another_node_answers_are_no_sign_of_life():
     story = Story()
-    story.run(70.0, leading(), *TWO, probe("n3", Outcome.BAD_ANSWER, other_id="x"), answered("n3"))
+    story.run(80.0, leading(), *TWO, probe("n3", Outcome.BAD_ANSWER, other_id="x"), answered("n3"))
     assert story.state("n3") == "offline"
     assert "another node (x) answers at its address" in story.summaries()[1]
 

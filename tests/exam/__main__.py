@@ -127,6 +127,7 @@ def _examine(run, home, chosen, seconds):
         stack.callback(_ignore_stop_signals)
         exam = Examination(cluster, writer, monitor, history, timeline)
         exam.until_reported()
+        exam.expect_clean_doctor()
         for name in chosen or _schedule(exam, options["SEED"], seconds):
             run.step(exam, name)
         exam.rest()

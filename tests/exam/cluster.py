@@ -4,6 +4,7 @@ import ctypes
 import os
 import subprocess
 import time
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
@@ -63,7 +64,10 @@ def number_of(server):
 class Sidecar(Process):
     """A sidecar of any release, so its API is read as plain JSON."""
 
-    def __init__(self, server, command):
+    def __init__(self, server, on_host, program, arguments):
+        self.with_program = lambda other: Sidecar(server, on_host, other, arguments)
+        """Returns the same sidecar with another command for raft-exporter."""
+        command = [*on_host, *program, *arguments]
         super().__init__(f"sidecar of {server.name}", command, server.home / f"{server.name}.sidecar.log")
         self.url = f"http://{server.host}:{SIDECAR_PORT}"
         self._session = requests.Session()
@@ -127,10 +131,10 @@ class SecuredCluster(SystemCluster):
 
     def add(self, *, impatient=False):
         """Start a server and its sidecar on a new host. It is not a voter yet."""
-        member, server = self.leader(), self._new_server()
+        member, server = self.leader(), self.new_server()
         server.is_impatient = impatient
         self.nodes[server.id] = server
-        self._set_members([*self.servers, server])
+        self.set_members([*self.servers, server])
         for disk in server.disks:
             disk.mount()
         self.sidecars[server.id] = self._sidecar(server)
@@ -138,9 +142,22 @@ class SecuredCluster(SystemCluster):
         self.join(server, member)
         return server
 
+    @contextmanager
+    def running(self, server):
+        """Run a server that is no member, without a sidecar."""
+        for disk in server.disks:
+            disk.mount()
+        server.start()
+        try:
+            yield
+        finally:
+            server.kill()
+            for disk in server.disks:
+                disk.unmount()
+
     def drop(self, server):
         """Stop to expect a server as a member."""
-        self._set_members([each for each in self.servers if each is not server])
+        self.set_members([each for each in self.servers if each is not server])
 
     def power_off(self, server):
         """End all that runs on a host. The other hosts get no answer, not even a reset."""
@@ -183,15 +200,17 @@ class SecuredCluster(SystemCluster):
         raise DemoError(f"expected the address of a server, got {address}")
 
     def _first_servers(self):
-        self._set_members([self._new_server() for _ in range(self.variant.voters)])
+        self.set_members([self.new_server() for _ in range(self.variant.voters)])
         return self.servers
 
-    def _new_server(self):
+    def new_server(self):
+        """Return a server on a new host. It is no member, and does not run."""
         number = self.network.add_host()
         secured = Secured(self.on_host(number), self.certificates)
         return self.kind(self.network.address(number), (), self.home, self.variant, secured)
 
-    def _set_members(self, servers):
+    def set_members(self, servers):
+        """Expect these servers as members. Each joins the others when it starts."""
         self.servers = servers
         for server in servers:
             server.hosts = tuple(each.host for each in servers)
@@ -211,6 +230,4 @@ class SecuredCluster(SystemCluster):
         server.store.mkdir()
         path = self.home / f"{server.name}.sidecar.yml"
         path.write_text(yaml.safe_dump(config))
-        return Sidecar(
-            server, [*self.on_host(number_of(server)), *self.exporter, "run", "--config", str(path)]
-        )
+        return Sidecar(server, self.on_host(number_of(server)), self.exporter, ["run", "--config", str(path)])

@@ -49,6 +49,18 @@ class Examination:
         self.timeline.note(f"{result.stderr}{result.stdout}")
         return result
 
+    def expect_clean_doctor(self):
+        """With the example files, ``doctor`` finds nothing on any server of a healthy cluster."""
+        for server in (
+            self.cluster.servers if self.cluster.variant.token and self.cluster.variant.telemetry else ()
+        ):
+            if not within(
+                30, lambda server=server: self.command(server, "doctor").returncode == 0, interval=5
+            ):
+                self.history.bad_advice.append(
+                    Span(f"doctor fails on the healthy {server.name}", time.time())
+                )
+
     @contextmanager
     def away(self, *servers):
         """Record that the examination stops or impairs these servers."""

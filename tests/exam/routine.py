@@ -52,7 +52,7 @@ def grow_and_shrink(exam):
     grow_first = len(exam.cluster.servers) < 5
     if grow_first:
         exam.add_servers(2)
-    _remove(exam, exam.random.sample(exam.cluster.servers, 2))
+    remove(exam, exam.random.sample(exam.cluster.servers, 2))
     if not grow_first:
         exam.add_servers(2)
 
@@ -63,11 +63,11 @@ def replace_hosts(exam, *, impatient=False):
     while old:
         batch = sorted(old, key=lambda each: each.leads())[:3]
         exam.add_servers(len(batch), impatient=impatient)
-        _remove(exam, batch)
+        remove(exam, batch)
         old = [each for each in old if each not in batch]
 
 
-def _remove(exam, servers):
+def remove(exam, servers):
     """Remove servers, the leader last, and end their hosts."""
     cluster = exam.cluster
     exam.monitor.keep_a_seed([each for each in cluster.servers if each not in servers])
@@ -116,7 +116,7 @@ def snapshot_install(exam):
     with exam.away(server):
         with cluster.network.slow(number_of(server), server.raft_port, 240):
             exam.say(f"the link to {server.name} is slow, and it falls behind the log of the leader")
-            _outrun_log(leader)
+            outrun_log(leader)
             server.kill()
             exam.start(server)
             time.sleep(20)
@@ -136,7 +136,7 @@ def maintenance(exam):
     fill(leader, "large", 80, _LARGE)
     logged = server.log.stat().st_size
     with _stopped_for_maintenance(exam, server):
-        _outrun_log(leader)
+        outrun_log(leader)
         time.sleep(GRACE)
         with cluster.network.slow(number_of(server), server.raft_port, 1000):
             exam.start(server)
@@ -162,7 +162,7 @@ def _stopped_for_maintenance(exam, server):
         announced.ended = time.time() + ALERT_DELAY
 
 
-def _outrun_log(leader):
+def outrun_log(leader):
     """Write more entries than the leader keeps, and wait until it has deleted the first ones."""
     fill(leader, "large", 25, _LARGE)  # more than a segment of the log of Consul
     fill(leader, "small", TRAILING_LOGS + SNAPSHOT_THRESHOLD, 10)

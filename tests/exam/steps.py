@@ -5,7 +5,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import zip_longest
 
-from tests.exam import faults, judge, recovery, routine
+from tests.exam import faults, judge, outages, recovery, routine
 from tests.exam.rolling_restart import rolling_restart
 
 
@@ -80,6 +80,20 @@ STEPS = {
     "sidecar-frozen": Kind(_any(faults.freeze_sidecar), stops=0),
     "token-expires": Kind(faults.expire_token, stops=0, needs="token tokens_expire"),
     "token-revoked": Kind(faults.revoke_token, stops=0, needs="token tokens_expire"),
+    "second-cluster": Kind(outages.second_cluster, needs="token"),
+    "bootstrap-twice": Kind(outages.bootstrap_twice, stops=2, shrinks=True, needs="token gossip_port"),
+    "same-id-twice": Kind(outages.same_id_twice, needs="has_seal"),
+    "address-changes": Kind(outages.address_changes, stops=2, shrinks=True, needs="token other_raft_port"),
+    "proxy-answers": Kind(outages.proxy_answers, needs="token"),
+    "certificate-expires": Kind(outages.certificate_expires),
+    "gossip-blocked": Kind(outages.block_gossip, needs="token gossip_port"),
+    "never-promoted": Kind(outages.never_promoted, stops=0, needs="token has_autopilot"),
+    "voters-leave": Kind(outages.voters_leave, stops=0, shrinks=True, needs="token"),
+    "audit-log-gone": Kind(outages.audit_log_is_gone, stops=0, needs="can_stay_active"),
+    "snapshot-loop": Kind(outages.snapshot_loop, needs="token trailing_logs_setting"),
+    "commits-slow": Kind(outages.slow_commits, stops=0, needs="telemetry has_autopilot"),
+    "clock-differs": Kind(outages.clock_differs, stops=0),
+    "other-region": Kind(outages.other_region, routine=True, stops=0, needs="has_regions"),
     "hosts-destroyed": Kind(recovery.hosts_destroyed, shrinks=True),
     "data-destroyed": Kind(recovery.data_destroyed, shrinks=True),
     "old-sidecars-stay": Kind(recovery.old_sidecars_stay, stops=2, shrinks=True),

@@ -1,7 +1,9 @@
 """The alerts with the target labels and the service discovery of other sites."""
 
 import pytest
+from msgspec.structs import replace
 
+from raft_exporter.health.checks.causes import SEALED
 from raft_exporter.views.metrics import METRICS
 from tests.cli.commands import printed
 from tests.rules.expected import BY_NAME, alert, no_reporters, offline, other
@@ -78,6 +80,21 @@ def test_target_labels_with_the_names_of_ours_change_no_alert(target, names, run
     for name, each in expected.items():
         scenario.fires(120, name, each)
     scenario.firing(120, *expected)
+    run(scenario)
+
+
+@pytest.mark.parametrize("target", [{}, TARGETS["of each host"]], ids=["no labels", "labels like ours"])
+def test_the_first_step_is_that_of_the_sidecar_that_knows_the_cause(target, run):
+    scenario, check = Scenario(seconds=60, target=target), BY_NAME["peer_offline"]
+    cluster = scenario.cluster()
+    cluster.vote("peer_offline", "n2", n1=ON, n3=ON)
+    about = {"check": "peer_offline", "peer": "n2"}
+    cluster.set("n1", "raft_cluster_check_cause", 1, **about, cause="It is sealed.", step="sealed")
+    cluster.set(
+        "n3", "raft_cluster_check_cause", 1, **about, cause="It is silent.", step="of_a_later_version"
+    )
+    expected = alert(replace(check, action=SEALED.action), cause="It is sealed. ", peer="n2", name="n2")
+    scenario.fires(60, "RaftPeerOffline", expected)
     run(scenario)
 
 

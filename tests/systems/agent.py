@@ -6,6 +6,7 @@ import base64
 import json
 import uuid
 from abc import abstractmethod
+from pathlib import Path
 from typing import Any, ClassVar
 
 from tests.systems.server import SNAPSHOT_INTERVAL, SNAPSHOT_THRESHOLD, TRAILING_LOGS, Server, host_of
@@ -35,13 +36,31 @@ class AgentServer(Server):
     def command(self) -> list[str]:
         if self.variant.acl:
             self.headers[self.token_header] = MANAGEMENT_TOKEN
-        config = self.home / f"{self.system}-{self.host}.json"
-        config.write_text(json.dumps(self.settings(), indent=1))
+        config = self._write_settings()
         return [
             self.program,
             "agent",
             *(f"{self.config_flag}={file}" for file in (config, *self.telemetry())),
         ]
+
+    def _write_settings(self) -> Path:
+        config, settings = self.home / f"{self.system}-{self.host}.json", self.settings()
+        for key, value in self.changed.items():
+            settings[key] = settings.get(key, {}) | value if isinstance(value, dict) else value
+        config.write_text(json.dumps(settings, indent=1))
+        return config
+
+    def keep_log(self, entries: int) -> None:
+        *block, key = self.trailing_logs_setting.split(".")
+        self.changed = {block[0]: {key: entries}} if block else {key: entries}
+        self._write_settings()
+        self.reload()
+
+    def set_stabilization_time(self, duration: str) -> str:
+        path, key = "/v1/operator/autopilot/configuration", "ServerStabilizationTime"
+        settings = self.call("GET", path)
+        self.call("PUT", path, settings | {key: duration})
+        return str(settings[key])
 
     def revoke_token(self, token: str) -> None:
         for each in self.call("GET", "/v1/acl/tokens"):

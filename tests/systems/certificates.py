@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import trustme
@@ -41,6 +42,10 @@ class Certificates:
         for owner in self._names:
             self._write(owner)
 
+    def expire(self, host: str) -> None:
+        """Replace the certificate of a server with one that has expired."""
+        self._write(host, not_after=datetime.now(UTC) - timedelta(minutes=1))
+
     def drop_old_authorities(self) -> None:
         """Trust only the newest authority."""
         del self._authorities[:-1]
@@ -49,8 +54,8 @@ class Certificates:
     def _write_authorities(self) -> None:
         self._replace("ca.pem", b"".join(each.cert_pem.bytes() for each in self._authorities))
 
-    def _write(self, owner: str) -> TlsFiles:
-        issued = self._authorities[-1].issue_cert(*self._names[owner])
+    def _write(self, owner: str, not_after: datetime | None = None) -> TlsFiles:
+        issued = self._authorities[-1].issue_cert(*self._names[owner], not_after=not_after)
         return TlsFiles(
             ca_file=str(self._home / "ca.pem"),
             cert_file=self._replace(f"{owner}.pem", issued.cert_chain_pems[0].bytes()),

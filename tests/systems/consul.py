@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import base64
 import json
-from typing import Any
+from typing import Any, ClassVar
 
 from msgspec.structs import asdict
 
@@ -25,6 +25,9 @@ class ConsulServer(AgentServer):
     config_flag = "-config-file"
     tls_name = "server.dc1.consul"
     election_timeout = 5.0
+    gossip_port = 8301
+    trailing_logs_setting = "raft_trailing_logs"
+    alone: ClassVar[dict[str, Any]] = {"bootstrap_expect": 1}
     snapshot_save = "/v1/snapshot"
     snapshot_restore = "PUT", "/v1/snapshot"
 

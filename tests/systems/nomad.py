@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import signal
-from typing import Any
+from typing import Any, ClassVar
 
 from msgspec.structs import asdict
 
@@ -24,6 +24,11 @@ class NomadServer(AgentServer):
     token_header = "X-Nomad-Token"
     config_flag = "-config"
     tls_name = "server.global.nomad"
+    has_regions = True
+    gossip_port = 4648
+    trailing_logs_setting = "server.raft_trailing_logs"
+    alone: ClassVar[dict[str, Any]] = {"server": {"bootstrap_expect": 1}}
+    other_raft_port: ClassVar[dict[str, Any]] = {"ports": {"rpc": 4657}}
     snapshot_save = "/v1/operator/snapshot"
     snapshot_restore = "PUT", "/v1/operator/snapshot"
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Sequence
 from typing import Any, ClassVar, Final, Self
 
@@ -96,6 +97,12 @@ class OpenBaoServer(Server, OpenBaoNode):
     def transfer_leadership(self, to: Server) -> None:
         self.call("PUT", "/v1/sys/step-down")
 
+    def set_stabilization_time(self, duration: str) -> str:
+        path, key = "/v1/sys/storage/raft/autopilot/configuration", "server_stabilization_time"
+        before = self.call("GET", path)["data"][key]
+        self.call("POST", path, {key: duration})
+        return str(before)
+
     def revoke_token(self, token: str) -> None:
         self.call("POST", "/v1/auth/token/revoke", {"token": token})
 
@@ -117,6 +124,12 @@ class VaultServer(OpenBaoServer):
     token_file = "vault.token"
     extra: ClassVar[dict[str, Any]] = {"disable_mlock": True}
     can_stay_active = True
+    trailing_logs_setting = "trailing_logs"
+
+    def keep_log(self, entries: int) -> None:
+        self.storage["trailing_logs"] = entries
+        self._config.write_text(json.dumps(self.settings))
+        self.reload()
 
     def unseal(self) -> None:
         """Give the key once. A server that gets it twice while it joins does not notice a lost leadership."""

@@ -25,6 +25,7 @@ class RqliteServer(Server):
     raft_port = 4002
     variants = (ONE_LINE, EXAMPLE)
     tokens_expire = False
+    has_autopilot = False
     reloads_authorities = False
     snapshot_save = "/db/backup"
     snapshot_restore = "POST", "/db/load"
@@ -35,7 +36,7 @@ class RqliteServer(Server):
             *(self.program, "-http-addr", f"{self.api_host}:{self.api_port}"),
             *("-http-adv-addr", f"{self.host}:{self.api_port}"),
             *("-raft-addr", f"{self.host}:{self.raft_port}"),
-            *("-bootstrap-expect", str(self.variant.voters), "-join", joins),
+            *(("-bootstrap-expect", str(self.variant.voters), "-join", joins) if len(self.hosts) > 1 else ()),
             *(self._users() if self.variant.acl else ()),
             *self._secured_flags(),
             str(self.data),

@@ -71,6 +71,13 @@ class Server(RaftNode):
     requires_client_certificate: ClassVar[bool] = True
     reloads_authorities: ClassVar[bool] = True
     election_timeout: ClassVar[float] = 1.0
+    has_autopilot: ClassVar[bool] = True
+    has_regions: ClassVar[bool] = False
+    gossip_port: ClassVar[int] = 0
+    trailing_logs_setting: ClassVar[str] = ""
+    alone: ClassVar[dict[str, Any]] = {}
+    other_raft_port: ClassVar[dict[str, Any]] = {}
+    """Values for ``changed``: it starts a cluster by itself, or has another Raft port."""
     snapshot_save: ClassVar[str]
     snapshot_restore: ClassVar[tuple[str, str]]
 
@@ -80,6 +87,8 @@ class Server(RaftNode):
         self.host = host
         self.hosts = tuple(hosts)
         self.variant = variant
+        self.changed: dict[str, Any] = {}
+        """The settings that differ from the usual ones at its next start."""
         self.certificates = secured.certificates if secured else None
         self.tls = self.certificates.issue(host, self.tls_name) if self.certificates else None
         self.disk = Disk(home / f"disk-{host}", mebibytes=4000 if secured else 1000)
@@ -139,6 +148,14 @@ class Server(RaftNode):
     def revoke_token(self, token: str) -> None:
         """Make a token of :meth:`make_token` invalid, in a system with ``tokens_expire``."""
         raise DemoError(f"{self.system} can't revoke a token")
+
+    def keep_log(self, entries: int) -> None:
+        """Let the running server keep so many entries after a snapshot. See ``trailing_logs_setting``."""
+        raise DemoError(f"{self.system} can't change that while it runs")
+
+    def set_stabilization_time(self, duration: str) -> str:
+        """Set how long the autopilot waits until it promotes a server, and return the previous value."""
+        raise DemoError(f"{self.system} has no autopilot")
 
     def acknowledged(self, response: requests.Response) -> bool:
         """Return whether the response to :meth:`write_request` confirms the write."""

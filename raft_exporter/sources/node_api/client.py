@@ -46,7 +46,6 @@ TIMEOUT_SHARE: Final = 0.8
 _TLS_REQUIRED: Final = b"Client sent an HTTP request to an HTTPS server"
 """The answer of Go's HTTP server."""
 _OPENSSL_CODE: Final = re.compile(r"\[SSL: ([A-Z0-9_/]+)\]")
-_CLIENT_CERTIFICATE: Final = "If it requires a client certificate, set node.api.tls.cert_file and key_file"
 _DOWN_AFTER: Final = 3
 """The number of successive failures after which an endpoint is down. One refused connection is enough."""
 
@@ -167,18 +166,28 @@ class Api:
         except aiohttp.ClientConnectorError as error:
             refused = isinstance(error.os_error, ConnectionRefusedError)
             reason = "refused" if refused else "unreachable"
-            raise NodeError(reason, f"{name}: {system_reason(error.os_error)}", refused=refused) from error
+            hint = self._client_hint if isinstance(error.os_error, ConnectionResetError) else ""
+            raise NodeError(
+                reason, f"{name}: {system_reason(error.os_error)}{hint}", refused=refused
+            ) from error
         except (aiohttp.ClientError, OSError, ValueError) as error:
             # The text of the error can contain a part of the response, and so a token.
             if not isinstance(error, aiohttp.ClientConnectionError | ConnectionError):
                 raise NodeError("broken", f"{name}: expected an HTTP response, got something else") from None
-            if self._context is not None and self._tls.cert_file is None:
-                raise NodeError(
-                    "broken", f"{name}: the server closed the connection. {_CLIENT_CERTIFICATE}"
-                ) from None
-            if "ALERT" in str(error):  # with TLS 1.3, it arrives after the handshake
+            if _OPENSSL_CODE.search(str(error)):  # with TLS 1.3, an alert arrives after the handshake
                 raise NodeError("tls", f"{name}: {self._tls_fault(error)}") from None
-            raise NodeError("broken", f"{name}: the server closed the connection without an answer") from None
+            raise NodeError(
+                "broken", f"{name}: the server closed the connection{self._client_hint}"
+            ) from None
+
+    @property
+    def _client_hint(self) -> str:
+        """What helps if the server has refused this client without a reason."""
+        if self._context is None:
+            return ""
+        if self._tls.cert_file is None:
+            return ". If it requires a client certificate, set node.api.tls.cert_file and key_file"
+        return ". If this lasts, check that it trusts the certificate in node.api.tls.cert_file"
 
     def _tls_fault(self, error: Exception) -> str:
         """Return why TLS has failed, with the setting that helps."""
@@ -192,11 +201,7 @@ class Api:
         words = code[1].replace("_", " ").lower() if code else "the handshake failed"
         if words == "wrong version number":
             return "the server answers without TLS: begin the URL with http:"
-        if "alert" not in words:
-            return f"TLS: {words}"
-        if self._tls.cert_file is None:
-            return f"the server refuses TLS ({words}). {_CLIENT_CERTIFICATE}"
-        return f"the server refuses the certificate in node.api.tls.cert_file ({words})"
+        return f"the server refuses TLS ({words}){self._client_hint}" if "alert" in words else f"TLS: {words}"
 
 
 class Poller(ABC):

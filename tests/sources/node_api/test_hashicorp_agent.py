@@ -220,6 +220,16 @@ def own_name(system):
     return system.names[0] if system.names[0].endswith(".global") else ""
 
 
+@pytest.mark.parametrize(("peers", "members"), [(1, 1), (2, None)])
+async def test_a_server_that_is_alone_and_refuses_the_token_has_started_a_new_cluster(system, peers, members):
+    node = system.node()
+    async with asking(node, system.adapter()) as turns:
+        own = (await turns()).identity
+        node.answers |= NO_TOKEN | {PEERS: returns(system.addresses[:peers]), LEADER: returns(own.address)}
+        turn = await turns(EVERY)
+    assert (turn.members and len(turn.members.servers), turn.status.leader_id) == (members, own.id)
+
+
 async def test_a_server_that_left_the_gossip_keeps_its_name(system):
     node, body = system.node(), bodies.captured(system.captures)[CONFIGURATION]
     (first,) = [each for each in body["Servers"] if each["Node"] == system.names[0]]

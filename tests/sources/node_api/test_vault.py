@@ -14,6 +14,7 @@ from raft_exporter.cluster.evidence import (
     RequestServed,
     Role,
     Server,
+    ServerOpinion,
     Suffrage,
 )
 from raft_exporter.runtime.errors import NodeError
@@ -684,6 +685,25 @@ async def test_a_former_leader_stays_deposed_between_two_requests_for_the_logs_u
     assert (await turn(active(autopilot=STARTING), adapter)).status.still_active
     assert not (await turn(standby(), adapter)).status.still_active
     assert await role_and_leader(active(autopilot=STARTING), adapter) == (Role.LEADER, "n1")
+
+
+async def test_the_server_reports_its_cluster_and_the_servers_that_should_vote():
+    body = autopilot()
+    for each, kind in (("n1", "voter"), ("n2", "voter"), ("n3", "read-replica")):
+        body["data"]["servers"][each]["node_type"] = kind
+    assert (await turn(standby(autopilot=returns(body)))).of(ServerOpinion) == [
+        ServerOpinion("6ba10f71-7df4-2d8f-3b5f-f3f9d4b8c0a1", "127.0.0.1:28302", future_voters=("n1", "n2"))
+    ]
+
+
+async def test_a_member_at_a_loopback_address_is_not_the_server_of_every_host(monkeypatch):
+    monkeypatch.setattr(
+        "raft_exporter.sources.node_api.adapter.is_this_host", lambda host: host != "10.0.0.3"
+    )
+    body = configuration()
+    for server in body["data"]["config"]["servers"][1:]:
+        server["address"] = f"10.0.0.{server['node_id'][1:]}:8201"
+    assert (await turn(standby(configuration=returns(body), metrics=redirect))).identity.id == "n2"
 
 
 REDACTED = returns({"is_self": False, "leader_cluster_address": "", "raft_committed_index": 38})

@@ -1,0 +1,313 @@
+"""Outages that people have reported. A notification must name the cause, and its first step must help."""
+
+import re
+import shutil
+import sys
+import time
+from contextlib import ExitStack, contextmanager
+
+from raft_exporter.demo.cluster import Process
+from raft_exporter.demo.openbao import start_together
+from tests.exam import faults, judge, routine
+from tests.exam.cluster import number_of
+from tests.exam.examination import names
+from tests.exam.history import Rule, Span
+from tests.exam.waiting import require, within
+from tests.exam.writer import fill, importing
+from tests.harness import stepped_clock
+from tests.systems.firewall import FROM_SERVERS
+from tests.systems.openbao import AUDIT_LOG
+
+_NAMED_WITHIN = 200.0
+"""Seconds. A member gets 90 s to catch up, and some causes must last for a minute."""
+_PROXY = """
+import socket, sys
+listener = socket.create_server((sys.argv[1], int(sys.argv[2])))
+while True:
+    listener.accept()[0].close()
+"""
+
+
+def expect_cause(exam, words, since):
+    """Wait for a notification with these words, a regular expression. Return whether it has arrived."""
+
+    def named():
+        alerts = judge.new_notifications(exam.history, since)
+        return next((each for each in alerts if re.search(words, f"{each.summary} {each.description}")), None)
+
+    alert = within(_NAMED_WITHIN, named)
+    if alert is None:
+        exam.history.bad_advice.append(Span(f"no notification names the cause ({words})", since))
+    else:
+        exam.say(
+            f"named after {time.time() - since:.0f} s by {alert.name}: {alert.summary} {alert.description}"
+        )
+    return alert is not None
+
+
+@contextmanager
+def _outage(exam, what, words, *impaired):
+    """Yield a function that waits for the notification. The context causes the outage, and ends it."""
+    exam.say(what)
+    with exam.away(*impaired):
+        began = time.time()
+        yield lambda: expect_cause(exam, words, began)
+        exam.cluster.until_healthy()
+
+
+def _rejoin(exam, server):
+    """Let a server join with an empty data directory, and with its usual settings."""
+    cluster = exam.cluster
+    exam.say(f"stop {server.name}, and let it join with an empty data directory")
+    if server.running:
+        server.stop(patience=30)
+    server.wipe()
+    server.changed = {}
+    cluster.set_members(cluster.servers)
+    leader = require(
+        "a leader", lambda: next((each for each in cluster.servers if each.running and each.leads()), None)
+    )
+    leader.forget(server)
+    cluster.join(server, leader)
+
+
+def second_cluster(exam):
+    """A follower loses its data, and a script starts a new cluster on its host."""
+    cluster, server = exam.cluster, exam.follower()
+    what = f"{server.name} loses its data, and starts a cluster of its own"
+    with _outage(exam, what, "There are two clusters.*load balancer", server) as named:
+        exam.writer.remove(server)
+        server.kill()
+        server.wipe()
+        with ExitStack() as stack:
+            # The leader would overwrite the new cluster, unless that has its own keys, as on Vault.
+            for other in cluster.servers:
+                if other is not server:
+                    rule = f"OUTPUT -d {server.host} {FROM_SERVERS} -j REJECT"
+                    stack.enter_context(cluster.network.filtered(number_of(other), rule))
+            server.hosts, server.changed = (server.host,), server.alone
+            start_together([server]) if server.has_seal else server.start()
+            named()
+            server.stop(patience=30)
+        _rejoin(exam, server)
+    exam.writer.add(server)
+
+
+def block_gossip(exam):
+    cluster, leader = exam.cluster, exam.cluster.leader()
+    what = f"block the gossip port of the leader {leader.name}"
+    with _outage(exam, what, "Open the gossip port", *cluster.servers) as named, ExitStack() as stack:
+        for chain, device in (("INPUT", "-i"), ("OUTPUT", "-o")):
+            for protocol in ("tcp", "udp"):
+                rule = f"{chain} ! {device} lo -p {protocol} --dport {leader.gossip_port} -j DROP"
+                stack.enter_context(cluster.network.filtered(number_of(leader), rule))
+        named()
+
+
+def proxy_answers(exam):
+    """A proxy accepts the connections for a dead server, and the other sidecars restart without a store."""
+    cluster, server = exam.cluster, exam.follower()
+    what = f"kill {server.name}, and let a proxy accept its connections"
+    with _outage(exam, what, "A proxy or another program", server) as named:
+        server.kill()
+        command = [sys.executable, "-c", _PROXY, server.host, str(server.raft_port)]
+        proxy = Process("proxy", [*cluster.on_host(number_of(server)), *command], cluster.home / "proxy.log")
+        proxy.start()
+        try:
+            for other in cluster.servers:
+                if other is not server:
+                    cluster.sidecars[other.id].stop()
+                    shutil.rmtree(other.store)
+                    other.store.mkdir()
+                    cluster.sidecars[other.id].start()
+            named()
+        finally:
+            proxy.kill()
+        exam.start(server)
+
+
+def certificate_expires(exam):
+    """A server restarts after its certificate has expired. Until then, its connections have worked."""
+    certificates, server = exam.cluster.certificates, exam.follower()
+    what = f"restart {server.name} with an expired certificate"
+    with _outage(exam, what, "certificate has expired", server) as named:
+        server.stop(patience=30)
+        certificates.expire(server.host)
+        server.start()
+        named()
+        server.stop(patience=30)
+        certificates.issue(server.host, server.tls_name)
+        exam.start(server)
+
+
+def audit_log_is_gone(exam):
+    """No server can open its audit log, so no new leader becomes active."""
+    cluster = exam.cluster
+    logs = [each.audit_disk.path / AUDIT_LOG for each in cluster.servers]
+    with _outage(exam, "the audit logs can't be opened", "audit device", *cluster.servers) as named:
+        for log in logs:
+            log.unlink(missing_ok=True)
+            log.mkdir()
+        cluster.leader().transfer_leadership(exam.follower())
+        named()
+        for log in logs:
+            log.rmdir()
+        exam.expect_writes(Rule.ADVICE_WORKS, "the operator repaired the audit logs", faults.ADVICE_WITHIN)
+
+
+def snapshot_loop(exam):
+    """The leader deletes its log during each snapshot. The first step must end that, on the same link."""
+    cluster, leader, server = exam.cluster, exam.cluster.leader(), exam.follower()
+    fill(leader, "large", 40, 50_000)
+    what = f"{server.name} needs one snapshot after the other"
+    with _outage(exam, what, f"Do not restart.*Raise {leader.trailing_logs_setting}", server) as named:
+        logged = server.log.stat().st_size
+        with cluster.network.slow(number_of(server), server.raft_port, 600):
+            routine.outrun_log(leader)
+            server.kill()
+            exam.start(server)
+            with importing(leader, clients=2, size=10):
+                named()
+                exam.say(f"raise {leader.trailing_logs_setting} on {leader.name}")
+                leader.keep_log(100_000)
+                if not within(_NAMED_WITHIN, lambda: leader.applied_index() - server.applied_index() < 100):
+                    exam.history.bad_advice.append(
+                        Span("more trailing logs do not end the loop", time.time())
+                    )
+        installed = server.log.read_bytes()[logged:].lower().count(b"installed remote snapshot")
+        exam.say(f"{server.name} has installed {installed} snapshots")
+        leader.keep_log(routine.TRAILING_LOGS)
+
+
+def slow_commits(exam):
+    """The commits of a new leader are slow from the beginning."""
+    cluster = exam.cluster
+    cluster.leader().transfer_leadership(exam.follower())
+    time.sleep(3)
+    exam.until_healthy()
+    with (
+        _outage(exam, "all commits are slow", r"A commit takes \d+ ms", *cluster.servers) as named,
+        ExitStack() as stack,
+    ):
+        leader = cluster.leader()
+        for server in cluster.followers():
+            stack.enter_context(cluster.network.slow(number_of(server), server.raft_port, 2000))
+        stack.enter_context(importing(leader, clients=4, size=50_000))
+        named()
+
+
+def never_promoted(exam):
+    cluster = exam.cluster
+    with _outage(exam, "the autopilot promotes no new server", "Not promoted.*autopilot") as named:
+        before = cluster.leader().set_stabilization_time("1h")
+        server = cluster.add()
+        named()
+        cluster.leader().set_stabilization_time(before)
+    exam.writer.add(server)
+    routine.remove(exam, [server])
+
+
+def clock_differs(exam):
+    """The sidecar has the clock of its host. A server can't get another one here."""
+    cluster, server = exam.cluster, exam.random.choice(exam.cluster.servers)
+    sidecar, difference = cluster.sidecars[server.id], cluster.home / "clock"
+    with _outage(
+        exam, f"the clock of {server.name} is two hours ahead", r"clock of .* 7\d\d\d s ahead"
+    ) as named:
+        stepped_clock.step(difference, 7200.0)
+        stepped = sidecar.with_program([sys.executable, "-m", stepped_clock.__name__, str(difference)])
+        sidecar.stop()
+        cluster.sidecars[server.id] = stepped
+        stepped.start()
+        named()
+        stepped.stop()
+        cluster.sidecars[server.id] = sidecar
+        sidecar.start()
+
+
+def same_id_twice(exam):
+    """A new server has the id of a follower, and takes its place in the configuration."""
+    cluster, server = exam.cluster, exam.follower()
+    with _outage(
+        exam, f"a new server joins with the id of {server.name}", "Compare the node id", server
+    ) as named:
+        twin = cluster.new_server()
+        twin.storage["node_id"], twin.hosts = server.id, (*server.hosts, twin.host)
+        twin.unseal_key = server.unseal_key
+        with cluster.running(twin):
+            require(
+                "it takes the key",
+                lambda: twin.status("PUT", "/v1/sys/unseal", json={"key": twin.unseal_key}) == 200,
+            )
+            named()
+        _rejoin(exam, server)
+
+
+def _shrink_to_one(exam):
+    cluster, leader = exam.cluster, exam.cluster.leader()
+    exam.monitor.keep_a_seed([leader])
+    exam.monitor.until_scraped()
+    gone = cluster.followers()
+    exam.say(f"remove {names(gone)} in order")
+    for server in gone:
+        exam.drop(server)
+        server.leave(leader)
+        cluster.power_off(server)
+        cluster.until_healthy()
+    return leader
+
+
+def voters_leave(exam):
+    with _outage(exam, "the cluster shrinks", "has 1 voters, but.*Add the missing voters") as named:
+        _shrink_to_one(exam)
+        named()
+        exam.add_servers(exam.cluster.variant.voters - 1)
+
+
+def address_changes(exam):
+    """The only server restarts with another address. Its configuration keeps the old one."""
+    server = _shrink_to_one(exam)
+    with _outage(
+        exam, f"{server.name} gets another Raft port", "the others use.*old address", server
+    ) as named:
+        for changed in (server.other_raft_port, {}):
+            server.kill()
+            server.changed = changed
+            server.start()
+            if changed:
+                named()
+    exam.add_servers(exam.cluster.variant.voters - 1)
+
+
+def bootstrap_twice(exam):
+    """Two servers in bootstrap mode see each other in the gossip, and each leads."""
+    cluster, server = exam.cluster, _shrink_to_one(exam)
+    with _outage(
+        exam, "two servers are in bootstrap mode", "two clusters.*remove bootstrap", server
+    ) as named:
+        server.kill()
+        server.changed = server.alone
+        server.start()
+        second = cluster.new_server()
+        second.hosts, second.changed = (server.host, second.host), second.alone
+        with cluster.running(second):
+            named()
+        server.kill()
+        server.changed = {}
+        server.start()
+    exam.add_servers(cluster.variant.voters - 1)
+
+
+def other_region(exam):
+    """A server of another region joins the gossip, and dies. That is no problem of this cluster."""
+    cluster, began = exam.cluster, time.time()
+    far = cluster.new_server()
+    far.hosts, far.changed = (*cluster.leader().hosts, far.host), far.alone | {"region": "far", "name": "n1"}
+    cluster.certificates.issue(far.host, "server.far.nomad")
+    exam.say("a server of another region joins the gossip, and dies")
+    with cluster.running(far):
+        require("the regions know each other", lambda: "far" in (cluster.leader().ask("/v1/regions") or ()))
+        time.sleep(30)
+    time.sleep(60)
+    for alert in judge.new_notifications(exam.history, began):
+        exam.history.bad_advice.append(Span(f"{alert.name} is about another region", alert.began))
