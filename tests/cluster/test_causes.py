@@ -150,19 +150,17 @@ def test_a_voter_without_contact_to_the_leader_does_not_count():
 
 
 def test_an_expired_certificate_is_no_broken_network():
-    story = healthy()
-    story.run(40.0, leading(), *TWO, EXPIRED, report("n2", row("n3", raft=2.5)))
-    assert causes(story)["peer_offline n3"] == "expired"
     story = healthy(node=status())
     story.run(20.0, status(Role.CANDIDATE, "", None), *TWO, probe("n3", certificate_left=-1.0))
     assert causes(story)["no_leader"] == "expired"
 
 
 @pytest.mark.parametrize(("commits", "cause"), [(1, "not_active"), (0, "no_election_or_audit")])
-def test_vault_can_elect_leaders_that_do_not_become_active(commits, cause):
+@pytest.mark.parametrize("telemetry", [(), (LeaderHeard(),)], ids=["no telemetry", "heartbeats"])
+def test_vault_can_elect_leaders_that_do_not_become_active(commits, cause, telemetry):
     story = healthy("vault", node=status())
     for second in range(11, 25):
-        story.run(second, status(Role.UNKNOWN, "", None, commit_index=9 + commits * second), *ALL)
+        story.run(second, status(Role.UNKNOWN, "", None, commit_index=9 + commits * second), *ALL, *telemetry)
     assert causes(story) == {"no_leader": cause}
 
 

@@ -50,7 +50,9 @@ class Run:
         exam.rest(pages_only=kind.routine)
         self.judge(time.time())
         voters = 3 if kind.shrinks else len(exam.cluster.servers)
-        step = Step(name, time.time(), routine=kind.routine, tolerance=voters - majority(voters))
+        step = Step(
+            name, time.time(), routine=kind.routine, tolerance=voters - majority(voters), splits=kind.splits
+        )
         history.steps.append(step)
         exam.random = random.Random(f"{self.options['SEED']} {len(history.steps)}")
         self.timeline.say(f"STEP {len(history.steps)}: {name} (load {os.getloadavg()[0]:.0f})")

@@ -45,6 +45,8 @@ class Step(Span):
 
     routine: bool = True
     tolerance: int = 1
+    splits: bool = False
+    """It starts a second cluster."""
 
 
 @dataclass

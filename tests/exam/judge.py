@@ -110,7 +110,7 @@ def _false_pages(history, now):
             if len(missing) >= step.tolerance or is_about_the_past(history, alert, alert.began):
                 continue
             why = f"only {len(missing)} servers were away for {GRACE:g} s without a maintenance"
-        elif alert.name == "RaftSplitBrain":
+        elif alert.name in {"RaftSplitBrain", "RaftTwoClusters"} and not step.splits:
             why = "the examination runs one cluster"
         elif says_blocked and longest < BLOCKED:
             why = "writes were not blocked"

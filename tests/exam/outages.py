@@ -199,10 +199,10 @@ def slow_commits(exam):
 def never_promoted(exam):
     cluster = exam.cluster
     with _outage(exam, "the autopilot promotes no new server", "Not promoted.*autopilot") as named:
-        before = cluster.leader().set_stabilization_time("1h")
+        before = cluster.leader().set_autopilot(cluster.kind.no_promotions)
         server = cluster.add()
         named()
-        cluster.leader().set_stabilization_time(before)
+        cluster.leader().set_autopilot(before)
     exam.writer.add(server)
     routine.remove(exam, [server])
 

@@ -20,6 +20,8 @@ class Kind:
     """How often it can stop the same server."""
     shrinks: bool = False
     """The cluster has fewer than five voters for a while."""
+    splits: bool = False
+    """It starts a second cluster."""
     needs: str = ""
     """An attribute of the system or of the variant that must be true."""
 
@@ -80,18 +82,20 @@ STEPS = {
     "sidecar-frozen": Kind(_any(faults.freeze_sidecar), stops=0),
     "token-expires": Kind(faults.expire_token, stops=0, needs="token tokens_expire"),
     "token-revoked": Kind(faults.revoke_token, stops=0, needs="token tokens_expire"),
-    "second-cluster": Kind(outages.second_cluster, needs="token"),
-    "bootstrap-twice": Kind(outages.bootstrap_twice, stops=2, shrinks=True, needs="token gossip_port"),
+    "second-cluster": Kind(outages.second_cluster, splits=True, needs="token"),
+    "bootstrap-twice": Kind(
+        outages.bootstrap_twice, splits=True, stops=2, shrinks=True, needs="token gossip_port"
+    ),
     "same-id-twice": Kind(outages.same_id_twice, needs="has_seal"),
     "address-changes": Kind(outages.address_changes, stops=2, shrinks=True, needs="token other_raft_port"),
     "proxy-answers": Kind(outages.proxy_answers, needs="token"),
     "certificate-expires": Kind(outages.certificate_expires),
     "gossip-blocked": Kind(outages.block_gossip, needs="token gossip_port"),
-    "never-promoted": Kind(outages.never_promoted, stops=0, needs="token has_autopilot"),
+    "never-promoted": Kind(outages.never_promoted, stops=0, needs="token no_promotions"),
     "voters-leave": Kind(outages.voters_leave, stops=0, shrinks=True, needs="token"),
     "audit-log-gone": Kind(outages.audit_log_is_gone, stops=0, needs="can_stay_active"),
     "snapshot-loop": Kind(outages.snapshot_loop, needs="token trailing_logs_setting"),
-    "commits-slow": Kind(outages.slow_commits, stops=0, needs="telemetry has_autopilot"),
+    "commits-slow": Kind(outages.slow_commits, stops=0, needs="telemetry no_promotions"),
     "clock-differs": Kind(outages.clock_differs, stops=0),
     "other-region": Kind(outages.other_region, routine=True, stops=0, needs="has_regions"),
     "hosts-destroyed": Kind(recovery.hosts_destroyed, shrinks=True),

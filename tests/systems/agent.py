@@ -26,6 +26,7 @@ class AgentServer(Server):
     """One server of Consul or Nomad with a JSON configuration file. The example adds a telemetry file."""
 
     removes_dead_servers = True
+    no_promotions: ClassVar[dict[str, Any]] = {"LastContactThreshold": "1us"}
     token_header: ClassVar[str]
     config_flag: ClassVar[str]
 
@@ -56,11 +57,11 @@ class AgentServer(Server):
         self._write_settings()
         self.reload()
 
-    def set_stabilization_time(self, duration: str) -> str:
-        path, key = "/v1/operator/autopilot/configuration", "ServerStabilizationTime"
-        settings = self.call("GET", path)
-        self.call("PUT", path, settings | {key: duration})
-        return str(settings[key])
+    def set_autopilot(self, settings: dict[str, Any]) -> dict[str, Any]:
+        path = "/v1/operator/autopilot/configuration"
+        before = self.call("GET", path)
+        self.call("PUT", path, before | settings)
+        return {key: before[key] for key in settings}
 
     def revoke_token(self, token: str) -> None:
         for each in self.call("GET", "/v1/acl/tokens"):

@@ -31,6 +31,10 @@ class OpenBaoServer(Server, OpenBaoNode):
     raft_port_is_closed = True
     requires_client_certificate = False
     election_timeout = 5.0
+    no_promotions: ClassVar[dict[str, Any]] = {
+        "last_contact_threshold": "1s",
+        "server_stabilization_time": "20s",
+    }
     snapshot_save = "/v1/sys/storage/raft/snapshot"
     snapshot_restore = "POST", "/v1/sys/storage/raft/snapshot"
     variants: ClassVar[tuple[Variant, ...]] = (ACL_WITH_TOKEN, EXAMPLE)
@@ -97,11 +101,11 @@ class OpenBaoServer(Server, OpenBaoNode):
     def transfer_leadership(self, to: Server) -> None:
         self.call("PUT", "/v1/sys/step-down")
 
-    def set_stabilization_time(self, duration: str) -> str:
-        path, key = "/v1/sys/storage/raft/autopilot/configuration", "server_stabilization_time"
-        before = self.call("GET", path)["data"][key]
-        self.call("POST", path, {key: duration})
-        return str(before)
+    def set_autopilot(self, settings: dict[str, Any]) -> dict[str, Any]:
+        path = "/v1/sys/storage/raft/autopilot/configuration"
+        before = self.call("GET", path)["data"]
+        self.call("POST", path, settings)
+        return {key: before[key] for key in settings}
 
     def revoke_token(self, token: str) -> None:
         self.call("POST", "/v1/auth/token/revoke", {"token": token})

@@ -25,7 +25,6 @@ class RqliteServer(Server):
     raft_port = 4002
     variants = (ONE_LINE, EXAMPLE)
     tokens_expire = False
-    has_autopilot = False
     reloads_authorities = False
     snapshot_save = "/db/backup"
     snapshot_restore = "POST", "/db/load"

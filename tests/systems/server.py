@@ -71,7 +71,8 @@ class Server(RaftNode):
     requires_client_certificate: ClassVar[bool] = True
     reloads_authorities: ClassVar[bool] = True
     election_timeout: ClassVar[float] = 1.0
-    has_autopilot: ClassVar[bool] = True
+    no_promotions: ClassVar[dict[str, Any]] = {}
+    """Settings with which the autopilot regards no follower as stable. Empty without an autopilot."""
     has_regions: ClassVar[bool] = False
     gossip_port: ClassVar[int] = 0
     trailing_logs_setting: ClassVar[str] = ""
@@ -153,8 +154,8 @@ class Server(RaftNode):
         """Let the running server keep so many entries after a snapshot. See ``trailing_logs_setting``."""
         raise DemoError(f"{self.system} can't change that while it runs")
 
-    def set_stabilization_time(self, duration: str) -> str:
-        """Set how long the autopilot waits until it promotes a server, and return the previous value."""
+    def set_autopilot(self, settings: dict[str, Any]) -> dict[str, Any]:
+        """Change some settings of the autopilot, and return their previous values."""
         raise DemoError(f"{self.system} has no autopilot")
 
     def acknowledged(self, response: requests.Response) -> bool:

@@ -58,8 +58,6 @@ def _in_state(seen: Seen, states: Collection[State]) -> Iterator[Found]:
             cause, more = _snapshot(seen, peer)
         elif detected.reason is Reason.PROCESS_SILENT:
             cause = causes.FROZEN
-        elif member.evidence.bad_answers and causes.has_expired(seen, peer):
-            cause, why = causes.EXPIRED, "its certificate has expired"
         summary = f"{seen.name(peer)} is {detected.state}: {why or REASONS[detected.reason]}.{more}"
         hold = recovery_time(seen.state.thresholds) if detected.state is State.RECOVERING else 0.0
         yield Found(summary, peer, detected.since, abandoned=member.abandoned, hold=hold, cause=cause)
@@ -238,7 +236,7 @@ PEER_UNREACHABLE: Final = Check(
     Subject.MEMBER,
     one_sidecar=True,
     evident=True,
-    causes=(causes.EXPIRED, *connections.CAUSES),
+    causes=connections.CAUSES,
 )
 
 

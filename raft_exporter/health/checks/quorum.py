@@ -149,7 +149,10 @@ def _no_leader(seen: Seen) -> Iterator[Found]:
     quorum = seen.quorum
     if quorum is None or quorum.lost:
         return
-    if (since := seen.leader.missing_since) is None:
+    since = seen.leader.missing_since
+    if since is None and seen.has_seal and seen.status is not None and seen.status.leader_id == "":
+        since = seen.state.node.leader_since  # the heartbeats of a leader that is not active serve no client
+    if since is None:
         return
     # The last entries of the old leader can be committed after this node has lost it.
     if seen.has_seal and seen.state.node.committed_at > seen.state.node.leader_since + _SLOW_ANSWER:
