@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-import ipaddress
-from collections.abc import Iterable
-from functools import lru_cache
+from collections.abc import Sequence
 from typing import NamedTuple
 
-from raft_exporter.cluster.evidence import Report, Server
+from raft_exporter.cluster.addresses import at_loopback
+from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, Report, Server
+from raft_exporter.cluster.membership import Members
+from raft_exporter.cluster.node import Node
+from raft_exporter.cluster.quorum import majority
 
 
 class Stranger(NamedTuple):
@@ -20,52 +22,95 @@ class Stranger(NamedTuple):
     """It serves the clients of another cluster. It can have the id of the member."""
 
 
-def host_of(address: str) -> str:
-    """Return the host of an address, without brackets."""
-    return address.rpartition(":")[0].strip("[]").lower()
+class Identities:
+    """Finds the addresses of members at which something else answers."""
 
+    def __init__(self, node: Node, members: Members) -> None:
+        self.strangers: dict[str, Stranger] = {}
+        """The members at whose address a sidecar reports another node, or another cluster."""
+        self.at_loopback: set[str] = set()
+        """The members whose address works only on their own host, although others have a real one."""
+        self.is_outsider = False
+        """Whether a majority of the voters is in another cluster than this node."""
+        self._node, self._members = node, members
+        self._suspected: dict[str, Stranger] = {}
+        self._configured: set[str] = set()
 
-@lru_cache
-def ip_of(address: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
-    """Return the IP address in an address with a port, or None if it has a name."""
-    try:
-        return ipaddress.ip_address(host_of(address))
-    except ValueError:
-        return None
+    def set_servers(self, servers: Sequence[Server], static: Sequence[Server]) -> None:
+        """Use new members. The sidecar reaches the ``static`` ones at an address of its own configuration."""
+        self._configured = {server.id for server in static}
+        self.at_loopback = at_loopback(servers) - self._configured
+        self.strangers = {peer: each for peer, each in self.strangers.items() if peer in self._members}
 
+    def update(self, limit: float, now: float) -> None:
+        """Confirm the strangers that have lasted for ``limit`` seconds, and forget those that are as old.
 
-def at_loopback(servers: Iterable[Server]) -> set[str]:
-    """Return the ids of the servers that only their own host reaches, while others have a real address."""
-    local = {server.id: _is_loopback(server.address) for server in servers if server.address}
-    return set() if all(local.values()) else {peer for peer, is_local in local.items() if is_local}
+        When the leader leaves, the members disagree for a moment too.
+        """
+        recent = ((peer, each) for peer, each in self._suspected.items() if now - each.at < limit)
+        self._suspected = {peer: each for peer, each in recent if peer in self._members}
+        self.strangers = {
+            peer: each for peer, each in self._suspected.items() if each.at - each.since >= limit
+        }
+        others = (self._members[peer] for peer, each in self.strangers.items() if each.in_other_cluster)
+        self.is_outsider = sum(each.is_voter for each in others) >= majority(len(self._members.voters))
 
+    def add_report(self, peer: str, report: Report, now: float, *, node_up: bool) -> None:
+        """Add the report of the sidecar at the address of a member, whatever its id is.
 
-def differ(address: str, other: str) -> bool:
-    """Return whether two addresses are different ones. A name can stand for any IP address."""
-    ip, other_ip = ip_of(address), ip_of(other)
-    if not address or not other:
-        return False
-    if address.rpartition(":")[2] != other.rpartition(":")[2]:
-        return True
-    if ip is None and other_ip is None:
-        return host_of(address) != host_of(other)
-    return ip is not None and other_ip is not None and ip != other_ip and not ip.is_unspecified
+        With another Raft address, its node is a neighbour on the same host. Without a leader or a log, its
+        sidecar may only remember the id. Without a token, it knows the servers only by their addresses.
+        """
+        address, before = self._members[peer].server.address, self._suspected.pop(peer, None)
+        is_comparable = report.reporter == peer or address not in {peer, report.reporter}
+        is_other = node_up and self._is_of_other_cluster(report)
+        has_other_id = report.reporter not in self._members and bool(report.leader or report.log)
+        is_there = report.address == address and peer not in self.at_loopback
+        if is_there and is_comparable and (is_other or has_other_id):
+            self._suspected[peer] = Stranger(report.reporter, before.since if before else now, now, is_other)
+        else:
+            self.strangers.pop(peer, None)
 
+    def other_id(self, peer: str) -> str:
+        """Return the id of the node that answers instead of a member, if it is certain that one does.
 
-def is_of_other_cluster(report: Report, cluster_id: str, leader: Server | None) -> bool:
-    """Return whether a reporter belongs to another cluster than this node, which has this id and leader.
+        Until any other member has answered with its id, the ids that the sidecar has can be wrong instead.
+        """
+        if peer in self.strangers:
+            return "" if self.is_outsider else self.strangers[peer].id
+        other_id = self._members[peer].other_id
+        if not other_id or peer in self._configured:
+            return ""
+        others = (member for each, member in self._members.items() if each != self._node.id)
+        return other_id if any(member.evidence.path_proven for member in others) else ""
 
-    Vault has an id for each cluster. Otherwise, both have a leader, and the reporter does not know ours. A
-    member that is behind can lack our leader in its configuration too, but then it follows this leader.
-    """
-    if report.cluster_id and cluster_id:
-        return report.cluster_id != cluster_id
-    ours = set() if leader is None else {leader.id, leader.address} - {""}
-    if not ours or not report.leader or report.leader in ours or report.configuration is None:
-        return False
-    return all(ours.isdisjoint((each.id, each.address)) for each in report.configuration.servers)
+    def as_evidence(self, result: ProbeResult, now: float) -> ProbeResult:
+        """Return what a probe proves about its member, if other evidence shows who was at its address."""
+        peer, outcome, other_id = result.peer, result.outcome, ""
+        has_own_id = result.term is not None
+        if peer in self.at_loopback and peer != self._node.id and not has_own_id:
+            return ProbeResult(peer, result.kind, Outcome.LOCAL_ERROR, age=result.age)  # it asked this host
+        if result.kind is ProbeKind.SIDECAR or outcome not in {Outcome.OK, Outcome.BAD_ANSWER}:
+            return result
+        stranger = None if self.is_outsider else self.strangers.get(peer)
+        if peer == self._node.id and outcome is Outcome.BAD_ANSWER and self._node.has_ended(now):
+            outcome = Outcome.REFUSED  # a proxy accepts the connections
+        elif stranger is not None and (stranger.in_other_cluster or not has_own_id):
+            outcome, other_id = Outcome.BAD_ANSWER, stranger.id
+        else:
+            return result
+        return ProbeResult(peer, result.kind, outcome, host_age=0.0, age=result.age, other_id=other_id)
 
+    def _is_of_other_cluster(self, report: Report) -> bool:
+        """Return whether a reporter belongs to another cluster than this node, whatever the terms are.
 
-def _is_loopback(address: str) -> bool:
-    ip = ip_of(address)
-    return host_of(address) == "localhost" if ip is None else ip.is_loopback
+        Vault has an id for each cluster. Otherwise, both have a leader, and the reporter does not know ours.
+        A member that is behind can lack our leader in its configuration too, but it follows this leader.
+        """
+        if report.cluster_id and self._node.opinion.cluster_id:
+            return report.cluster_id != self._node.opinion.cluster_id
+        leader = self._members.get(self._node.leader_id)
+        ours = set() if leader is None else {leader.server.id, leader.server.address}
+        if not ours or not report.leader or report.leader in ours or report.configuration is None:
+            return False
+        return all(ours.isdisjoint((each.id, each.address)) for each in report.configuration.servers)

@@ -20,7 +20,6 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.facts import MemberEvidence, probe_unanswered
 from raft_exporter.cluster.histogram import Histogram
-from raft_exporter.cluster.identity import Stranger
 from raft_exporter.cluster.reports import ReportSummary
 from raft_exporter.cluster.rules import detect
 from raft_exporter.cluster.saved_state import RememberedMember
@@ -114,8 +113,6 @@ class Member:
         """What this sidecar knows by itself. :meth:`detect` adds the rest."""
         self.other_id = ""
         """The id of another node that answers at its address."""
-        self.stranger: Stranger | None = None
-        """The node that the sidecar at its address last reported instead of this member."""
         self.sidecar_at = NEVER
         """The last report of the member's own sidecar."""
         self.answered_id = ""

@@ -12,6 +12,7 @@ from typing import Any, Final
 
 from msgspec.structs import replace
 
+from raft_exporter.cluster.addresses import differ
 from raft_exporter.cluster.evidence import (
     Configuration,
     Evidence,
@@ -24,7 +25,6 @@ from raft_exporter.cluster.evidence import (
     NodeIdentity,
     NodeStatus,
     OtherReport,
-    Outcome,
     ProbeKind,
     ProbeResult,
     Report,
@@ -39,7 +39,7 @@ from raft_exporter.cluster.evidence import (
     TelemetryHeard,
     Timed,
 )
-from raft_exporter.cluster.identity import Stranger, at_loopback, differ, is_of_other_cluster
+from raft_exporter.cluster.identity import Identities
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.cluster.member import HeartbeatSource, Member, Transition
 from raft_exporter.cluster.membership import Members
@@ -73,14 +73,11 @@ class ClusterState:
         """Whether this node reaches no majority of the voters."""
         self.current_members: frozenset[str] | None = None
         """The members of the cluster if it has a leader, and has removed this node without its knowledge."""
-        self.is_outsider = False
-        """Whether a majority of the voters is in another cluster than this node."""
         self.reports = Reports()
         self.members = Members(self.reports)
         self.overrides: dict[str, Override] = {}
         """The active overrides, by member. They change the shown state, never the detected one."""
-        self.at_loopback: set[str] = set()
-        """The members whose address works only on their own host, although others have a real one."""
+        self.identities = Identities(self.node, self.members)
         self._static = tuple(static)
         self._held_configuration: Configuration | None = None
         """The configuration that the node reported before it had a leader."""
@@ -127,10 +124,7 @@ class ClusterState:
         transitions, self.members.changes = self.members.changes, []
         heartbeats = self._heartbeat_source(now)
         self._update_isolation(now, heartbeats)
-        others_voting = (
-            self.members[peer].is_voter for peer, each in self.strangers(now).items() if each.in_other_cluster
-        )
-        self.is_outsider = sum(others_voting) >= majority(len(self.members.voters))
+        self.identities.update(self.thresholds.gone_after, now)
         credible = self.reports.credible(self.thresholds, now)
         others = sum(not member.removed for member in self.members.values()) - 1
         for peer, member in self.members.items():
@@ -231,28 +225,6 @@ class ClusterState:
         known = {(server.id, server.address) for server in self.configuration.servers}
         return known.isdisjoint((server.id, server.address) for server in report.configuration.servers)
 
-    def strangers(self, now: float) -> dict[str, Stranger]:
-        """Return the members at whose address a sidecar reports another node, or another cluster.
-
-        When the leader leaves, the members disagree for a moment too. So this must last.
-        """
-        known = ((peer, member.stranger) for peer, member in self.members.items() if member.stranger)
-        limit = self.thresholds.gone_after
-        return {peer: each for peer, each in known if now - each.at < limit <= each.at - each.since}
-
-    def other_id(self, peer: str, now: float) -> str:
-        """Return the id of the node that answers instead of a member, if it is certain that one does.
-
-        Until any other member has answered with its id, the ids that the sidecar has can be wrong instead.
-        """
-        stranger, member = self.strangers(now).get(peer), self.members[peer]
-        if stranger is not None:
-            return "" if self.is_outsider else stranger.id
-        if not member.other_id or any(each.id == peer for each in self._static):
-            return ""
-        others = (each for each in self.members.values() if each is not self.own)
-        return member.other_id if any(each.evidence.path_proven for each in others) else ""
-
     def shown_state(self, peer: str) -> State:
         """Return the state to show for a member. An override takes precedence over the detected state."""
         forced = self.overrides[peer].state if peer in self.overrides else IGNORE
@@ -287,7 +259,7 @@ class ClusterState:
     @property
     def speaks_for_cluster(self) -> bool:
         """Whether this sidecar can judge the cluster: its node is not isolated, and belongs to it."""
-        return not self.isolated and self.current_members is None and not self.is_outsider
+        return not self.isolated and self.current_members is None and not self.identities.is_outsider
 
     @property
     def own(self) -> Member | None:
@@ -385,9 +357,11 @@ class ClusterState:
         reporter = self.members.get(report.reporter)
         if reporter is None or report.reporter == self.node.id:
             self.inputs.rejected["report", "not_a_member"] += 1
-        elif reporter.removed:
-            self._is_stranger(reporter, report, now)  # apart from that, it has an old configuration
-        elif self._is_stranger(reporter, report, now) or self.is_foreign(report):
+            return
+        self._take_other_report(OtherReport(report.reporter, report), now)
+        if reporter.removed:
+            pass  # its sidecar uses an old configuration
+        elif report.reporter in self.identities.strangers or self.is_foreign(report):
             self.inputs.rejected["report", "another_cluster"] += 1
         else:
             self.reports.take(report, self.thresholds, now)
@@ -399,27 +373,8 @@ class ClusterState:
             self._update_current_members(now)
 
     def _take_other_report(self, other: OtherReport, now: float) -> None:
-        member = self.members.get(other.peer)
-        # A sidecar without a token knows the servers by their addresses, and the others by their ids.
-        if member is not None and member.server.address not in {other.peer, other.report.reporter}:
-            self._is_stranger(member, other.report, now)
-
-    def _is_stranger(self, member: Member, report: Report, now: float) -> bool:
-        """Add the report of the sidecar at a member's address, and return whether it is that of a stranger.
-
-        With another Raft address, its node is a neighbour on the same host. Without a leader or a log, its
-        sidecar may only remember the id.
-        """
-        peer, before = member.server.id, member.stranger
-        is_there = report.address == member.server.address and peer not in self.at_loopback
-        leader = self.members.get(self.node.leader_id) if self._has_leader(now) else None
-        is_other = is_of_other_cluster(report, self.node.opinion.cluster_id, leader and leader.server)
-        has_other_id = report.reporter not in self.members and bool(report.leader or report.log)
-        member.stranger = None
-        if is_there and (is_other or has_other_id):
-            since = before.since if before and now - before.at < self.thresholds.gone_after else now
-            member.stranger = Stranger(report.reporter, since, now, is_other)
-        return peer in self.strangers(now)
+        if other.peer in self.members:
+            self.identities.add_report(other.peer, other.report, now, node_up=self.node_up(now))
 
     def _take_name(self, reporter: Member, report: Report) -> None:
         """Use the name that a member reports for itself. A server of Nomad knows only its own."""
@@ -444,30 +399,13 @@ class ClusterState:
             return
         if result.peer == self.node.id and self.node.role is Role.LEADER and _has_grown(member, result.term):
             self._set_role(Role.UNKNOWN)  # a term has one leader, and the role is that of the older term
-        result = self._as_evidence(result, now)
+        result = self.identities.as_evidence(result, now)
         member.add_probe(result, now, self.thresholds)
-        if result.other_id and self.other_id(result.peer, now):
+        if result.other_id and self.identities.other_id(result.peer):
             member.add_stranger()
         main_loop_answered = result.kind is ProbeKind.RAFT and result.round_trip is not None
         if main_loop_answered and result.peer == self.node.id and self.node.role is Role.LEADER:
             self.node.leader_contact_at = max(self.node.leader_contact_at, now - result.age)
-
-    def _as_evidence(self, result: ProbeResult, now: float) -> ProbeResult:
-        """Return what a probe proves about its member, if other evidence shows who was at its address."""
-        peer, outcome, other_id = result.peer, result.outcome, ""
-        if peer in self.at_loopback and peer != self.node.id and result.term is None:
-            return ProbeResult(peer, result.kind, Outcome.LOCAL_ERROR, age=result.age)  # it asked this host
-        if result.kind is ProbeKind.SIDECAR or outcome not in {Outcome.OK, Outcome.BAD_ANSWER}:
-            return result
-        if peer == self.node.id and outcome is Outcome.BAD_ANSWER and self.node.has_ended(now):
-            outcome = Outcome.REFUSED  # a proxy accepts the connections
-        elif peer in self.strangers(now) and (other_id := self.other_id(peer, now)):
-            if result.term is not None and not self.strangers(now)[peer].in_other_cluster:
-                return result  # the answer has the id of the member
-            outcome = Outcome.BAD_ANSWER
-        else:
-            return result
-        return ProbeResult(peer, result.kind, outcome, host_age=0.0, age=result.age, other_id=other_id)
 
     def _take_heartbeats(self, heartbeats: HeartbeatsAnswered, now: float) -> None:
         member = self.members.get(heartbeats.peer)
@@ -476,7 +414,7 @@ class ClusterState:
         member.count_heartbeats(heartbeats)
         at = now - heartbeats.age
         leads = self.node.role is Role.LEADER and at >= self.node.leader_since
-        if leads and not self.other_id(heartbeats.peer, now):
+        if leads and not self.identities.other_id(heartbeats.peer):
             member.add_heartbeat(at, self.thresholds, forgeable=heartbeats.forgeable)
 
     def _take_status(self, status: NodeStatus, now: float) -> None:
@@ -638,10 +576,10 @@ class ClusterState:
                 servers = (Server(id=own, address=address), *servers)
             elif own is None and address and all(server.address != address for server in servers):
                 servers = (Server(id=address, address=address), *servers)  # until the node answers
-        self.at_loopback = at_loopback(servers) - {server.id for server in self._static}
         self.members.change(
             servers, self.node.id, self.thresholds, now, grace=grace, configured=configured, left=left
         )
+        self.identities.set_servers(servers, self._static)
 
 
 def _has_grown(member: Member, term: int | None) -> bool:

@@ -67,7 +67,7 @@ def _reasons(
     if not state.speaks_for_cluster:
         why = (
             "is in another cluster than most voters"
-            if state.is_outsider
+            if state.identities.is_outsider
             else "reaches no majority of the voters"
         )
         yield f"This node {why}. Ask the sidecar of another node."

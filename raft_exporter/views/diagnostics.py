@@ -125,11 +125,11 @@ def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Itera
     names = state.names()
     for peer, member in sorted(state.members.items(), key=lambda each: names[each[0]]):
         name = names[peer]
-        if peer in state.at_loopback:
+        if peer in state.identities.at_loopback:
             hint = "the other hosts can't connect to it: raft-exporter health has the steps"
             yield Check(f"Raft port of {name}", False, f"{member.server.address} is a loopback address", hint)
             continue
-        if other_id := state.other_id(peer, now):
+        if other_id := state.identities.other_id(peer):
             text = "belongs to another cluster" if other_id == peer else f"answers as {other_id}"
             yield Check(f"Raft port of {name}", False, text, "another node has the address of this member")
             continue

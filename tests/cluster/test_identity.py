@@ -3,8 +3,16 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Configuration, OtherReport, Outcome, Role, Server, ServerOpinion
-from raft_exporter.cluster.identity import at_loopback, differ
+from raft_exporter.cluster.addresses import at_loopback, differ
+from raft_exporter.cluster.evidence import (
+    Configuration,
+    OtherReport,
+    Outcome,
+    Role,
+    Server,
+    ServerOpinion,
+    StatusLost,
+)
 from tests.cluster.story import (
     N1,
     N2,
@@ -125,6 +133,14 @@ def test_the_id_in_the_answer_of_a_port_comes_before_that_of_its_sidecar(answer,
     story = healthy()
     story.run(60.0, leading(), *TWO, answer, OtherReport("n3", of_n3("x", leader="n1")))
     assert story.state("n3") == state
+
+
+def test_a_sealed_server_does_not_know_the_id_of_its_cluster_after_a_restore():
+    story = healthy()
+    story.take(ServerOpinion(cluster_id="before"))
+    others = (report("n2", address=N2.address, cluster_id="a"), of_n3(cluster_id="a"))
+    story.run(40.0, StatusLost(sealed=True), *ALL, *others)
+    assert causes(story) == {}
 
 
 def test_the_sidecar_in_the_smaller_cluster_names_its_own_node():

@@ -126,6 +126,7 @@ def test_every_metric_and_every_recorded_series_that_is_named_exists():
     scraped |= {f"{metric.name}_bucket" for metric in METRICS if metric.kind is Kind.HISTOGRAM}
     named = set(re.findall(r"(?<![\w/])(?:\w+:)?raft_\w+(?::\w+)?", RUNBOOK)) - {
         "raft_multiplier",
+        "raft_trailing_logs",
         "raft_cluster",
     }
     assert {name for name in named if ":" in name} <= rulebook.RECORDS.keys()

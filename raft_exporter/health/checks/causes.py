@@ -86,8 +86,8 @@ def why_offline(seen: Seen, peer: str) -> tuple[Cause | None, str]:
         return RETURNING, ""
     if state.is_sealed(peer, seen.now):
         return SEALED, "it is sealed"
-    if other_id := state.other_id(peer, seen.now):
-        stranger = state.strangers(seen.now).get(peer)
+    if other_id := state.identities.other_id(peer):
+        stranger = state.identities.strangers.get(peer)
         if stranger is not None and stranger.in_other_cluster:
             return OTHER_CLUSTER, "the server at its address belongs to another cluster"
         return STRANGER, f"another node ({other_id}) answers at its address"

@@ -44,7 +44,7 @@ _REJOIN: Final = 35.0
 def broken(seen: Seen) -> Iterator[Found]:
     """Yield each such member with its cause. The gossip of the leader is a problem of its own."""
     state = seen.state
-    yield from (Found(peer=peer, cause=_LOOPBACK) for peer in sorted(state.at_loopback))
+    yield from (Found(peer=peer, cause=_LOOPBACK) for peer in sorted(state.identities.at_loopback))
     for peer, member in state.members.items():
         # Its heartbeats arrive. But a follower forwards writes to the Raft port of its leader.
         known = member.evidence

@@ -219,7 +219,7 @@ PEER_FLAPPING: Final = Check(
 
 
 def _peer_unreachable(seen: Seen) -> Iterator[Found]:
-    at_loopback = seen.state.at_loopback
+    at_loopback = seen.state.identities.at_loopback
     yield from (each for each in _in_state(seen, {State.ASYMMETRIC}) if each.peer not in at_loopback)
     yield from connections.broken(seen)
 
@@ -297,9 +297,8 @@ TERM_TOO_HIGH: Final = Check(
 
 def _leader_unstable(seen: Seen) -> Iterator[Found]:
     changes = seen.trends.leader_changes
-    if (
-        changes > seen.trends.voters.most(seen.now) > 0
-    ):  # a rolling restart can change the leader once for each voter
+    # A rolling restart can change the leader once for each voter.
+    if changes > seen.trends.voters.most(seen.now) > 0:
         yield Found(f"The leader changed {changes} times in the last 15 minutes.")
 
 

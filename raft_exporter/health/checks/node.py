@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from statistics import median_low
 from typing import Final
 
+from raft_exporter.cluster.addresses import differ
 from raft_exporter.cluster.evidence import Role
-from raft_exporter.cluster.identity import differ
 from raft_exporter.cluster.states import DOWN, Reason, State
 from raft_exporter.health.checks.check import (
     Cause,
@@ -57,10 +57,7 @@ def _node_removed(seen: Seen) -> Iterator[Found]:
     if seen.status and opinion.has_no_members:
         name = f"The server at {opinion.address}" if opinion.address else "This server"
         expects = f" Its bootstrap_expect is {opinion.expected_voters}." if opinion.expected_voters else ""
-        yield Found(
-            _NOT_FORMED.summary.format(member=name) + expects,
-            cause=_NOT_FORMED,
-        )
+        yield Found(_NOT_FORMED.summary.format(member=name) + expects, cause=_NOT_FORMED)
     elif seen.status and seen.state.is_member is False:
         yield Found()
 
@@ -93,14 +90,20 @@ _ID_TWICE: Final = Cause(
 def _address_changed(seen: Seen) -> Iterator[Found]:
     node, own = seen.state.node, seen.state.own
     address = node.opinion.address or node.address
-    if own is None or own.server.id in seen.state.at_loopback or not differ(address, own.server.address):
+    if (
+        own is None
+        or own.server.id in seen.state.identities.at_loopback
+        or not differ(address, own.server.address)
+    ):
         return
     summary = f"The node has the address {address}, the others use {own.server.address}."
+    # If a leader reaches this node, also itself, the address is only written in another way.
+    leads_unreachable = seen.state.role(seen.now) is Role.LEADER and (
+        own.evidence.unanswered or own.evidence.refusals
+    )
     if node.left_address == address:
         yield Found(f"Another server may have the same id. {summary}", cause=_ID_TWICE)
-    elif seen.leader.exists is False or (
-        seen.state.role(seen.now) is Role.LEADER and (own.evidence.unanswered or own.evidence.refusals)
-    ):
+    elif seen.leader.exists is False or leads_unreachable:
         yield Found(summary)
 
 
@@ -258,7 +261,7 @@ def _state_unknown(seen: Seen) -> Iterator[Found]:
         if member.detected.state is State.UNKNOWN
         and member.detected.reason in {Reason.NO_EVIDENCE, Reason.BAD_ANSWER}
         and member.is_probed
-        and peer not in seen.state.at_loopback
+        and peer not in seen.state.identities.at_loopback
     }
     if unknown:
         others = [f"{peer} answers as {each.other_id}" for peer, each in unknown.items() if each.other_id]

@@ -110,8 +110,12 @@ _BOOTSTRAPPED: Final = Cause(
 
 def _two_clusters(seen: Seen) -> Iterator[Found]:
     state, own = seen.state, seen.state.node.id or ""
-    others = [peer for peer, each in state.strangers(seen.now).items() if each.in_other_cluster]
-    yield from (Found(peer=peer) for peer in ([own] if state.is_outsider else others))
+    others = [
+        peer
+        for peer, each in state.identities.strangers.items()
+        if each.in_other_cluster and peer in state.members
+    ]
+    yield from (Found(peer=peer) for peer in ([own] if state.identities.is_outsider else others))
     if seen.leader.id == own and (names := ", ".join(state.node.opinion.bootstrapped)):
         summary = f"{seen.name(own)} leads, but {names} in its gossip has started another cluster."
         yield Found(summary, own, cause=_BOOTSTRAPPED)

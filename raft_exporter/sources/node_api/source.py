@@ -146,5 +146,11 @@ class NodeSource(Poller):
                 self._take(served)
             self._slow.send(await self._connect(patience, self.token), now)
 
+    def _failed(self, error: NodeError) -> None:
+        was_closed = self.failure == "refused"
+        super()._failed(error)
+        if was_closed and not error.refused and not self._sealed:
+            self._lost()  # the process runs again, although its API does not work
+
     def _lost(self) -> None:
         self._take(StatusLost(sealed=self._sealed, refused=self.failure == "refused"))

@@ -27,6 +27,7 @@ from msgspec import Meta, Struct
 from msgspec.json import Decoder
 from msgspec.structs import replace
 
+from raft_exporter.cluster.addresses import host_of
 from raft_exporter.cluster.evidence import (
     Configuration,
     Evidence,
@@ -38,7 +39,6 @@ from raft_exporter.cluster.evidence import (
     ServerOpinion,
     Suffrage,
 )
-from raft_exporter.cluster.identity import host_of
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.health.checks import needs

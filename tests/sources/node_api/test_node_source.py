@@ -103,6 +103,12 @@ async def test_the_status_is_lost_at_once_when_the_connection_is_refused(caplog)
     assert [record.levelno for record in caplog.records] == [logging.WARNING]  # one message for all failures
 
 
+async def test_a_port_that_opens_again_is_reported_also_if_the_api_does_not_work():
+    async with beside(Node({"/status": returns(b"", 500)}), kind="rqlite") as source:
+        source.failure = "refused"
+        assert [await source.update(), await source.update()] == [[StatusLost(refused=False)], []]
+
+
 async def test_one_timeout_covers_all_requests_of_a_turn():
     async with beside(Node({"/status": hangs}), kind="rqlite") as source:
         source.timing = ApiTiming(1.0, HASTE)

@@ -1,0 +1,46 @@
+"""Compares Raft addresses, without a name server."""
+
+from __future__ import annotations
+
+import ipaddress
+from collections.abc import Iterable
+from functools import lru_cache
+
+from raft_exporter.cluster.evidence import Server
+
+
+def host_of(address: str) -> str:
+    """Return the host of an address, without brackets."""
+    return address.rpartition(":")[0].strip("[]").lower()
+
+
+@lru_cache
+def ip_of(address: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
+    """Return the IP address in an address with a port, or None if it has a name."""
+    try:
+        return ipaddress.ip_address(host_of(address))
+    except ValueError:
+        return None
+
+
+def at_loopback(servers: Iterable[Server]) -> set[str]:
+    """Return the ids of the servers that only their own host reaches, while others have a real address."""
+    local = {server.id: _is_loopback(server.address) for server in servers if server.address}
+    return set() if all(local.values()) else {peer for peer, is_local in local.items() if is_local}
+
+
+def differ(address: str, other: str) -> bool:
+    """Return whether two addresses are different ones. A name can stand for any IP address."""
+    ip, other_ip = ip_of(address), ip_of(other)
+    if not address or not other:
+        return False
+    if address.rpartition(":")[2] != other.rpartition(":")[2]:
+        return True
+    if ip is None and other_ip is None:
+        return host_of(address) != host_of(other)
+    return ip is not None and other_ip is not None and ip != other_ip and not ip.is_unspecified
+
+
+def _is_loopback(address: str) -> bool:
+    ip = ip_of(address)
+    return host_of(address) == "localhost" if ip is None else ip.is_loopback
