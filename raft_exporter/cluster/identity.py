@@ -32,6 +32,8 @@ class Identities:
         """The members whose address works only on their own host, although others have a real one."""
         self.is_outsider = False
         """Whether a majority of the voters is in another cluster than this node."""
+        self.has_proxy = False
+        """Whether something else accepts the connections to the Raft port of this node, which has ended."""
         self._node, self._members = node, members
         self._suspected: dict[str, Stranger] = {}
         self._configured: set[str] = set()
@@ -90,11 +92,13 @@ class Identities:
         has_own_id = result.term is not None
         if peer in self.at_loopback and peer != self._node.id and not has_own_id:
             return ProbeResult(peer, result.kind, Outcome.LOCAL_ERROR, age=result.age)  # it asked this host
+        if peer == self._node.id:
+            self.has_proxy = outcome is Outcome.BAD_ANSWER and self._node.has_ended(now)
         if result.kind is ProbeKind.SIDECAR or outcome not in {Outcome.OK, Outcome.BAD_ANSWER}:
             return result
         stranger = None if self.is_outsider else self.strangers.get(peer)
-        if peer == self._node.id and outcome is Outcome.BAD_ANSWER and self._node.has_ended(now):
-            outcome = Outcome.REFUSED  # a proxy accepts the connections
+        if peer == self._node.id and self.has_proxy:
+            outcome = Outcome.REFUSED
         elif stranger is not None and (stranger.in_other_cluster or not has_own_id):
             outcome, other_id = Outcome.BAD_ANSWER, stranger.id
         else:

@@ -552,9 +552,12 @@ class ClusterState:
         if self._held_configuration is not None:
             return
         known, self.configuration = self.configuration, configuration
-        if self.own is not None and self.own.server.address == node.opinion.address:
-            new = next((each.address for each in configuration.servers if each.id == node.id), "")
-            node.left_address = node.opinion.address if differ(new, node.opinion.address) else ""
+        was_here = self.own is not None and node.opinion.address in {
+            self.own.server.address,
+            node.left_address,
+        }
+        new = next((each.address for each in configuration.servers if each.id == node.id), "")
+        node.left_address = node.opinion.address if was_here and differ(new, node.opinion.address) else ""
         if known is None or configuration.servers != known.servers:
             self._reachable_since = NEVER  # the majority changed, not the network: don't wait
         self._update_members(now, grace=None if known is None else self.thresholds.join_grace)
@@ -567,6 +570,9 @@ class ClusterState:
             if self.configuration.needs_leader:
                 # A leader that removes itself stops before the next one can report this.
                 left = {self.node.leader_before(now - self.thresholds.suspect_after)}
+                # A follower stops at once when it is removed, and a busy leader reports that seconds later.
+                limit = self.thresholds.join_grace
+                left |= {peer for peer, member in self.members.items() if member.failed_for(now) < limit}
             servers = self.configuration.servers
             configured = {server.id for server in self._static}
         else:

@@ -426,9 +426,9 @@ def test_a_token_that_has_ended_is_not_about_to_end():
 def test_a_leader_of_vault_that_removes_itself_is_not_a_dead_server(listed_for, stays):
     story = healthy(N1, N2, N3, N4, own=status(leader="n4"))
     stopped = *ANSWERS, refused("n4")
-    story.run(15.0, status(leader=""), *stopped)
-    story.run(15.0 + listed_for, status(term=4), *stopped)
-    story.run(21.0, Configuration((N1, N2, N3), needs_leader=True), status(term=4), *stopped)
+    story.run(30.0, status(leader=""), *stopped)
+    story.run(30.0 + listed_for, status(term=4), *stopped)
+    story.run(36.0, Configuration((N1, N2, N3), needs_leader=True), status(term=4), *stopped)
     assert ("n4" in story.table.members) is stays
 
 

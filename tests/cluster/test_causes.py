@@ -131,6 +131,17 @@ def test_a_proxy_does_not_hide_that_the_own_node_has_ended():
     story.run(15.0, closes, *ALL[1:])
     assert story.result("n1") == ("offline", "refused")
     assert story.rows()["n1"].refusals > 1
+    story.run(35.0, closes, *ALL[1:])
+    assert causes(story)["peer_offline n1"] == "proxy"
+
+
+@pytest.mark.parametrize(("late", "found"), [(6.0, {}), (20.0, {"quorum_at_risk", "peer_offline n3"})])
+def test_a_busy_vault_reports_a_removal_after_the_server_has_stopped(late, found):
+    story = healthy()
+    story.sidecar = SidecarStatus(expected_voters=2)
+    story.run(10.0 + late, leading(), *TWO, refused("n3"))
+    story.run(90.0, Members((N1, N2), needs_leader=True), leading(), *TWO, refused("n3"))
+    assert causes(story).keys() == set(found)
 
 
 def test_no_member_may_restart_while_a_certificate_has_expired():

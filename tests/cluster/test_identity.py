@@ -164,6 +164,8 @@ def test_an_id_that_moves_to_another_host_while_the_node_runs_is_used_twice():
     moved = Configuration((replace(N1, address="10.0.0.9:7000"), N2, N3))
     story.run(30.0, ServerOpinion(address=N1.address), moved, status(), *ALL)
     assert causes(story) == {"address_changed n1": "id_twice"}
+    story.take(Configuration((N1, N2, N3)))
+    assert story.table.node.left_address == ""
 
 
 @pytest.mark.parametrize(

@@ -228,17 +228,20 @@ def clock_differs(exam):
 def same_id_twice(exam):
     """A new server has the id of a follower, and takes its place in the configuration."""
     cluster, server = exam.cluster, exam.follower()
+    exam.monitor.keep_a_seed([server])
+
+    def joined(twin):
+        """It stays sealed, so the request gets no answer."""
+        twin.status("PUT", "/v1/sys/unseal", 10.0, json={"key": server.unseal_key})
+        return twin.host in cluster.leader().members()
+
     with _outage(
         exam, f"a new server joins with the id of {server.name}", "Compare the node id", server
     ) as named:
         twin = cluster.new_server()
         twin.storage["node_id"], twin.hosts = server.id, (*server.hosts, twin.host)
-        twin.unseal_key = server.unseal_key
         with cluster.running(twin):
-            require(
-                "it takes the key",
-                lambda: twin.status("PUT", "/v1/sys/unseal", json={"key": twin.unseal_key}) == 200,
-            )
+            require("it joins", lambda: joined(twin))
             named()
         _rejoin(exam, server)
 

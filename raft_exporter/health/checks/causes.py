@@ -91,12 +91,13 @@ def why_offline(seen: Seen, peer: str) -> tuple[Cause | None, str]:
         if stranger is not None and stranger.in_other_cluster:
             return OTHER_CLUSTER, "the server at its address belongs to another cluster"
         return STRANGER, f"another node ({other_id}) answers at its address"
-    if member.evidence.bad_answers:
-        if has_expired(seen, peer):
-            return EXPIRED, "its certificate has expired"
-        if seen.has_seal and state.reports.own_report(peer, state.thresholds, seen.now) is None:
-            return None, ""  # a sealed server refuses the probe in this way, too
-        return PROXY, "its Raft port accepts connections, but no Raft node answers"
+    if member.evidence.bad_answers and has_expired(seen, peer):
+        return EXPIRED, "its certificate has expired"
+    if member.evidence.bad_answers or (member is state.own and state.identities.has_proxy):
+        # A sealed server refuses the probe in this way, too.
+        is_told = member is state.own or state.reports.own_report(peer, state.thresholds, seen.now)
+        why = "its Raft port accepts connections, but no Raft node answers"
+        return (PROXY, why) if is_told or not seen.has_seal else (None, "")
     by_reason = {
         Reason.REFUSED: REFUSED_WITH_SEAL if seen.has_seal else REFUSED,
         Reason.PROCESS_GONE: REFUSED_WITH_SEAL if seen.has_seal else REFUSED,

@@ -261,6 +261,7 @@ def _state_unknown(seen: Seen) -> Iterator[Found]:
         if member.detected.state is State.UNKNOWN
         and member.detected.reason in {Reason.NO_EVIDENCE, Reason.BAD_ANSWER}
         and member.is_probed
+        and not member.removed
         and peer not in seen.state.identities.at_loopback
     }
     if unknown:

@@ -159,7 +159,8 @@ def _no_leader(seen: Seen) -> Iterator[Found]:
     if since is None:
         return
     # The last entries of the old leader can be committed after this node has lost it.
-    if seen.has_seal and seen.state.node.committed_at > seen.state.node.leader_since + _SLOW_ANSWER:
+    commits = seen.state.node.committed_at > seen.state.node.leader_since + _SLOW_ANSWER
+    if seen.has_seal and commits and seen.state.reports.leader(seen.state.thresholds, seen.now) is None:
         yield Found(since=since, cause=_NOT_ACTIVE)
         return
     cause = _NO_ELECTION_OR_AUDIT if seen.has_seal else None
