@@ -25,7 +25,9 @@ groups:
             )
             or on (cluster, namespace, job, instance, check, peer) instance:raft_health_check:last > time() - 15
             or on (cluster, namespace, job, instance, check, peer) instance:raft_health_check:last and on (cluster, namespace, job, instance) instance:raft_target_down:group
-            unless on (cluster, namespace, job, instance) instance:raft_former_member:group
+            unless on (cluster, namespace, job, instance) (
+              instance:raft_former_member:group unless on (cluster, namespace, job, instance) (instance:raft_voteless_node:last unless instance:raft_former_member:group)
+            )
           ) > 0
 
       # The share of the votes for each active check. If all sidecars that answer are isolated, the quorum is lost. For some
@@ -107,7 +109,7 @@ groups:
       - alert: RaftExporterDown
         expr: >
           instance:raft_voteless_node:last and on (cluster, namespace, job, instance) instance:raft_target_down:group
-          unless on (cluster, namespace, peer) instance_peer:raft_override_expiry:last unless on (cluster, namespace, job, instance) instance:raft_former_member:group
+          unless on (cluster, namespace, peer) instance_peer:raft_override_expiry:last unless instance:raft_former_member:group
         for: 1m
         keep_firing_for: 1m
         labels:
@@ -288,7 +290,7 @@ groups:
           )
 
       # The sidecars without a vote whose node the others do not list as a member, or whose node has a new sidecar.
-      # Prometheus can keep such a target for ever.
+      # Prometheus can keep such a target for ever. After its node has got a new id, a sidecar has both for five minutes.
       - record: instance:raft_former_member:group
         expr: >
           (instance:raft_voteless_node:last and on (cluster, namespace) cluster:raft_voting_sidecar:count > 0 unless on (cluster, namespace) cluster:raft_shared_label:votes

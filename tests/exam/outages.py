@@ -160,7 +160,7 @@ def snapshot_loop(exam):
     cluster, leader, server = exam.cluster, exam.cluster.leader(), exam.follower()
     fill(leader, "large", 40, 50_000)
     what = f"{server.name} needs one snapshot after the other"
-    with _outage(exam, what, f"Do not restart.*Raise {leader.trailing_logs_setting}", server) as named:
+    with _outage(exam, what, f"running.*Raise {leader.trailing_logs_setting}", server) as named:
         logged = server.log.stat().st_size
         with cluster.network.slow(number_of(server), server.raft_port, 600):
             routine.outrun_log(leader)

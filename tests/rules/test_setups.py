@@ -98,6 +98,17 @@ def test_the_first_step_is_that_of_the_sidecar_that_knows_the_cause(target, run)
     run(scenario)
 
 
+def test_a_sidecar_that_ends_soon_after_its_node_got_a_new_id_is_missed(run):
+    scenario = Scenario(seconds=240)
+    cluster = scenario.cluster()
+    cluster.set("n2", "raft_node_info", {0: 1, 30: None}, id="wiped")
+    cluster.stop("n2", range(90, 300))
+    texts = "The sidecar of n2 does not answer Prometheus.", "Check whether the sidecar n2:19641 runs."
+    expected = other(*texts, "raftexporterdown", peer="n2", instance="n2:19641", job="raft")
+    scenario.fires(240, "RaftExporterDown", expected)
+    run(scenario)
+
+
 def test_clusters_with_the_same_name_in_two_namespaces_are_separate(run):
     scenario = Scenario(seconds=120)
     first, second = (scenario.cluster("vault", namespace=name) for name in ("a", "b"))

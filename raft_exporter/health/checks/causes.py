@@ -45,7 +45,9 @@ EXPIRED: Final = Cause(
     "Renew the certificates of all servers, and reload them. Restart no server before that: it could not "
     "connect again.",
 )
-RETURNING: Final = Cause("returning", "Wait: {member} answers again. If that does not last, read its log.")
+RETURNING: Final = Cause(
+    "returning", "Wait a minute: {member} answers again. If that does not last, read its log."
+)
 FULL_DISK: Final = Cause("full_disk", "Free disk space on the host of {member}.")
 
 _TRAILING_LOGS: Final = {
@@ -63,7 +65,7 @@ SNAPSHOT: Final = Cause(
 SNAPSHOT_LOOPS: Final = {
     system: Cause(
         f"snapshot_loop_{system}".rstrip("_"),
-        "Do not restart {member}. It needs one snapshot after the other if the leader deletes its log during "
+        "Keep {member} running. It needs one snapshot after the other if the leader deletes its log during "
         f"each transfer. Raise {setting}.",
     )
     for system, setting in _TRAILING_LOGS.items()
