@@ -279,10 +279,11 @@ groups:
 
       # More sidecars vote than that, so the majority is unknown. Two of three votes are then enough. It stays during a fault.
       # A target that does not answer counts half: one of them can be the stopped sidecar of a replaced host.
+      # max_over_time: when a cluster shrinks, the number of the votes is some seconds older than that of the members.
       - record: cluster:raft_shared_label:votes
         expr: >
           clamp_max(cluster:raft_expected_sidecar:count, 3) and (
-            cluster:raft_voting_sidecar:count > cluster:raft_expected_sidecar:count
+            cluster:raft_voting_sidecar:count > max_over_time(cluster:raft_expected_sidecar:count[1m])
             or cluster:raft_shared_label:votes and sum by (cluster, namespace) (
               cluster:raft_voting_sidecar:count or instance:raft_voteless_sidecar:max
               or (instance:raft_voteless_node:last and on (cluster, namespace, job, instance) instance:raft_target_down:group unless instance:raft_former_member:group) * 0.5

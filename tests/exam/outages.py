@@ -292,7 +292,7 @@ def bootstrap_twice(exam):
         server.changed = server.alone
         server.start()
         second = cluster.new_server()
-        second.hosts, second.changed = (server.host, second.host), second.alone
+        second.hosts, second.changed = (server.host,), second.alone
         with cluster.running(second):
             named()
         server.kill()

@@ -180,11 +180,10 @@ class _Autopilot(Struct, frozen=True):
     servers: dict[str, _Log]
 
     @property
-    def is_deposed(self) -> bool:
-        """Whether the active node is in a later term than any in which another member reported to it."""
+    def terms(self) -> tuple[int, int]:
+        """The term of the active node, and the latest one in which another member reported to it, or 0."""
         own = max((log.last_term for log in self.servers.values() if log.id == self.leader), default=0)
-        others = max((log.last_term for log in self.servers.values() if log.id != self.leader), default=0)
-        return own > others > 0
+        return own, max((log.last_term for log in self.servers.values() if log.id != self.leader), default=0)
 
 
 class _AutopilotData(Struct, frozen=True):
@@ -272,7 +271,8 @@ class VaultAdapter(Adapter):
         self._leads: bool | None = None
         """Whether the node was the leader in the last response with a leader. None before that."""
         self._is_deposed = False
-        """Whether the node is active, and its last logs of the members were of an earlier term."""
+        """Whether the node is active, but in a later term than that in which it led."""
+        self._active_term = 0
 
     @staticmethod
     def recognizes(answer: object) -> bool:
@@ -294,9 +294,10 @@ class VaultAdapter(Adapter):
         self._failed.clear()
         try:
             health = await _ask_health(api)
-        except NodeError:
+        except NodeError as error:
             self._entries = StateEntries()  # the node can have restarted before its next answer
             self._intervals.reset()
+            self._active_term = self._active_term if error.reason == "timeout" else 0
             raise
         leader, servers, metrics, main_loop, logs = await asyncio.gather(
             self._optional(LEADER, _ask_leader, api),
@@ -317,7 +318,7 @@ class VaultAdapter(Adapter):
         names_leader = servers is not None and late_age < _LEADER_VALID
         named = servers.leader if servers is not None and names_leader else None
         claims_active = leader is not None and leader.is_self and not health.standby
-        self._is_deposed = not health.standby and (self._is_deposed if logs is None else logs.is_deposed)
+        self._update_deposed(health, logs)
         if named is not None and named.node_id == own_id and (health.performance_standby or self._is_deposed):
             # Both can name themselves. An ordinary standby does so only if it has just been elected.
             named, names_leader = None, False
@@ -363,6 +364,15 @@ class VaultAdapter(Adapter):
         is_current = logs is not None and named is not None and logs.leader == named.node_id
         known = _member_logs(logs, loop.time() - began) if logs is not None and is_current else []
         return [*news, *main_loop, *known, *([] if served is None else [served]), status]
+
+    def _update_deposed(self, health: _Health, logs: _Autopilot | None) -> None:
+        """It led in the term of the last report to it, or else in the first one in which it was active."""
+        if health.standby:
+            self._is_deposed, self._active_term = False, 0
+        elif logs is not None:
+            own, reported = logs.terms
+            self._active_term = reported or self._active_term or own
+            self._is_deposed = own > self._active_term
 
     def _opinion(self, health: _Health, own_address: str, logs: _Autopilot | None) -> ServerOpinion:
         """Return what the server knows besides Raft. Only the active node reports its ``own_address``."""

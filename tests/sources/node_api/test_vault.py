@@ -679,6 +679,14 @@ async def test_an_active_node_that_has_lost_its_leadership_is_noticed(node, stil
         assert (found.of(MemberLog), found.of(RequestServed)) == ([], [])
 
 
+async def test_a_leader_can_be_deposed_before_any_member_has_reported_to_it(monkeypatch):
+    monkeypatch.setattr("raft_exporter.sources.node_api.vault._LOGS_INTERVAL", 0.0)
+    adapter = VaultAdapter()
+    nodes = [active(autopilot=terms(n1=term, n2=0, n3=0)) for term in (4, 5)]
+    found = [(await turn(node, adapter)).status.still_active for node in (*nodes, standby(), nodes[1])]
+    assert found == [False, True, False, False]
+
+
 async def test_a_former_leader_stays_deposed_between_two_requests_for_the_logs_until_it_is_a_standby():
     adapter = VaultAdapter()
     await turn(active(autopilot=terms(n1=5, n2=4, n3=4)), adapter)
