@@ -20,7 +20,7 @@ from raft_exporter.health.checks.members import (
     PEER_UNREACHABLE,
     REPLICATION_STALLED,
 )
-from raft_exporter.health.checks.node import DISK_FULL, NODE_REMOVED
+from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED, NODE_REMOVED
 from raft_exporter.health.checks.quorum import LEADER_STALLED, NO_LEADER, QUORUM_AT_RISK, TWO_CLUSTERS
 from raft_exporter.health.logs import LogHistory
 from raft_exporter.health.trends import SidecarStatus, Trends
@@ -59,7 +59,8 @@ class HealthChecks:
         """The active checks for which there was an alert."""
         self._blind: dict[Need, list[Check]] = {}
         self._started = False
-        self._is_removed = False
+        self._blinded_by: Check | None = None
+        """The check that keeps this sidecar from judging the cluster."""
         self._trends = Trends()
         self.sidecar = _NOTHING
         """What the sidecar last reported about itself."""
@@ -114,7 +115,7 @@ class HealthChecks:
         A check is cleared when its condition has been false for one HeartbeatTimeout.
         """
         self._trends.update(state, now, sidecar)
-        self.sidecar, self._is_removed = sidecar, state.current_members is not None
+        self.sidecar, self._blinded_by = sidecar, _blinded_by(state)
         troubles = self._troubles(state, now)
         voters = voters_of(state, self.log, troubles, now)
         without_entries = {*troubles.without_entries, *troubles.full_disk}
@@ -188,8 +189,8 @@ class HealthChecks:
 
     def _replacement(self, problem: Problem) -> str | None:
         """Return the name of the check that a problem has turned into, or None if there is none."""
-        if self._is_removed and problem.check.subject is not Subject.NODE:
-            return NODE_REMOVED.name  # the sidecar does not know whether it is solved
+        if self._blinded_by is not None and problem.check.subject is not Subject.NODE:
+            return self._blinded_by.name  # the sidecar does not know whether it is solved
         present = (*self._active.values(), *self._confirming)
         return next((each.check.name for each in present if each.replaces(problem)), None)
 
@@ -217,6 +218,14 @@ def _find(seen: Seen) -> Iterator[Problem]:
     for check in CHECKS:
         if check.subject is Subject.NODE or check is TWO_CLUSTERS or seen.state.speaks_for_cluster:
             yield from problems(check, seen)
+
+
+def _blinded_by(state: ClusterState) -> Check | None:
+    if state.current_members is not None:
+        return NODE_REMOVED
+    if state.identities.is_outsider:
+        return TWO_CLUSTERS
+    return NODE_ISOLATED if state.isolated else None
 
 
 def _blind(seen: Seen) -> dict[Need, list[Check]]:
