@@ -148,13 +148,15 @@ async def _watched(
     evaluations = Evaluations()
     began = time.monotonic()
     end = began + seconds
-    while time.monotonic() < end:
+    at = {name: each for path in RULES for name, each in intervals(path.read_text()).items()}
+    while time.monotonic() < end or evaluations.groups().keys() != at.keys():
+        if time.monotonic() > end + 2 * max(at.values()):
+            raise DemoError("expected an evaluation of each group of rules")
         evaluations.take(await prometheus.evaluations())
         await asyncio.sleep(1)
     used = (await prometheus.own(cpu) - cpu_before) / (time.monotonic() - began)
     panels = await prometheus.seconds(asked)
     exported, loaded = fleet.exported(size)
-    at = {name: each for path in RULES for name, each in intervals(path.read_text()).items()}
     return Cost(
         clusters=size,
         exported=exported,

@@ -108,6 +108,8 @@ def proxy_answers(exam):
     """A proxy accepts the connections for a dead server, and the other sidecars restart without a store."""
     cluster, server = exam.cluster, exam.follower()
     what = f"kill {server.name}, and let a proxy accept its connections"
+    keeps = {"CleanupDeadServers": False} if server.removes_dead_servers else {}
+    before = keeps and cluster.leader().set_autopilot(keeps)
     with _outage(exam, what, "A proxy or another program", server) as named:
         server.kill()
         command = [sys.executable, "-c", _PROXY, server.host, str(server.raft_port)]
@@ -124,6 +126,8 @@ def proxy_answers(exam):
         finally:
             proxy.kill()
         exam.start(server)
+    if before:
+        cluster.leader().set_autopilot(before)
 
 
 def certificate_expires(exam):
