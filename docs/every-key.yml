@@ -64,6 +64,10 @@ cluster:
   expected_voters: 3 # for the health check voters_missing
 alertmanager: # alerts without Prometheus
   urls: ["https://alertmanager:9093"]
+  cluster_label: raft_cluster
+  labels: [team=storage]
+  runbook_url: https://wiki.example.org/raft-alerts
+  grafana_url: https://grafana.example.org
   token_file: /etc/raft-exporter/alertmanager.token
   tls:
     ca_file: /etc/raft-exporter/ca.pem

@@ -46,7 +46,8 @@ def test_the_configuration_of_the_sidecar_is_valid(system):
 @pytest.mark.parametrize("path", files("*.hcl"), ids=ids(files("*.hcl")))
 def test_the_configuration_of_the_node_is_valid_hcl(path):
     found = hcl2.loads(path.read_text())
-    assert set(found) - {"__comments__"} <= {"telemetry", "agent", "agent_prefix", "operator", "path", "job"}
+    known = {"telemetry", "agent", "agent_prefix", "node", "node_prefix", "operator", "path", "job"}
+    assert set(found) - {"__comments__"} <= known
     assert found
 
 

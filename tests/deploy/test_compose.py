@@ -108,7 +108,7 @@ def test_the_tool_of_a_service_accepts_its_configuration(need, tmp_path, name, c
 def test_alertmanager_has_the_routes_of_the_example():
     ours = yaml.safe_load((COMPOSE / "alertmanager.yml").read_text())
     example = yaml.safe_load((ROOT / "deploy" / "alertmanager" / "alertmanager.yml").read_text())
-    receivers = [{"name": receiver["name"]} for receiver in example["receivers"]]
+    receivers = [{"name": receiver["name"]} for receiver in example["receivers"][:3]]  # those with a route
     assert ours == example | {"receivers": receivers}
 
 

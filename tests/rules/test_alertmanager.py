@@ -96,7 +96,8 @@ def test_lost_quorum_inhibits_consequences_in_the_same_cluster():
     of_members = {
         name
         for name in ALERTS
-        if name not in {"RaftQuorumLost", "RaftSplitBrain", "RaftNoReporters", "RaftTestAlert"}
+        if name
+        not in {"RaftQuorumLost", "RaftSplitBrain", "RaftTwoClusters", "RaftNoReporters", "RaftTestAlert"}
     }
     notifying = {name for name in of_members if ALERTS[name]["labels"]["severity"] != "info"}
     assert inhibited_by("RaftQuorumLost") == notifying

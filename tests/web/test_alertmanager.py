@@ -77,8 +77,8 @@ def test_an_alert_has_the_labels_of_the_prometheus_rules():
         "annotations": {
             "summary": "orders: web-3 is offline.",
             "description": "web-3 is offline: the Raft port refuses connections. "
-            "Start or restart the node on web-3, and unseal it if it is sealed. If its host does not answer, "
-            "check the host first. Address: 10.0.0.3:7000. Cluster: orders.",
+            "Check whether the host of web-3 answers, and read the end of the log of web-3. Start it if it "
+            "does not run. Address: 10.0.0.3:7000. Cluster: orders.",
             "runbook_url": "http://10.0.0.1:19641/page/runbook.html#raftpeeroffline",
             "dashboard_url": "http://10.0.0.1:19641/",
         },

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from statistics import median_low
 from typing import Final
 
 from raft_exporter.cluster.addresses import differ
@@ -290,7 +289,7 @@ def _clock_differs(seen: Seen) -> Iterator[Found]:
     others = [ahead for peer, ahead in seen.sidecar.clocks.items() if peer in reporting]
     differing = [ahead for ahead in others if abs(ahead) >= _CLOCK_DIFFERENCE]
     if 2 * len(differing) > len(others):
-        ahead, name = median_low(differing), seen.name(state.node.id or "")
+        ahead, name = min(differing, key=abs), seen.name(state.node.id or "")
         how = f"{abs(ahead):.0f} s {'behind' if ahead > 0 else 'ahead of'}"
         yield Found(f"The clock of {name} is {how} those of the other hosts.")
 

@@ -267,6 +267,7 @@ PATHS = (
     "/v1/operator/raft/configuration",
     "/v1/metrics",
     "/v1/agent/metrics",
+    "/v1/agent/members",
 )
 
 

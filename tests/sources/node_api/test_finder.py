@@ -178,7 +178,7 @@ async def test_consul_is_found_at_its_port_for_tls(monkeypatch, tmp_path, at_its
         monkeypatch.setattr(ConsulAdapter, "https_port", int(url.rpartition(":")[2]))
         found, hint = await search()
         assert found is None
-        assert "certificate verify failed" in hint
+        assert "the certificate is not trusted" in hint
         monkeypatch.setenv("CONSUL_CACERT", str(tmp_path / "ca.pem"))
         assert (await search())[0].api.url == url
         plain = await at_its_port(ConsulAdapter, CONSUL)
