@@ -8,7 +8,7 @@ from typing import Final
 from raft_exporter.config.types import is_text, parse_node_url, shown
 from raft_exporter.runtime.errors import ConfigError
 
-TARGET_LABEL: Final = "the name of a Prometheus label, such as 'raft_cluster'"
+TARGET_LABEL: Final = "the name of a Prometheus label, such as 'service'"
 ALERT_LABEL: Final = "a Prometheus label with its value, such as 'team=storage'"
 LINK: Final = "an http or https URL such as 'https://example.org/path', without user, query and fragment"
 

@@ -65,7 +65,8 @@ def from_alertmanager(notifications: Iterable[Notification]) -> Iterator[Report]
                 continue
             firing ^= {key}
             name = " ".join(key[1:]).strip() + ("" if fires else " (resolved)")
-            text = f"{name}: {alert.annotations.get('summary', '')}"
+            summary = alert.annotations.get("summary", "")
+            text = f"{name}: {summary.removeprefix(alert.labels.get('cluster', 'Raft') + ': ')}"
             yield Report(notification.at, f"Alertmanager: {notification.receiver}", text)
 
 
