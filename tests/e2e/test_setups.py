@@ -168,8 +168,8 @@ def test_a_notification_has_names_cause_first_step_address_and_links_that_work(s
     assert texts["summary"] == "west/labelled: n2 is offline."
     cause, _, rest = texts["description"].partition(". ")
     assert cause.startswith("n2 is offline: ")
-    assert rest.startswith("Start or restart the node on n2")
-    assert rest.endswith(f"first. Address: {site.cluster.nodes['n2'].address}. Cluster: west/labelled.")
+    assert rest.startswith("Start n2.")
+    assert rest.endswith(f"log. Address: {site.cluster.nodes['n2'].address}. Cluster: west/labelled.")
     assert texts["runbook_url"].endswith("#raftpeeroffline")
     assert 'id="raftpeeroffline"' in requests.get(texts["runbook_url"], timeout=TIMEOUT).text
     assert (

@@ -254,8 +254,7 @@ def test_an_offline_member_and_a_quorum_at_risk_raise_alerts(victoriametrics):
     assert alerts["RaftPeerOffline"]["labels"]["peer"] == "n3"
     assert " ".join(alerts["RaftPeerOffline"]["annotations"]["description"].split()) == (
         "n3 is offline: the Raft port refuses connections. "
-        "Start or restart the node on n3, and unseal it if it is sealed. "
-        "If its host does not answer, check the host first. Address: 10.0.0.3:7000. Cluster: billing."
+        "Start n3. If it does not stay up, read the end of its log. Address: 10.0.0.3:7000. Cluster: billing."
     )
 
 

@@ -189,11 +189,11 @@ def test_a_cluster_whose_targets_are_gone_pages_and_its_alerts_stay(down_for, ru
 
 
 def test_the_alert_of_a_removed_cluster_ends_after_a_day(run):
-    scenario = Scenario(seconds=88_200, step=300)
+    scenario = Scenario(seconds=88_320, step=240)
     cluster = scenario.cluster(size=1)
-    cluster.end("n1", 900)
+    cluster.end("n1", 960)
     scenario.firing(86_400, "RaftNoReporters")
-    scenario.firing(88_200)
+    scenario.firing(88_320)
     run(scenario)
 
 
