@@ -64,8 +64,10 @@ def test_a_closed_port_is_a_one_line_error():
 def test_a_timeout_is_a_one_line_error():
     with socket.create_server(("127.0.0.1", 0)) as silent:
         where = f"127.0.0.1:{silent.getsockname()[1]}"
-        error = failure("probe", where, "--timeout", "20ms")
-    text = "accepts connections, but Raft does not answer within 20ms: it may be stalled"
+        error = failure(
+            "probe", where, "--timeout", "2s"
+        )  # the connection must succeed, also on a busy machine
+    text = "accepts connections, but Raft does not answer within 2s: it may be stalled"
     assert error == f"raft-exporter: {where}: {text}. Some systems need --port"
 
 
