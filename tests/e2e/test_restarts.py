@@ -3,7 +3,6 @@
 import pytest
 
 from raft_exporter.demo.cluster import Settings
-from tests.e2e.accelerated_sidecar import SPEED
 from tests.e2e.runner import AT_RISK, Scenario, offline, run_scenarios
 
 pytestmark = pytest.mark.slow
@@ -25,7 +24,8 @@ def prometheus_restarts(run):
 def rolling_restart(run):
     """Restart the node and the sidecar of each member in turn. No alert is sent.
 
-    No other cluster may run: the restarts must finish within seconds, because the durations are divided.
+    A sidecar that is away for a minute raises an alert. On a busy machine, its start takes up to 7 s.
+    The durations are therefore divided by 2 only.
     """
     for each, node in run.cluster.nodes.items():
         sidecar = run.cluster.sidecars[each]
@@ -39,7 +39,7 @@ def rolling_restart(run):
 
 
 @pytest.mark.parametrize(
-    ("run", "size", "speed"), [(prometheus_restarts, 3, 15.0), (rolling_restart, 5, SPEED)]
+    ("run", "size", "speed"), [(prometheus_restarts, 3, 15.0), (rolling_restart, 5, 2.0)]
 )
 def test_only_the_expected_alerts_fire_and_only_once(run, size, speed, alerting_parts, tmp_path):
     scenario = Scenario("restart", run, size, Settings("500ms", "500ms", "250ms", store="bolt"))
