@@ -162,6 +162,19 @@ def test_two_clusters_with_one_label_hide_no_lost_quorum_and_are_no_split_brain(
     run(scenario)
 
 
+def test_a_cluster_that_shrinks_is_not_taken_for_two_clusters(run_in_any_order):
+    """The members leave the configuration some seconds before their sidecars lose their votes."""
+    scenario = Scenario(seconds=150)
+    cluster = scenario.cluster(size=5)
+    for node in cluster.nodes:
+        cluster.set(node, "raft_cluster_members", {0: 5, 60: 3}, suffrage="voter")
+    for node in ("n4", "n5"):
+        cluster.stop(node, range(70, 200))
+    for at in (90, 125):
+        scenario.fires(at, "RaftQuorumUnknown")
+    run_in_any_order(scenario)
+
+
 def test_two_jobs_for_the_same_sidecars_are_one_cluster_and_hide_no_split_brain(run):
     scenario = Scenario(seconds=90)
     for job in ("raft", "pods"):
