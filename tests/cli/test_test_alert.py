@@ -60,14 +60,15 @@ class Manager:
         self.way, self.url = way, url
         self.test, self.others = alert("RaftTestAlert", "pager"), []
         self.sends, self.fails = Counter(webhook=1), Counter()
-        self.peers, self.restarts = [url], False
+        self.peers, self.restarts, self.route = [url], False, {"receiver": "pager"}
         mocker.get(f"{url}/api/v2/status", json=lambda *_: self.status())
         mocker.get(f"{url}/api/v2/alerts", json=self.alerts)
         mocker.get(f"{url}/metrics", text=lambda *_: self.metrics())
 
     def status(self):
         cluster = {"name": self.url, "peers": [{"name": each} for each in self.peers]}
-        return {"cluster": cluster, "config": {"original": yaml.safe_dump({"receivers": RECEIVERS})}}
+        config = yaml.safe_dump({"route": self.route, "receivers": RECEIVERS})
+        return {"cluster": cluster, "config": {"original": config}}
 
     def alerts(self, request, _):
         return [self.test] * self.way.has("manager") + self.others * ("filter" not in request.qs)
@@ -225,6 +226,21 @@ def test_the_notification_is_uncertain_if_another_alert_uses_the_same_integratio
     shown = stages(send())
     assert ("the receiver accepted a notification" in shown) == is_certain
     assert ("together with other alerts, such as Watchdog" in shown[-2]) != is_certain
+
+
+@pytest.mark.parametrize("setting", ["mute_time_intervals", "active_time_intervals"])
+@pytest.mark.parametrize("receiver", [{}, {"receiver": "pager"}], ids=["inherited", "named"])
+def test_the_notification_of_another_alert_does_not_hide_a_route_that_is_muted(way, setting, receiver):
+    way.manager.route["routes"] = [{"routes": [receiver | {setting: ["night"]}]}]
+    assert "the receiver accepted a notification" in stages(send())
+    way.manager.others = [alert("Watchdog", "heartbeat")]
+    assert "a route to pager has time intervals" in error(send())
+
+
+def test_the_time_intervals_of_another_receiver_do_not_count(way):
+    way.manager.route["routes"] = [{"receiver": "mail", "mute_time_intervals": ["night"]}]
+    way.manager.others = [alert("Watchdog", "heartbeat")]
+    assert "a notification was accepted, and none failed" in stages(send())[-2]
 
 
 def test_the_notification_of_another_alert_does_not_hide_a_later_failure(way, clock):

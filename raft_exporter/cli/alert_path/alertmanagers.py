@@ -56,8 +56,34 @@ class _Status(Struct):
     cluster: _Cluster = field(default_factory=_Cluster)
 
 
+class _Route(Struct):
+    receiver: str = ""
+    mute_time_intervals: tuple[str, ...] = ()
+    active_time_intervals: tuple[str, ...] = ()
+    routes: tuple[_Route, ...] = ()
+
+    def timed_receivers(self, inherited: str = "") -> set[str]:
+        """Return the receivers of the routes that send no notifications at some times."""
+        receiver = self.receiver or inherited
+        own = {receiver} if self.mute_time_intervals or self.active_time_intervals else set()
+        return own.union(*(each.timed_receivers(receiver) for each in self.routes))
+
+
 class _Config(Struct):
     receivers: list[dict[str, Any]]
+    route: _Route = field(default_factory=_Route)
+
+    def integrations(self) -> dict[str, Counter[str]]:
+        """Return the integrations of each receiver."""
+        return {
+            str(receiver.get("name")): Counter(
+                key.removesuffix("_configs")
+                for key, entries in receiver.items()
+                if key.endswith("_configs")
+                for _ in entries
+            )
+            for receiver in self.receivers
+        }
 
 
 class _Counters(NamedTuple):
@@ -75,7 +101,9 @@ class _Peer(Server):
         super().__init__(url)
         status = self.json("/api/v2/status", _Status)
         self.cluster = status.cluster
-        self._receivers = self._integrations(status.config.original)
+        config = self._config(status.config.original)
+        self._receivers = config.integrations()
+        self.timed_receivers = config.route.timed_receivers()
         self._first = self._counters()
 
     def alerts(self, **query: str) -> list[_Alert]:
@@ -100,21 +128,11 @@ class _Peer(Server):
             (counters.failed if is_failed else counters.sent)[integration] += int(float(number))
         return counters
 
-    def _integrations(self, text: str) -> dict[str, Counter[str]]:
+    def _config(self, text: str) -> _Config:
         try:  # BaseLoader creates only texts, lists and dictionaries
-            document = yaml.load(text, yaml.BaseLoader)  # noqa: S506 # nosec B506
-            config = msgspec.convert(document, _Config)
-        except (yaml.YAMLError, msgspec.ValidationError) as error:
+            return msgspec.convert(yaml.load(text, yaml.BaseLoader), _Config)  # noqa: S506 # nosec B506
+        except (yaml.YAMLError, msgspec.ValidationError, RecursionError) as error:
             raise ClientError(f"{self.url}/api/v2/status: expected a configuration with receivers") from error
-        return {
-            str(receiver.get("name")): Counter(
-                key.removesuffix("_configs")
-                for key, entries in receiver.items()
-                if key.endswith("_configs")
-                for _ in entries
-            )
-            for receiver in config.receivers
-        }
 
 
 class Alertmanagers:
@@ -185,7 +203,7 @@ class Alertmanagers:
             whose = ", or that of another alert" if self.rivals() else ""
             return f"the receiver fails ({', '.join(failing)}){whose}. See the log of Alertmanager"
         if not missing:
-            return None
+            return self._why_uncertain()
         if self._unseen or self.errors:
             return (
                 f"can't tell whether a notification was sent ({missing}): another Alertmanager may send it. "
@@ -206,6 +224,18 @@ class Alertmanagers:
             if wanted & _sum(peer.receivers(alert).values()).keys()
         }
         return sorted(names - {TEST_ALERT.alert})
+
+    def _why_uncertain(self) -> str | None:
+        """Return a reason if the route can be muted, and the counted request that of another alert."""
+        timed = sorted(
+            name for peer in self._peers for name in peer.timed_receivers & self._receivers().keys()
+        )
+        if timed and (rivals := self.rivals()):
+            return (
+                f"can't tell whether a notification was sent: a route to {timed[0]} has time intervals, and "
+                f"Alertmanager counts its requests together with those of {rivals[0]}. Check the receiver"
+            )
+        return None
 
     def _copies(self) -> list[tuple[_Peer, _Alert]]:
         """Return the test alert of each peer. Prometheus and a sidecar can send it with other labels."""
