@@ -14,7 +14,7 @@ COPY pyproject.toml README.md LICENSE ./
 COPY raft_exporter raft_exporter
 COPY rules/*.yml rules/
 COPY rules/optional rules/optional/
-COPY docs/alerts.md docs/
+COPY docs/*.md docs/
 COPY deploy/alertmanager deploy/alertmanager
 COPY deploy/examples/openbao/policy.hcl deploy/examples/openbao/
 COPY grafana/dashboards grafana/dashboards

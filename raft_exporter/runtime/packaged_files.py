@@ -19,6 +19,13 @@ DASHBOARD_FILES: Final = ("raft-fleet.json", "raft-cluster.json", "raft-node.jso
 PROVISIONING_FILES: Final = ("datasources/raft.yml", "dashboards/raft.yml")
 """Files for Grafana's folder ``provisioning``."""
 
+RUNBOOK_PAGE: Final = "alerts.md"
+MANUAL_PAGES: Final = (
+    *(RUNBOOK_PAGE, "configuration.md", "dashboards.md", "fleet.md", "glossary.md", "installation.md"),
+    *("operations.md", "systems.md"),
+)
+"""The runbook, and the pages of the docs that it links to."""
+
 
 def rule_texts(*, earlier: bool = False) -> dict[str, str]:
     """Return the text of each rule file by its name. ``earlier`` adds the optional one."""
@@ -36,9 +43,9 @@ def provisioning_texts() -> dict[str, str]:
     return {name: _text("grafana/provisioning", name) for name in PROVISIONING_FILES}
 
 
-def runbook_text() -> str:
-    """Return the page with a section for each alert."""
-    return _text("docs", "alerts.md")
+def manual_text(name: str) -> str:
+    """Return the Markdown of one of the :data:`MANUAL_PAGES`."""
+    return _text("docs", name)
 
 
 def alertmanager_text() -> str:

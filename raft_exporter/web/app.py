@@ -17,7 +17,7 @@ from raft_exporter.views.text_format import CONTENT_TYPE, OPENMETRICS, OPENMETRI
 from raft_exporter.web.access import Access, prove_answer
 from raft_exporter.web.api import Api, Parts
 from raft_exporter.web.page import page_routes
-from raft_exporter.web.runbook import runbook_route
+from raft_exporter.web.runbook import runbook_routes
 from raft_exporter.web.stream import PageStream, Seconds
 
 _log = logging.getLogger(__name__)
@@ -76,7 +76,7 @@ def make_app(parts: Parts, access: Access) -> web.Application:
     app.on_response_prepare.append(add_headers)
     app.on_shutdown.append(close_streams)
     app.on_cleanup.append(close_access)
-    app.add_routes([*page_routes(), runbook_route()])
+    app.add_routes([*page_routes(), *runbook_routes()])
     app.add_routes(Api(parts, access).routes())
     app.add_routes(
         [

@@ -1,18 +1,18 @@
-"""Serves the runbook of the alerts (docs/alerts.md), so that it is there without the internet."""
+"""Serves the runbook of the alerts, and the pages that it links to. They need no other web site."""
 
 from __future__ import annotations
 
 import asyncio
+import html
+import posixpath
 import re
-from collections.abc import Iterator
 from functools import cache
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final
 
 from aiohttp import web
 
-from raft_exporter.health.checks.check import RUNBOOK
-from raft_exporter.runtime.packaged_files import runbook_text
+from raft_exporter.runtime.packaged_files import MANUAL_PAGES, RUNBOOK_PAGE, manual_text
 from raft_exporter.web.page import POLICY
 
 if TYPE_CHECKING:
@@ -25,48 +25,60 @@ _PAGE: Final = """\
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
-<title>Runbook</title>
+<title>{title}</title>
 <link rel="icon" href="icon.svg" type="image/svg+xml">
 <link rel="stylesheet" href="page.css">
 </head>
 <body>
 <main class="text">
-{}</main>
+{body}</main>
 </body>
 </html>
 """
-_FOLDER: Final = RUNBOOK.rpartition("/")[0]
+_SERVED_AS: Final = {name: name.replace(".md", ".html") for name in MANUAL_PAGES} | {
+    RUNBOOK_PAGE: "runbook.html"
+}
 
 
-def runbook_route() -> web.RouteDef:
-    """Return the route of the page. The first request renders it, so that the start does not wait."""
-    render = cache(lambda: runbook_page(runbook_text()))
+def runbook_routes() -> list[web.RouteDef]:
+    """Return the route of each page."""
+    return [_route(name) for name in MANUAL_PAGES]
+
+
+def _route(name: str) -> web.RouteDef:
+    """The first request renders the page, so that the start does not wait."""
+    render = cache(lambda: runbook_page(manual_text(name)))
 
     async def runbook(_: web.Request) -> web.Response:
         page = await asyncio.to_thread(render)
         return web.Response(text=page, content_type="text/html", headers={"Content-Security-Policy": POLICY})
 
-    return web.get("/page/runbook.html", runbook)
+    return web.get(f"/page/{_SERVED_AS[name]}", runbook)
 
 
 def runbook_page(markdown: str) -> str:
-    """Return the page: headings have the same anchors as on GitHub, and other pages are linked there."""
+    """Return a page as HTML, without its pictures. Its headings have the same anchors as on GitHub."""
     from markdown_it import MarkdownIt  # noqa: PLC0415 - slow to import, and rarely needed
 
     parser = MarkdownIt("commonmark", {"html": False}).enable("table")
     tokens = parser.parse(markdown)
-    for heading, title in pairwise(tokens):
-        if heading.type == "heading_open":
-            heading.attrSet("id", re.sub(r"[^\w\- ]", "", title.content.lower()).replace(" ", "-"))
-    for link in _links(tokens):
-        target = str(link.attrGet("href"))
-        if not target.startswith(("#", "http")):
-            link.attrSet("href", f"{_FOLDER}/{target}")
-    return _PAGE.format(parser.renderer.render(tokens, parser.options, {}))
-
-
-def _links(tokens: list[Token]) -> Iterator[Token]:
+    headings = [
+        (heading, text.content) for heading, text in pairwise(tokens) if heading.type == "heading_open"
+    ]
+    for heading, text in headings:
+        heading.attrSet("id", re.sub(r"[^\w\- ]", "", text.lower()).replace(" ", "-"))
     for token in tokens:
-        if token.type == "link_open":
-            yield token
-        yield from _links(token.children or [])
+        token.children = token.children and [each for each in token.children if each.type != "image"]
+        for link in (each for each in token.children or () if each.type == "link_open"):
+            _redirect(link)
+    title = html.escape(headings[0][1]) if headings else "Runbook"
+    return _PAGE.format(title=title, body=parser.renderer.render(tokens, parser.options, {}))
+
+
+def _redirect(link: Token) -> None:
+    """Lead a link to the served page. Of any other file of the repository, only the name remains."""
+    name, mark, anchor = str(link.attrGet("href")).partition("#")
+    if name in _SERVED_AS:
+        link.attrSet("href", _SERVED_AS[name] + mark + anchor)
+    elif name and not name.startswith("http"):
+        link.attrs = {"title": f"In the source: {posixpath.normpath(f'docs/{name}')}"}

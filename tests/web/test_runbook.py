@@ -3,22 +3,39 @@
 import re
 
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.runtime.packaged_files import runbook_text
+from raft_exporter.runtime.packaged_files import MANUAL_PAGES, RUNBOOK_PAGE, manual_text
 from raft_exporter.web.runbook import runbook_page
 
 
 def test_each_alert_has_its_anchor():
-    anchors = set(re.findall(r'<h2 id="([\w-]+)">', runbook_page(runbook_text())))
+    anchors = set(re.findall(r'<h2 id="([\w-]+)">', runbook_page(manual_text(RUNBOOK_PAGE))))
     assert {check.alert.lower() for check in CHECKS} <= anchors
 
 
-def test_links_lead_to_sections_or_to_the_internet():
-    page = runbook_page("[a](overrides.md#x) [b](#raftnoleader) [c](https://example.com/)")
-    assert re.findall(r'<a href="([^"]+)"', page) == [
-        "https://github.com/raft-exporter/raft-exporter/blob/main/docs/overrides.md#x",
-        "#raftnoleader",
-        "https://example.com/",
+def test_links_lead_to_served_pages_and_never_to_a_copy_of_the_repository():
+    page = runbook_page(
+        "[a](operations.md#x) [b](#raftnoleader) [c](https://example.com/) [d](alerts.md) [e](../x.yml)"
+    )
+    assert re.findall(r"<a ([^>]+)>", page) == [
+        'href="operations.html#x"',
+        'href="#raftnoleader"',
+        'href="https://example.com/"',
+        'href="runbook.html"',
+        'title="In the source: x.yml"',
     ]
+
+
+def test_each_page_of_the_manual_that_the_runbook_links_to_is_served_with_its_anchors():
+    links = set(re.findall(r"\]\((\w+\.md)#?([\w-]*)\)", manual_text(RUNBOOK_PAGE)))
+    assert {name for name, _ in links} == set(MANUAL_PAGES) - {RUNBOOK_PAGE}
+    for name, anchor in links:
+        assert f' id="{anchor}' in runbook_page(manual_text(name))
+
+
+def test_a_page_has_its_title_and_no_pictures():
+    page = runbook_page("# A & B\n\n![x](pictures/x.png) text")
+    assert "<title>A &amp; B</title>" in page
+    assert "<img" not in page
 
 
 def test_html_in_the_text_stays_text():
