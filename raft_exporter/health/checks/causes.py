@@ -100,9 +100,10 @@ def why_offline(seen: Seen, peer: str) -> tuple[Cause | None, str]:
         is_told = member is state.own or state.reports.own_report(peer, state.thresholds, seen.now)
         why = "its Raft port accepts connections, but no Raft node answers"
         return (PROXY, why) if is_told or not seen.has_seal else (None, "")
+    not_running = REFUSED_WITH_SEAL if seen.has_seal else REFUSED
     by_reason = {
-        Reason.REFUSED: REFUSED_WITH_SEAL if seen.has_seal else REFUSED,
-        Reason.PROCESS_GONE: REFUSED_WITH_SEAL if seen.has_seal else REFUSED,
+        Reason.REFUSED: not_running,
+        Reason.PROCESS_GONE: not_running,
         Reason.PROCESS_SILENT: FROZEN,
         Reason.SILENT_FOR_ALL: HOST_SILENT,
     }

@@ -52,9 +52,9 @@ def _lost(seen: Seen, peers: Collection[str]) -> str:
     return f"Lost: {seen.state.names_of(peers)}.{sentences}"
 
 
-def _for_quorum(causes: Iterable[Cause], warning: str) -> dict[Cause | None, Cause]:
+def _for_quorum(known: Iterable[Cause], warning: str) -> dict[Cause | None, Cause]:
     """Return the causes of lost voters, each with a sentence that protects the remaining ones."""
-    return {each: replace(each, action=f"{each.action} {warning}") for each in causes}
+    return {each: replace(each, action=f"{each.action} {warning}") for each in known}
 
 
 _KEEP_DATA: Final = "Do not remove members, and do not delete any data."
@@ -240,10 +240,11 @@ def _leader_unresponsive(seen: Seen) -> Iterator[Found]:
     since = max(node.unserved_since, own.detected.since)
     waits = node.requested_at - since >= _SLOW_ANSWER and seen.now - node.requested_at < 2 * _SLOW_ANSWER
     if waits and state.reports.leader(state.thresholds, seen.now) in {None, node.id}:
-        cause = _API_DOWN if state.is_api_down(own.server.id, seen.now) else _AUDIT if seen.has_seal else None
-        yield Found(
-            peer=own.server.id, since=since, progress=since, cause=cause
-        )  # each answer restarts the time
+        cause = _AUDIT if seen.has_seal else None
+        if state.is_api_down(own.server.id, seen.now):
+            cause = _API_DOWN
+        # With ``progress``, each answer restarts the time.
+        yield Found(peer=own.server.id, since=since, progress=since, cause=cause)
 
 
 LEADER_UNRESPONSIVE: Final = Check(
@@ -338,7 +339,7 @@ QUORUM_AT_RISK: Final = Check(
     _quorum_at_risk,
     evident=True,
     abandoned_action="The cluster was recovered without the lost voters, so they must never run with their "
-    "old data. Add servers with empty data directories. Do not restart any other voter before that.",
+    f"old data. Add servers with empty data directories. {_NO_RESTART}",
     restart=Restart.NO_OTHER,
     causes=tuple(_AT_RISK.values()),
 )

@@ -159,9 +159,9 @@ class Agent(Adapter):
 
     async def _opinion(self, api: Api, own: OwnServer | None, members: Configuration | None) -> ServerOpinion:
         opinion = ServerOpinion()
-        if own is not None and self._led:
-            await self._gossip.update(api)
         if own is not None:
+            if self._led:
+                await self._gossip.update(api)
             opinion = self._gossip.opinion(own.member, self._servers)
         self.hints.pop(MEMBERS, None)
         if self._gossip.hint:
