@@ -64,10 +64,11 @@ def number_of(server):
 class Sidecar(Process):
     """A sidecar of any release, so its API is read as plain JSON."""
 
-    def __init__(self, server, on_host, program, arguments):
-        self.with_program = lambda other: Sidecar(server, on_host, other, arguments)
+    def __init__(self, server, on_host, program, config):
+        self.with_program = lambda other: Sidecar(server, on_host, other, config)
         """Returns the same sidecar with another command for raft-exporter."""
-        command = [*on_host, *program, *arguments]
+        self.config = config
+        command = [*on_host, *program, "run", "--config", str(config)]
         super().__init__(f"sidecar of {server.name}", command, server.home / f"{server.name}.sidecar.log")
         self.url = f"http://{server.host}:{SIDECAR_PORT}"
         self._session = requests.Session()
@@ -230,4 +231,4 @@ class SecuredCluster(SystemCluster):
         server.store.mkdir()
         path = self.home / f"{server.name}.sidecar.yml"
         path.write_text(yaml.safe_dump(config))
-        return Sidecar(server, self.on_host(number_of(server)), self.exporter, ["run", "--config", str(path)])
+        return Sidecar(server, self.on_host(number_of(server)), self.exporter, path)

@@ -1,10 +1,13 @@
 """Outages that people have reported. A notification must name the cause, and its first step must help."""
 
+import json
 import re
 import shutil
 import sys
 import time
 from contextlib import ExitStack, contextmanager
+
+import yaml
 
 from raft_exporter.demo.cluster import Process
 from raft_exporter.demo.openbao import start_together
@@ -15,7 +18,7 @@ from tests.exam.history import Rule, Span
 from tests.exam.waiting import require, within
 from tests.exam.writer import fill, importing
 from tests.harness import stepped_clock
-from tests.systems.firewall import FROM_SERVERS
+from tests.systems.firewall import FROM_SERVERS, WITH_ENTRIES
 from tests.systems.openbao import AUDIT_LOG
 
 _NAMED_WITHIN = 200.0
@@ -28,12 +31,13 @@ while True:
 """
 
 
-def expect_cause(exam, words, since):
-    """Wait for a notification with these words, a regular expression. Return whether it has arrived."""
+def _expect_cause(exam, words, since, alerts):
+    """Wait until one of the ``alerts`` has these words, a regular expression. Return whether it has."""
 
     def named():
-        alerts = judge.new_notifications(exam.history, since)
-        return next((each for each in alerts if re.search(words, f"{each.summary} {each.description}")), None)
+        return next(
+            (each for each in alerts() if re.search(words, f"{each.summary} {each.description}")), None
+        )
 
     alert = within(_NAMED_WITHIN, named)
     if alert is None:
@@ -51,7 +55,7 @@ def _outage(exam, what, words, *impaired):
     exam.say(what)
     with exam.away(*impaired):
         began = time.time()
-        yield lambda: expect_cause(exam, words, began)
+        yield lambda: _expect_cause(exam, words, began, lambda: judge.new_notifications(exam.history, began))
         exam.cluster.until_healthy()
 
 
@@ -69,6 +73,19 @@ def _rejoin(exam, server):
     )
     leader.forget(server)
     cluster.join(server, leader)
+
+
+def _forget_state(cluster, server):
+    """Restart the sidecar of a server with an empty store."""
+    cluster.sidecars[server.id].stop()
+    shutil.rmtree(server.store)
+    server.store.mkdir()
+    cluster.sidecars[server.id].start()
+
+
+def _expect_silence(exam, since, why):
+    for alert in judge.new_notifications(exam.history, since):
+        exam.history.bad_advice.append(Span(f"{alert.name} {why}", alert.began))
 
 
 def second_cluster(exam):
@@ -118,10 +135,7 @@ def proxy_answers(exam):
         try:
             for other in cluster.servers:
                 if other is not server:
-                    cluster.sidecars[other.id].stop()
-                    shutil.rmtree(other.store)
-                    other.store.mkdir()
-                    cluster.sidecars[other.id].start()
+                    _forget_state(cluster, other)
             named()
         finally:
             proxy.kill()
@@ -316,5 +330,108 @@ def other_region(exam):
         require("the regions know each other", lambda: "far" in (cluster.leader().ask("/v1/regions") or ()))
         time.sleep(30)
     time.sleep(60)
-    for alert in judge.new_notifications(exam.history, began):
-        exam.history.bad_advice.append(Span(f"{alert.name} is about another region", alert.began))
+    _expect_silence(exam, began, "is about another region")
+
+
+def loopback_address(exam):
+    """The first server has a loopback address in the configuration, as after a migration. Others join it."""
+    cluster, server = exam.cluster, _shrink_to_one(exam)
+    what = f"{server.name} gets a loopback address in the configuration"
+    with _outage(exam, what, "loopback address.*transfer the leadership.*empty data", server) as named:
+        server.stop(patience=30)
+        peers = [{"id": server.id, "address": f"127.0.0.1:{server.raft_port}", "non_voter": False}]
+        (server.data / "raft" / "peers.json").write_text(json.dumps(peers))
+        exam.start(server)
+        require(f"{server.name} is active", lambda: server.status("GET", "/v1/sys/health") == 200)
+        server.stands_at = "127.0.0.1"
+        others = [cluster.add() for _ in range(cluster.variant.voters - 1)]
+        require("all are voters", lambda: sum(server.members().values()) == cluster.variant.voters)
+        for other in others:
+            exam.writer.add(other)
+        began = time.time()
+        named()
+        exam.say(f"transfer the leadership from {server.name}")
+        server.transfer_leadership(others[0])
+        require("another leader", lambda: any(each.leads() for each in others))
+        server.stands_at = server.host
+        _rejoin(exam, server)
+    exam.expect_data(began)
+
+
+def never_forms(exam):
+    """All servers are new, and wait for more servers than exist. Their old data ends the step."""
+    cluster = exam.cluster
+    what = "all servers start without data, and expect two more"
+    with _outage(exam, what, "has not formed.*bootstrap_expect", *cluster.servers) as named:
+        for server in cluster.servers:
+            cluster.sidecars[server.id].stop()
+        for server in cluster.servers:
+            server.kill()
+        for server in cluster.servers:
+            server.data.rename(server.data.with_name("aside"))
+            server.changed = server.expecting(len(cluster.servers) + 2)
+            server.start()
+            _forget_state(cluster, server)
+        named()
+        for server in cluster.servers:
+            server.kill()
+            server.wipe()
+            server.data.with_name("aside").rename(server.data)
+            server.changed = {}
+        exam.start(*cluster.servers)
+
+
+def lose_large_packets(exam):
+    cluster, server = exam.cluster, exam.follower()
+    rule = f"INPUT -p tcp --dport {server.raft_port} {WITH_ENTRIES} -j DROP"
+    with (
+        _outage(exam, f"large packets for {server.name} are lost", "large packets", server) as named,
+        cluster.network.filtered(number_of(server), rule),
+    ):
+        cluster.leader().put("long", "x" * 5000)
+        named()
+
+
+def leaders_starve(exam):
+    """Each leader gets no CPU time until another one leads."""
+    cluster, began = exam.cluster, time.time()
+    for _ in range(len(cluster.servers) + 2):
+        leader, others = cluster.leader(), cluster.followers()
+        exam.say(f"the leader {leader.name} starves")
+        with exam.away(leader):
+            leader.freeze()
+            require("another leader", lambda others=others: any(each.leads() for each in others))
+            leader.thaw()
+            exam.until_healthy()
+        time.sleep(5)
+    # It counts the elections of 15 minutes, so it can have begun in an earlier step.
+    _expect_cause(exam, "changes again and again.*CPU", began, exam.monitor.active)
+
+
+def rebuild_server(exam):
+    """A server dies, and returns at its address without data. On Consul and Nomad, it has a new id."""
+    server = exam.follower()
+    with _outage(exam, f"{server.name} dies with its data", "Start ", server) as named:
+        server.kill()
+        named()
+        _rejoin(exam, server)
+
+
+def address_of_load_balancer(exam):
+    """The variable of the system's tools names another host. The sidecar must find its own server."""
+    cluster, server, began = exam.cluster, exam.follower(), time.time()
+    sidecar, leader = cluster.sidecars[server.id], cluster.leader()
+    usual = sidecar.config.read_text()
+    config = yaml.safe_load(usual)
+    del config["node"]["api"]["url"]
+    exam.say(f"the sidecar of {server.name} has no URL, and VAULT_ADDR leads to {leader.name}")
+    for text, env in ((yaml.safe_dump(config), {"VAULT_ADDR": leader.url}), (usual, {})):
+        sidecar.stop()
+        sidecar.config.write_text(text)
+        sidecar.env = env
+        sidecar.start()
+        node = require("it knows its node", lambda: ((sidecar.view() or {}).get("node") or {}).get("id"))
+        if node != server.id:
+            exam.history.bad_advice.append(Span(f"the sidecar of {server.name} watches {node}", began))
+        time.sleep(75 if env else 0)
+    _expect_silence(exam, began, "is about a cluster that works")

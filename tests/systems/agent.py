@@ -34,6 +34,10 @@ class AgentServer(Server):
     def settings(self) -> dict[str, Any]:
         """Return the content of the configuration file."""
 
+    @abstractmethod
+    def expecting(self, servers: int) -> dict[str, Any]:
+        """Return the value for ``changed`` with which a new cluster waits for so many servers."""
+
     def command(self) -> list[str]:
         if self.variant.acl:
             self.headers[self.token_header] = MANAGEMENT_TOKEN

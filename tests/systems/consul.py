@@ -46,6 +46,9 @@ class ConsulServer(AgentServer):
             "acl": {"enabled": True, "default_policy": "deny", "tokens": tokens} if self.variant.acl else {},
         } | self._secured_settings()
 
+    def expecting(self, servers: int) -> dict[str, Any]:
+        return {"bootstrap_expect": servers}
+
     def _secured_settings(self) -> dict[str, Any]:
         if self.tls is None:
             return {}

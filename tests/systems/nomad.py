@@ -53,6 +53,9 @@ class NomadServer(AgentServer):
             settings["tls"] = asdict(self.tls) | dict.fromkeys(required, True)
         return settings
 
+    def expecting(self, servers: int) -> dict[str, Any]:
+        return {"server": {"bootstrap_expect": servers}}
+
     def bootstrap(self) -> None:
         if self.variant.acl:
             self.call("POST", "/v1/acl/bootstrap", {"BootstrapSecret": MANAGEMENT_TOKEN})

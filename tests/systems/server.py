@@ -86,6 +86,8 @@ class Server(RaftNode):
         self, host: str, hosts: Sequence[str], home: Path, variant: Variant, secured: Secured | None = None
     ) -> None:
         self.host = host
+        self.stands_at = host
+        """The host of its address in the Raft configuration."""
         self.hosts = tuple(hosts)
         self.variant = variant
         self.changed: dict[str, Any] = {}
@@ -234,7 +236,7 @@ class Server(RaftNode):
         return super().ask(path, timeout)
 
     def leads(self, timeout: float = 2.0) -> bool:
-        return self.leader() == self.host
+        return self.leader() == self.stands_at
 
     def put(self, key: str, value: str, timeout: float = 2.0) -> bool:
         method, path, body = self.write_request(value, key)
