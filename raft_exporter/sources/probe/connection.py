@@ -68,6 +68,9 @@ async def _connect(
     try:
         sock.setblocking(False)
         _set_keepalive(sock, dead_after)
+        # The last packet of the TCP handshake waits up to 0.2 s for the request. So the server never accepts
+        # a connection without one if this host fails in between. Vault would accept no other for 30 s.
+        sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_DEFER_ACCEPT, 1)
         await asyncio.get_running_loop().sock_connect(sock, address)
     except BaseException:
         sock.close()
@@ -162,6 +165,13 @@ class Connection(ABC, asyncio.Protocol, Generic[R]):
         else:
             with suppress(OSError):  # the other side has closed it already
                 self._transport.write_eof()
+
+    def reset(self) -> None:
+        """End a new connection before its TCP handshake is complete. The other side never accepts it."""
+        with suppress(OSError):  # the other side has closed it already
+            self._sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        self._reply = asyncio.get_running_loop().create_future()
+        self._abort(WireError("the port requires TLS"))
 
     async def reply(self, patience: float) -> R | None:
         """Return the result of :meth:`ask`, or None if it is still missing after ``patience`` seconds."""

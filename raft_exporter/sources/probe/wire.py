@@ -1,4 +1,4 @@
-"""The wire format of hashicorp/raft's RPCs, and the only request that the exporter sends.
+"""The wire format of hashicorp/raft's RPCs, and the two requests that the exporter sends.
 
 A request is a type byte and a msgpack map. An answer is a msgpack string (the error, or empty) and a map or
 nil. There is no length prefix. Sources: net_transport.go of hashicorp/raft v1.7.3, and the measurements in
@@ -15,12 +15,15 @@ from msgspec import Struct
 
 from raft_exporter.runtime.errors import WireError
 
-PROBE: Final = b"\x00\x81\xafProtocolVersion\x03"
-"""An AppendEntries request with only the protocol version. The missing term counts as 0.
+PROBE: Final = b"\x00\x82\xafProtocolVersion\x03\xacPrevLogEntry\xcf\x7f\xff\xff\xff\xff\xff\xff\xff"
+"""An AppendEntries request without a term, which counts as 0, after an entry that no log has.
 
-Every bootstrapped node has a higher term. Its main loop answers the request before it has any side effect. A
-higher term would depose a leader, so this module has no way to send one.
+A node with a higher term rejects it for its term, before any side effect. A node at term 0 rejects it for the
+entry, so it is no contact with a leader. A higher term would depose a leader: this module can't send one.
 """
+
+PING: Final = b"\x00\x81\xafProtocolVersion\x7f"
+"""A request in a protocol version that does not exist. The main loop answers only with an error."""
 
 MAX_ANSWER: Final = 4096
 """The maximum size of an answer in bytes. A real one has 86, plus the lengths of its id and address."""

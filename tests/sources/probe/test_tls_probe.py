@@ -3,6 +3,7 @@
 import asyncio
 import json
 import logging
+import socket
 import ssl
 from contextlib import suppress
 
@@ -13,6 +14,7 @@ from raft_exporter.config.types import parse_address
 from raft_exporter.demo.cluster import until as until_answer
 from raft_exporter.demo.openbao import OpenBaoCluster, bao
 from raft_exporter.runtime.errors import DemoError, WireError
+from raft_exporter.sources.probe.connection import connect
 from raft_exporter.sources.probe.timing import Timing
 from raft_exporter.sources.probe.tls_probe import SERVES_RAFT, HelloConnection, TlsProber
 from tests.serving import serving
@@ -36,6 +38,13 @@ async def greet(handler):
     """Serve a handler, and probe it once."""
     async with serving(handler) as port:
         return await (await HelloConnection.open("127.0.0.1", port, FAST)).ask_once(5.0)
+
+
+async def test_a_connection_is_completed_together_with_its_request():
+    """Vault makes one handshake after the other, and waits 30 s for that of a host that has failed."""
+    async with serving(once(UNRECOGNIZED_NAME)) as port:
+        with await connect("127.0.0.1", port, dead_after=3.0, patience=5.0) as sock:
+            assert sock.getsockopt(socket.IPPROTO_TCP, socket.TCP_DEFER_ACCEPT)
 
 
 def test_the_alerts_have_the_same_names_in_openssl():

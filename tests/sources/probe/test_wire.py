@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from raft_exporter.runtime.errors import WireError
 from raft_exporter.sources.probe import wire
-from raft_exporter.sources.probe.wire import MAX_ANSWER, PROBE, Answer, AnswerReader
+from raft_exporter.sources.probe.wire import MAX_ANSWER, PING, PROBE, Answer, AnswerReader
 
 BODY = {
     "Addr": b"127.0.0.1:17001",
@@ -27,15 +27,15 @@ UNSUPPORTED = (
 BODIES_IN_ALL = 1_000_000
 
 
-def test_the_probe_is_the_smallest_append_entries_and_has_no_term():
-    """docs/development/hashicorp-raft.md: type byte 0 and the protocol version, 19 bytes."""
-    assert PROBE == b"\x00" + msgpack.packb({"ProtocolVersion": 3})
-    assert len(PROBE) == 19
+def test_the_requests_have_no_term_and_no_node_accepts_them():
+    """docs/development/hashicorp-raft.md: type byte 0, and an entry or a version that does not exist."""
+    assert PROBE == b"\x00" + msgpack.packb({"ProtocolVersion": 3, "PrevLogEntry": 2**63 - 1})
+    assert PING == b"\x00" + msgpack.packb({"ProtocolVersion": 127})
 
 
 def test_no_function_can_send_another_term():
     requests = [name for name in vars(wire) if name.isupper() and isinstance(getattr(wire, name), bytes)]
-    assert requests == ["PROBE"]
+    assert requests == ["PROBE", "PING"]
 
 
 def test_an_answer_is_read_in_pieces_of_any_size():
