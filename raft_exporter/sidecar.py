@@ -94,7 +94,9 @@ class Sidecar:
         self._access = Access(self._rejected)
         self._peers = Peers(self.state, self._take, self.overrides.take, lambda: self._access.token)
         self._node = NodeSources(self.state, self._take, self._now, lambda: self._stored_node)
-        self._probing = ProbeSource(self.state, self._take, lambda: self._node.kind)
+        self._probing = ProbeSource(
+            self.state, self._take, lambda: self._node.kind, lambda: self._node.raft_requires_tls
+        )
         self._environment_token = token
         self._server = self._make_server()
         self._namespace = pod_namespace()
@@ -179,6 +181,7 @@ class Sidecar:
             node_error=self._node.error,
             sources=tuple(source for source, wanted in configured.items() if wanted),
             probes=self._probing.enabled,
+            backing_off=self._node.backing_off,
             sidecars=self._peers.known(),
             clocks=self._peers.clocks,
             silent_sidecars=self._peers.hints(),
@@ -231,7 +234,7 @@ class Sidecar:
             self._events.record(EntryKind.REJOINED if isolated else EntryKind.ISOLATED)
         known = self.state.configuration is not None
         self.overrides.update(members_known=known, returning=self.health.log.returning)
-        self._probing.update()
+        self._probing.update(now)
         self._peers.update(now)
 
     def _alerts(self) -> list[dict[str, Any]]:

@@ -14,6 +14,8 @@ class InputCounters:
 
     observations: Counter[ObservationKind] = field(default_factory=Counter)
     dropped: int = 0
+    requests: int = 0
+    """The requests that polled the API of the node."""
     rejected: Counter[tuple[str, str]] = field(default_factory=Counter)
     up: dict[str, bool | None] = field(default_factory=dict)
     """Whether each source is connected. None: it is optional and has never connected."""

@@ -4,8 +4,18 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from msgspec import Struct
+
 if TYPE_CHECKING:
     import aiohttp
+
+
+class Answer(Struct, frozen=True):
+    """A response of the node, with any status except a redirect."""
+
+    status: int
+    content_type: str
+    body: bytes
 
 
 def open_session(socket: str = "") -> aiohttp.ClientSession:

@@ -26,6 +26,7 @@ from raft_exporter.sources.node_api.adapter import Adapter
 from raft_exporter.sources.node_api.client import TokenFile, socket_of
 from raft_exporter.sources.node_api.finder import Finder
 from raft_exporter.sources.node_api.metrics_endpoint import PrometheusTelemetry
+from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.node_api.registry import headers_of, tls_of
 from raft_exporter.sources.node_api.source import SOURCE as API
 from raft_exporter.sources.node_api.source import ApiTiming, NodeSource
@@ -146,6 +147,17 @@ class NodeSources:
         return None if self._api is None else self._api.keeper.ends_in
 
     @property
+    def backing_off(self) -> str:
+        """Why the sidecar sends fewer requests to the node than usual, or an empty text."""
+        reasons = (each.throttle.reason for each in (self._api, self._prometheus) if each is not None)
+        return next(filter(None, reasons), "")
+
+    @property
+    def raft_requires_tls(self) -> bool:
+        """Whether the node's API reports that its Raft port refuses connections without TLS."""
+        return self._adapter is not None and self._adapter.raft_requires_tls
+
+    @property
     def data_dir(self) -> str:
         """The data directory that the node's API reports, or an empty text."""
         return "" if self._adapter is None else self._adapter.data_dir
@@ -200,6 +212,7 @@ class NodeSources:
                 timing=lambda: ApiTiming.of(self._state.thresholds.unit, api),
                 take=self._take_from_api,
                 inputs=self._state.inputs,
+                situation=lambda: Situation.of(self._state, self._now()),
             )
             self._clients.start("node API", self._api.run)
             self._clients.start("token", self._api.keep_token)

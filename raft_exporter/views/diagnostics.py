@@ -49,6 +49,8 @@ class DiagnosticsInput(Struct, frozen=True):
     store: str | None
     store_errors: int
     lag: float
+    backing_off: str = ""
+    """Why the sidecar sends fewer requests to the node than usual."""
 
 
 _SOURCES = {"observer": "observer", "node": "API", "telemetry": "telemetry"}
@@ -109,6 +111,9 @@ def _sources(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
         else:
             useful = not up or (source == "telemetry" and class_of(around.kind).metrics_path != "")
             yield Check(name, None, "not used", _HOW_TO_ADD[source] if useful else "")
+    if around.backing_off:
+        hint = "the sidecar sends fewer requests until this ends, so it can report a fault later"
+        yield Check("load", None, around.backing_off, hint)
     for endpoint, hint in sorted(around.hints.items()):
         result = None if isinstance(hint, OptionalHint) else False
         yield Check(endpoint, result, "not available", str(hint))  # the API encodes no subclass of str

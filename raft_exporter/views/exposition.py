@@ -305,6 +305,7 @@ class Exposition:
         yield metrics.SOURCE_UP, [((source,), up) for source, up in inputs.up.items()]
         yield metrics.OBSERVATIONS, [((kind,), inputs.observations[kind]) for kind in ObservationKind]
         yield metrics.OBSERVATIONS_DROPPED, _one(inputs.dropped)
+        yield metrics.API_REQUESTS, _one(inputs.requests)
         rejected = inputs.rejected if small else _NEVER_REJECTED | dict(inputs.rejected)
         yield metrics.REJECTED, list(rejected.items())
         yield metrics.EVENT_LOOP_LAG, _one(self._lag())

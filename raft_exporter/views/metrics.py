@@ -378,6 +378,9 @@ OBSERVATIONS_DROPPED: Final = Metric(
     _C,
     "Observations that the observer dropped because a queue was full.",
 )
+API_REQUESTS: Final = Metric(
+    "raft_exporter_api_requests_total", _C, "Requests with which the sidecar has polled the API of the node."
+)
 REJECTED: Final = Metric(
     "raft_exporter_rejected_total", _C, "Rejected input, by source and reason.", ("source", "reason")
 )

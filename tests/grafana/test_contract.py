@@ -28,6 +28,7 @@ ON_NO_PANEL = {
     "raft_cluster_check_active",
     "raft_cluster_check_cause",
     "raft_exporter_https",
+    "raft_exporter_api_requests_total",  # it is for a comparison with the limits of the server
     "raft_peer_abandoned",
     "raft_peer_transitions_total",  # it draws the marks of the state changes
     "raft_health_check_blind",  # raft-exporter doctor explains it

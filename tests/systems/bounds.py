@@ -42,8 +42,8 @@ SOLVED_WITHIN: Final = 25.0
 The leader waits for up to 10 s until it sends entries to a follower again. Vault reports them every 5 s.
 """
 
-AUDIT_BLOCKED_WITHIN: Final = 15.0
-"""From the moment when the leader can't write its audit log."""
+AUDIT_BLOCKED_WITHIN: Final = 20.0
+"""From the moment when the leader can't write its audit log. It gets an audited request every 5 s."""
 
 PATIENCE: Final = 90.0
 """Seconds to wait for the servers, or for a report."""

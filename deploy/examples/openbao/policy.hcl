@@ -1,8 +1,7 @@
 # The permissions that the sidecar's token needs. Create the token with:
 #   bao policy write raft-exporter policy.hcl
 #   bao token create -orphan -no-default-policy -policy=raft-exporter -period=24h -field=token
-# Renew the token within its period. The sidecar reloads the token file when it changes. The audit log gets three entries per
-# second.
+# Renew the token within its period. The sidecar reloads the token file when it changes.
 
 # The members and the leader.
 path "sys/storage/raft/configuration" {

@@ -45,8 +45,8 @@ NODE_ISOLATED: Final = Check(
 
 _NOT_FORMED: Final = Cause(
     "not_formed",
-    "List the gossip members on {member} (consul members, nomad server members). The cluster forms when it "
-    "has bootstrap_expect servers with the same setting, and the same datacenter or region.",
+    "List the gossip members on each server (consul members, nomad server members). The cluster forms when "
+    "it has bootstrap_expect servers with the same setting, and the same datacenter or region.",
     "{member} has no leader: it has not formed or joined a cluster yet.",
 )
 

@@ -22,8 +22,10 @@ from raft_exporter.health.checks.quorum import LEADER_DEPOSED
 from raft_exporter.runtime.errors import ConfigError, NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.this_host import is_this_host
-from raft_exporter.sources.node_api.client import Answer, Api
+from raft_exporter.sources.http import Answer
+from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.environment import Variables
+from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.raft_stats import MAX_SERVERS, duration, is_configuration
 
 EVERY: Final = 10
@@ -95,6 +97,9 @@ class Adapter(ABC):
     )
     """What to do if the Raft port answers with another protocol."""
 
+    logs_empty_connections: ClassVar[bool] = False
+    """Whether its Raft port logs each connection that ends without a request."""
+
     auth_header: ClassVar[str] = "Authorization"
     """The HTTP header with the token."""
     whoami_path: ClassVar[str] = ""
@@ -148,6 +153,10 @@ class Adapter(ABC):
         """The data directory that the node reports. It can be on another host, or in another container."""
         self.server_dir = ""
         """The directory with the folder ``raft``, as the node reports it."""
+        self.raft_requires_tls = False
+        """Whether the node reports that its Raft port refuses connections without TLS."""
+        self.situation = Situation()
+        """What the sidecar knows from its other sources. It is set before each turn."""
         self._node = node
         self._heartbeat_timeout = node.heartbeat_timeout or self.default_heartbeat_timeout
         self._turns = Turns()
@@ -202,6 +211,11 @@ class Adapter(ABC):
     def environment_token(cls) -> Secret | None:
         """Return the token in the environment variables, or None."""
         return next((each.secret for each in reversed(cls.variables) if each.secret), None)
+
+    @staticmethod
+    def is_limited(answer: Answer) -> bool:
+        """Return whether an answer is the refusal of a rate limit."""
+        return answer.status == HTTPStatus.TOO_MANY_REQUESTS
 
     @staticmethod
     def recognizes(answer: object) -> bool:

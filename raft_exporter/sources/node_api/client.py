@@ -13,10 +13,10 @@ import re
 import ssl
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping
+from functools import partial
+from http import HTTPStatus
 from typing import TYPE_CHECKING, Final
 from urllib.parse import urlsplit
-
-from msgspec import Struct
 
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.config.schema import TlsConfig
@@ -24,7 +24,8 @@ from raft_exporter.runtime.errors import NodeError, StartError, system_reason
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret, place, secret_lines
 from raft_exporter.runtime.watched_files import FileState, state_of
-from raft_exporter.sources.http import read_body
+from raft_exporter.sources.http import Answer, read_body
+from raft_exporter.sources.node_api.throttle import PATIENCE, Throttle
 from raft_exporter.sources.tls import tls_context
 
 if TYPE_CHECKING:
@@ -60,14 +61,6 @@ def without_query(url: str) -> str:
     return url.partition("?")[0]
 
 
-class Answer(Struct, frozen=True):
-    """A response of the node, with any status except a redirect."""
-
-    status: int
-    content_type: str
-    body: bytes
-
-
 class TokenFile:
     """A file with a token. It is read again when it changes."""
 
@@ -96,6 +89,10 @@ class Api:
     has the form ``unix:///path/of/socket``, the session must connect to this socket.
     """
 
+    throttle: Throttle | None = None
+    """It has the state of all turns. Without one, a request ends at its timeout."""
+    _joins = False
+
     def __init__(
         self,
         session: aiohttp.ClientSession,
@@ -118,6 +115,11 @@ class Api:
         """The host of the node's URL."""
         return urlsplit(self._url).hostname or ""
 
+    @property
+    def backs_off(self) -> bool:
+        """Whether the server has refused requests or answered late, so that it gets fewer."""
+        return self.throttle is not None and bool(self.throttle.reason)
+
     def sends(self, header: str) -> bool:
         """Return whether each request has this header."""
         return header in self._headers
@@ -128,15 +130,30 @@ class Api:
         other._headers = {name: value for name, value in self._headers.items() if name != header}
         return other
 
+    def patient(self, timeout: float) -> Api:
+        """Return the same API with a longer timeout. It accepts the answer to a request that is open."""
+        other = copy.copy(self)
+        other.timeout, other._joins = timeout, True
+        return other
+
     async def get(self, path: str) -> Answer:
         """Send a GET request. NodeError if it fails, or if the response is a redirect or too large."""
-        return await self._send("GET", path)
+        if self.throttle is None:
+            return await self._send("GET", path, self.timeout)
+        request = partial(self._send, "GET", path, max(self.timeout, PATIENCE))
+        try:
+            async with asyncio.timeout(self.timeout):
+                return await self.throttle.send((path, *self._headers), request, joins=self._joins)
+        except TimeoutError as error:
+            raise NodeError(
+                "timeout", f"{without_query(path)}: no answer within {self.timeout:g} s"
+            ) from error
 
     async def post(self, path: str, body: object) -> Answer:
         """Send a POST request with a JSON body. NodeError as for :meth:`get`."""
-        return await self._send("POST", path, body)
+        return await self._send("POST", path, self.timeout, body)
 
-    async def _send(self, method: str, path: str, body: object = None) -> Answer:
+    async def _send(self, method: str, path: str, seconds: float, body: object = None) -> Answer:
         import aiohttp  # noqa: PLC0415 - slow to import, and `raft-exporter probe` does not need it
 
         name = without_query(path)
@@ -147,7 +164,7 @@ class Api:
                 json=body,
                 headers=self._headers,
                 allow_redirects=False,
-                timeout=aiohttp.ClientTimeout(total=self.timeout),
+                timeout=aiohttp.ClientTimeout(total=seconds),
                 ssl=self._context if self._context is not None else True,
                 server_hostname=self._tls.server_name,
             ) as response:
@@ -160,7 +177,7 @@ class Api:
                     raise NodeError("tls", f"{name}: the server requires TLS: begin the URL with https:")
                 return Answer(response.status, response.content_type, body)
         except TimeoutError as error:
-            raise NodeError("timeout", f"{name}: no answer within {self.timeout:g} s") from error
+            raise NodeError("timeout", f"{name}: no answer within {seconds:g} s") from error
         except (aiohttp.ClientSSLError, ssl.SSLError) as error:
             raise NodeError("tls", f"{name}: {self._tls_fault(error)}") from error
         except aiohttp.ClientConnectorError as error:
@@ -223,6 +240,7 @@ class Poller(ABC):
         self._inputs = inputs
         self._source = source
         self._context: ssl.SSLContext | None = None
+        self.throttle = Throttle(self._is_limited, inputs)
         self._failures = 0
         self._logged = ""
         self.error = ""
@@ -236,14 +254,17 @@ class Poller(ABC):
     async def run(self) -> None:
         """Poll until cancelled."""
         loop = asyncio.get_running_loop()
-        while True:
-            due = loop.time() + self._interval()
-            try:
-                await self.poll()
-            except Exception as error:
-                # This is a bug of the exporter. It must not end the loop.
-                self._log_change(logging.ERROR, "internal error in a request to the node", repr(error))
-            await asyncio.sleep(max(due - loop.time(), 0.0))
+        try:
+            while True:
+                due = loop.time() + self._interval()
+                try:
+                    await self.poll()
+                except Exception as error:
+                    # This is a bug of the exporter. It must not end the loop.
+                    self._log_change(logging.ERROR, "internal error in a request to the node", repr(error))
+                await asyncio.sleep(max(due - loop.time(), 0.0))
+        finally:
+            self.throttle.close()
 
     async def poll(self) -> None:
         """Poll once."""
@@ -265,6 +286,10 @@ class Poller(ABC):
     async def _request(self) -> None:
         """Send the requests of one poll, and evaluate the responses. NodeError if that fails."""
 
+    def _is_limited(self, answer: Answer) -> bool:
+        """Return whether an answer is the refusal of a rate limit."""
+        return answer.status == HTTPStatus.TOO_MANY_REQUESTS
+
     def _lost(self) -> None:  # noqa: B027 - not all endpoints need it
         """Handle that the endpoint is down."""
 
@@ -272,7 +297,9 @@ class Poller(ABC):
         if self._context is None and self._url.startswith("https:"):
             # Reading the system's certificates takes too long for the event loop.
             self._context = await asyncio.to_thread(tls_context, self._tls)
-        return Api(self._session, self._url, patience, headers=headers, tls=self._tls, context=self._context)
+        api = Api(self._session, self._url, patience, headers=headers, tls=self._tls, context=self._context)
+        api.throttle = self.throttle
+        return api
 
     def _failed(self, error: NodeError) -> None:
         self._inputs.rejected[self._source, error.reason] += 1

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from msgspec import Struct
+from msgspec import Struct, field
 from msgspec.json import Decoder
 
 from raft_exporter.runtime.errors import NodeError
@@ -30,9 +30,18 @@ class _Stats(Struct, frozen=True):
     raft: RaftStats | None = None
 
 
+class _Listener(Struct, frozen=True, rename="pascal"):
+    verify_incoming: bool = False
+
+
+class _Tls(Struct, frozen=True):
+    internal_rpc: _Listener = field(default=_Listener(), name="InternalRPC")
+
+
 class _DebugConfig(Struct, frozen=True, rename="pascal"):
     consul_raft_heartbeat_timeout: GoDuration | None = None
     data_dir: str = ""
+    tls: _Tls = field(default=_Tls(), name="TLS")
 
 
 class _Self(Struct, frozen=True, rename="pascal"):
@@ -88,4 +97,5 @@ class ConsulAdapter(Agent):
             data_dir=found.debug_config.data_dir,
             server_dir=found.debug_config.data_dir,
             member=found.member,
+            raft_requires_tls=found.debug_config.tls.internal_rpc.verify_incoming,
         )

@@ -72,6 +72,7 @@ class OwnServer(Struct, frozen=True):
     name: str = ""
     """Its name, if the names of all servers need more permissions than the example has."""
     member: GossipMember = GossipMember()
+    raft_requires_tls: bool = False
 
 
 class _Member(
@@ -144,7 +145,12 @@ class Agent(Adapter):
         received_at = asyncio.get_running_loop().time()
         members = await self._members(api, own, due=due)
         # The metrics need the same permission.
-        main_loop = [] if own is None else await self._intervals.ask(api, self.metrics_path, received_at)
+        is_needed = not self.situation.sees_main_loop
+        main_loop = (
+            []
+            if own is None
+            else await self._intervals.ask(api, self.metrics_path, received_at, is_needed=is_needed)
+        )
         if members is not None:
             self._servers = members.servers
         self._led = led + 1 if leader_address else 0
@@ -194,6 +200,7 @@ class Agent(Adapter):
         self.hints.pop(SELF, None)
         self.refused_token = ""
         self.data_dir, self.server_dir = own.data_dir, own.server_dir
+        self.raft_requires_tls = own.raft_requires_tls
         return own
 
     async def _leader_address(self, api: Api) -> str:

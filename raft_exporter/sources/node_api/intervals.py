@@ -22,7 +22,8 @@ from raft_exporter.sources.telemetry.main_loop import MainLoop, Signs
 
 _SECONDS: Final = 10.0
 _RETRY: Final = 60.0
-"""Time after a failure. Consul logs an error each time if one of its values is not a number."""
+_LONGEST_RETRY: Final = 3600.0
+"""Time after a failure. It doubles with each status 500: Consul logs an error if a value is not a number."""
 _TAKEOVER: Final = 5.0
 """Time in which a Vault server that became active can still be too slow."""
 
@@ -57,7 +58,7 @@ _INTERVAL: Final = Decoder(_Interval)
 
 
 class Intervals:
-    """Requests each interval of one node once or twice: the response is large."""
+    """Requests each interval of one node once, when its end is known: the response is large."""
 
     def __init__(self) -> None:
         self.reset()
@@ -66,36 +67,48 @@ class Intervals:
         """Forget everything, because the node may restart, or has no leader that moves its main loop."""
         self._main_loop = MainLoop()
         self._timestamp = ""
+        self._retry = _RETRY
         self._asked_at = self._ended_at = self._due = self._hurry_until = NEVER
+        self._ended_by = float("inf")
+        """The latest time at which the last interval can have ended."""
 
     def hurry(self, now: float) -> None:
         """Repeat failed requests without a pause for a short time, because the node can answer from now on.
 
         A hang is detected only if an earlier response had a sign of the main loop.
         """
-        self._due, self._hurry_until = NEVER, now + _TAKEOVER
+        self._due, self._hurry_until, self._retry = NEVER, now + _TAKEOVER, _RETRY
 
-    async def ask(self, api: Api, path: str, now: float) -> list[Evidence]:
+    async def ask(self, api: Api, path: str, now: float, *, is_needed: bool = True) -> list[Evidence]:
         """Return the evidence of a new interval. It is empty if there is none, or if the request fails."""
-        if now < self._due:
+        if not is_needed:
+            self.reset()
+        if not is_needed or now < self._due:
             return []
+        status = 0
         try:
             async with asyncio.timeout(OPTIONAL_SHARE * api.timeout):
                 answer = await api.get(path)
-            interval = _INTERVAL.decode(answer.body) if answer.status == 200 else None
+            status = answer.status
+            interval = _INTERVAL.decode(answer.body) if status == 200 else None
         except (TimeoutError, NodeError, msgspec.DecodeError, UnicodeDecodeError):
             interval = None
         if interval is None:
             self._asked_at = NEVER
-            self._due = now if now < self._hurry_until else now + _RETRY
+            if now >= self._hurry_until:
+                self._due = now + self._retry
+                self._retry = min(2 * self._retry, _LONGEST_RETRY) if status == 500 else _RETRY
             return []
+        self._retry = _RETRY
         before, self._asked_at = self._asked_at, now
         if interval.timestamp == self._timestamp:
             return []
         self._timestamp = interval.timestamp
         if before == NEVER:
             return []  # it can be incomplete, or have ended ten seconds ago
-        self._due = now + _SECONDS - 1
+        # If it was not there at that time, the clocks have drifted apart, and the end is found anew.
+        self._ended_by = now if before >= self._ended_by + _SECONDS else min(now, self._ended_by + _SECONDS)
+        self._due = self._ended_by + _SECONDS
         # It ended after the previous request, and ten seconds after the interval before it.
         self._ended_at = min(max(before, self._ended_at + _SECONDS), now)
         self._main_loop.add(interval.signs, self._ended_at)

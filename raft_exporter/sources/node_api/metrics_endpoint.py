@@ -11,8 +11,9 @@ import aiohttp
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.runtime.errors import NodeError
+from raft_exporter.sources.http import Answer
 from raft_exporter.sources.node_api.adapter import Adapter
-from raft_exporter.sources.node_api.client import TIMEOUT_SHARE, Answer, Poller, without_query
+from raft_exporter.sources.node_api.client import TIMEOUT_SHARE, Poller, without_query
 from raft_exporter.sources.node_api.registry import SYSTEMS
 from raft_exporter.sources.telemetry import main_loop, prometheus_parser, timers
 from raft_exporter.sources.telemetry.heartbeats import SOURCE, Telemetry

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated, Final
 
-from msgspec import Meta, Struct
+from msgspec import Meta, Struct, field
 from msgspec.json import Decoder
 
 from raft_exporter.runtime.errors import NodeError
@@ -31,9 +31,16 @@ class _Server(Struct, frozen=True, rename="pascal"):
     data_dir: str = ""
 
 
+class _Tls(Struct, frozen=True, rename={"rpc": "EnableRPC", "upgrade": "RPCUpgradeMode"}):
+    rpc: bool = False
+    upgrade: bool = False
+    """The port also accepts connections without TLS."""
+
+
 class _Config(Struct, frozen=True, rename="pascal"):
     server: _Server = _Server()
     data_dir: str = ""
+    tls: _Tls | None = field(default=None, name="TLSConfig")
 
 
 class _Self(Struct, frozen=True):
@@ -82,6 +89,7 @@ class NomadAdapter(Agent):
         # Without a configured raft_multiplier, or with 0, Nomad uses 1.
         heartbeat_timeout = 1.0 * (found.config.server.raft_multiplier or 1)
         data_dir, own_dir = found.config.data_dir, found.config.server.data_dir
+        tls = found.config.tls or _Tls()
         return OwnServer(
             own_id,
             nomad.leader_addr,
@@ -91,4 +99,5 @@ class NomadAdapter(Agent):
             server_dir=own_dir or (data_dir and f"{data_dir}/server"),
             name=found.member.name,
             member=found.member,
+            raft_requires_tls=tls.rpc and not tls.upgrade,
         )

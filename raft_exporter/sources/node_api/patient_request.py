@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 import asyncio
-import copy
 from typing import Final
 
 from raft_exporter.cluster.evidence import RequestServed
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.tasks import start_once
-from raft_exporter.sources.node_api.client import Answer, Api
+from raft_exporter.sources.http import Answer
+from raft_exporter.sources.node_api.client import Api
+from raft_exporter.sources.node_api.throttle import PATIENT
 
-PATIENT: Final = "patient request"
-"""The name of the tasks that wait for an answer. They end with the event loop."""
 _PATIENCE: Final = 30.0
 """Seconds after which a request without an answer is sent again."""
 _MAX_STEP: Final = 2.0
@@ -54,9 +53,7 @@ class PatientRequest:
         if self._sent is None:
             if self._served is not False:
                 self._waiting = 0.0
-            api = copy.copy(api)
-            api.timeout = _PATIENCE
-            self._sent, self._sent_at = start_once(PATIENT, api.get(self._path)), now
+            self._sent, self._sent_at = start_once(PATIENT, api.patient(_PATIENCE).get(self._path)), now
             self._sent.add_done_callback(self._done)
         return self._sent
 

@@ -53,8 +53,13 @@ class _Store(Struct, frozen=True):
     heartbeat_timeout: GoDuration | None = None
 
 
+class _Mux(Struct, frozen=True):
+    tls: str = ""
+
+
 class _Status(Struct, frozen=True):
     store: _Store
+    mux: _Mux = _Mux()
 
 
 _STATUS: Final = Decoder(_Status)
@@ -69,6 +74,7 @@ class RqliteAdapter(Adapter):
     api_port = 4001
     raft_port = 4002
     raft_prefix = b"\x01"
+    logs_empty_connections = True
     delivers = Adapter.delivers | {
         needs.LEADER: Condition.TOKEN,
         needs.COMMIT_TIMES: Condition.NEVER,
@@ -100,11 +106,12 @@ class RqliteAdapter(Adapter):
         """Request the state of the node. NodeError if its store is not open."""
         self._turns.begin()
         try:
-            store = (await read(api, STATUS, _STATUS)).store
+            found = await read(api, STATUS, _STATUS)
         except NodeError as error:
             if error.reason != "permission":
                 raise
             raise NodeError("permission", f"{error}; it needs a user with the permission 'status'") from None
+        store, self.raft_requires_tls = found.store, found.mux.tls == "enabled"
         if store.raft is None:
             raise NodeError("status", f"{STATUS}: expected an open store, got one that is not open yet")
         self.data_dir = self.server_dir = store.dir

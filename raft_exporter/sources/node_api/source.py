@@ -17,8 +17,10 @@ from raft_exporter.config.schema import ApiConfig, Kind, NodeConfig
 from raft_exporter.runtime.errors import NodeError, SealedError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.sources.http import Answer
 from raft_exporter.sources.node_api.adapter import Adapter
 from raft_exporter.sources.node_api.client import REASONS, TIMEOUT_SHARE, Api, Poller, TokenFile
+from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.node_api.patient_request import PatientRequest
 from raft_exporter.sources.node_api.registry import class_of, detect, headers_of
 from raft_exporter.sources.node_api.vault_token import TokenKeeper
@@ -44,7 +46,7 @@ class ApiTiming(Struct, frozen=True):
 
 
 class NodeSource(Poller):
-    """Polls the API of one node. ``timing`` returns the timing of the next poll."""
+    """Polls the API of one node. ``timing`` and ``situation`` return what applies to the next poll."""
 
     def __init__(
         self,
@@ -54,6 +56,7 @@ class NodeSource(Poller):
         timing: Callable[[], ApiTiming],
         take: Callable[[Evidence], None],
         inputs: InputCounters,
+        situation: Callable[[], Situation] = Situation,
     ) -> None:
         url = config.api.url or ""
         super().__init__(
@@ -66,6 +69,7 @@ class NodeSource(Poller):
         )
         self._node = config
         self._timing = timing
+        self._situation = situation
         self._take = take
         self._token_file = TokenFile(config.api.token_file)
         self._given: Secret | None = None
@@ -96,11 +100,15 @@ class NodeSource(Poller):
     def _interval(self) -> float:
         return self._timing().interval
 
+    def _is_limited(self, answer: Answer) -> bool:
+        return class_of(self.kind).is_limited(answer)
+
     async def _request(self) -> None:
         patience, self._sealed = self._timing().timeout, False
         try:
             async with asyncio.timeout(patience):
                 adapter = await self._adapter(patience)
+                adapter.situation = self._situation()
                 evidence = await adapter.ask(await self._connect(patience, self.token))
         except SealedError:
             self._sealed = True

@@ -9,6 +9,9 @@ them instead, with any token and without one. So this proves that there is no le
 
 Only the active node knows the logs of all members (``autopilot``). A standby forwards this request.
 
+The server writes all requests to its audit log, except those for ``sys/health`` and ``sys/leader``. So each
+turn has only these two. The others follow the ``Pace``, and their last answers apply in between.
+
 A former leader can stay active. OpenBao then names the new leader in its configuration. Vault always names
 the active node there, but the terms in ``autopilot`` show that Raft has gone on.
 """
@@ -16,194 +19,80 @@ the active node there, but the terms in ``autopilot`` show that Raft has gone on
 from __future__ import annotations
 
 import asyncio
-import re
-from collections import Counter
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
-from functools import partial
-from typing import Annotated, Final, TypeVar
+from math import inf
+from typing import Final, TypeVar
 
-from msgspec import Meta, Struct
-from msgspec.json import Decoder
 from msgspec.structs import replace
 
 from raft_exporter.cluster.addresses import host_of
 from raft_exporter.cluster.evidence import (
-    Configuration,
     Evidence,
-    MemberLog,
     NodeIdentity,
     NodeStatus,
+    RequestServed,
     Role,
-    Server,
     ServerOpinion,
-    Suffrage,
 )
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.health.checks import needs
 from raft_exporter.health.checks.members import PEER_STALLED
 from raft_exporter.health.checks.quorum import LEADER_DEPOSED
-from raft_exporter.runtime.errors import NodeError, SealedError
+from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.this_host import is_this_host
+from raft_exporter.sources.http import Answer
 from raft_exporter.sources.node_api.adapter import (
+    EVERY,
     NO_CONFIG,
     OPTIONAL_SHARE,
     Adapter,
     Condition,
     OptionalHint,
-    configuration,
-    decode,
-    read,
 )
-from raft_exporter.sources.node_api.client import Answer, Api
+from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.intervals import Intervals
+from raft_exporter.sources.node_api.pace import Pace
 from raft_exporter.sources.node_api.patient_request import PatientRequest
-from raft_exporter.sources.node_api.vault_token import NO_FORWARDING
-from raft_exporter.sources.raft_stats import Address, GoDuration, Id, duration
-from raft_exporter.sources.telemetry.prometheus_parser import (
-    integer,
-    peer_id,
-    refusal,
-    samples,
-    state,
-    suffix,
+from raft_exporter.sources.node_api.vault_answers import (
+    AUTOPILOT,
+    CONFIGURATION,
+    LEADER,
+    METRICS,
+    NO_ACTIVE,
+    SEAL_STATUS,
+    Autopilot,
+    Health,
+    Leader,
+    Metrics,
+    RaftServer,
+    Servers,
+    StateEntries,
+    ask_autopilot,
+    ask_health,
+    ask_leader,
+    ask_metrics,
+    ask_storage,
+    member_logs,
+    servers_in,
 )
+from raft_exporter.sources.node_api.vault_token import NO_FORWARDING
 
-HEALTH: Final = "/v1/sys/health"
-LEADER: Final = "/v1/sys/leader"
-SEAL_STATUS: Final = "/v1/sys/seal-status"
-CONFIGURATION: Final = "/v1/sys/storage/raft/configuration"
-AUTOPILOT: Final = "/v1/sys/storage/raft/autopilot/state"
-METRICS: Final = "/v1/sys/metrics"
-
-_METRICS: Final = re.compile(rb"raft_(?:storage_stats_(?:term|fsm_pending)|state_)")
-"""The metrics also have the indices, but only as 32-bit floats. ``sys/leader`` has the exact numbers."""
-
-_LOGS_INTERVAL: Final = 2.0
-"""Seconds between two requests for the logs of the members."""
-_REPORT_INTERVAL: Final = 5.0
-"""Seconds between two reports of a follower to the leader about its log."""
-_MISSING: Final = 2 * _REPORT_INTERVAL
-"""Seconds without a report after which the log of a follower stands still, as the leader sees it.
-
-A former leader whose disk is full answers heartbeats, but sends no reports.
-"""
-
-_NO_ACTIVE: Final = "no_active_node"
+_SERVED_PAUSE: Final = 5
+"""Turns between two requests to the active node for the members. They show whether it serves clients."""
+_LOGS_PAUSE: Final = 5
+"""Turns between two requests for the logs of the members, if not all of their sidecars report them."""
+_PAUSE: Final = 30
+"""Turns between two of any other audited request."""
 _LEADER_VALID: Final = 3.0
-"""Seconds after a request for which the leader in its late answer is used."""
+"""Seconds after a request without an answer for which the last leader applies, or that in its late answer."""
 _MEMBERS_VALID: Final = 30.0
-"""The same for the members."""
+"""Seconds after a request for which the members in its late answer are used."""
 
-_Index = Annotated[int, Meta(ge=0, le=2**63 - 1)]
 _T = TypeVar("_T")
-
-
-class _Health(Struct, frozen=True):
-    initialized: bool
-    sealed: bool
-    standby: bool
-    performance_standby: bool = False
-    """Whether this is a standby of Vault Enterprise that answers requests by itself."""
-    replication_dr_mode: str = ""
-    removed_from_cluster: bool = False
-    cluster_id: Annotated[str, Meta(pattern=r"\A[ -~]{0,256}\Z")] = ""
-    ha_connection_healthy: bool | None = None
-    """Whether the active node answered in the last ten seconds. Only a Vault standby reports it."""
-
-
-class _Leader(Struct, frozen=True):
-    """``sys/leader``: the active node, and the indices of the requested node."""
-
-    is_self: bool
-    leader_cluster_address: Annotated[str, Meta(max_length=512)] = ""
-    raft_committed_index: _Index = 0
-    raft_applied_index: _Index = 0
-
-    @property
-    def address(self) -> str:
-        """The Raft address of the active node. Empty if there is none."""
-        return self.leader_cluster_address.removeprefix("https://")
-
-
-class _SealStatus(Struct, frozen=True):
-    storage_type: str
-
-
-class _Server(Struct, frozen=True):
-    node_id: Id
-    address: Address
-    leader: bool
-    voter: bool
-    protocol_version: Annotated[str, Meta(pattern=r"\A[0-9]{0,3}\Z")] = ""
-
-
-class _Servers(Struct, frozen=True):
-    servers: tuple[_Server, ...]
-
-    @property
-    def leader(self) -> _Server | None:
-        return next((server for server in self.servers if server.leader), None)
-
-    @property
-    def configuration(self) -> Configuration:
-        servers = (
-            Server(each.node_id, each.address, Suffrage.VOTER if each.voter else Suffrage.NONVOTER)
-            for each in self.servers
-        )
-        return replace(configuration(CONFIGURATION, servers), needs_leader=True)
-
-
-class _Config(Struct, frozen=True):
-    config: _Servers
-
-
-class _Data(Struct, frozen=True):
-    data: _Config
-
-
-class _Log(Struct, frozen=True):
-    """What the leader knows about a member. ``last_contact`` is when the member reported its index."""
-
-    id: Id
-    last_index: _Index
-    last_contact: GoDuration
-    last_term: _Index = 0
-    node_type: str = ""
-
-
-class _Autopilot(Struct, frozen=True):
-    leader: Id
-    servers: dict[str, _Log]
-
-    @property
-    def terms(self) -> tuple[int, int]:
-        """The term of the active node, and the latest one in which another member reported to it, or 0."""
-        own = max((log.last_term for log in self.servers.values() if log.id == self.leader), default=0)
-        return own, max((log.last_term for log in self.servers.values() if log.id != self.leader), default=0)
-
-
-class _AutopilotData(Struct, frozen=True):
-    data: _Autopilot | None
-
-
-_HEALTH: Final = Decoder(_Health)
-_LEADER: Final = Decoder(_Leader)
-_SEAL_STATUS: Final = Decoder(_SealStatus)
-_CONFIGURATION: Final = Decoder(_Data)
-_AUTOPILOT: Final = Decoder(_AutopilotData)
-
-
-class Metrics(Struct, frozen=True):
-    """The values of one scrape. ``entered``: how often the node entered each state."""
-
-    node_id: str | None = None
-    term: int | None = None
-    fsm_pending: int | None = None
-    entered: Mapping[Role, int] = {}
 
 
 class VaultAdapter(Adapter):
@@ -255,7 +144,18 @@ class VaultAdapter(Adapter):
         self._entries = StateEntries()
         self._has_raft = False
         self._failed: dict[str, str] = {}
-        """The reason why an endpoint failed in this turn."""
+        """The reason why the last request for an endpoint failed."""
+        self._pace = Pace()
+        self._active: tuple[bool, str] | None = None
+        """The last answer of ``sys/leader``, without the indices."""
+        self._is_settled = False
+        """Whether Raft and ``sys/leader`` named the same leader in the last turn."""
+        self._servers: Servers | None = None
+        self._leader_until = NEVER
+        """Until when the leader in ``_servers`` applies."""
+        self._late = 0
+        """The number of successive answers with the members that came too late for their turn."""
+        self._metrics: Metrics | None = None
         self._address = ""
         self._local_address = ""
         """Its last address in the configuration that belongs to this host."""
@@ -265,8 +165,6 @@ class VaultAdapter(Adapter):
         self._names_active = False
         """Whether ``sys/leader`` has named another node. With ``redact_addresses``, it never does."""
         self._intervals = Intervals()
-        self._logs_due = NEVER
-        self._has_prometheus = True
         self._was_active = False
         self._leads: bool | None = None
         """Whether the node was the leader in the last response with a leader. None before that."""
@@ -279,6 +177,11 @@ class VaultAdapter(Adapter):
         """Return whether the answer is a seal status."""
         return isinstance(answer, dict) and "sealed" in answer and "storage_type" in answer
 
+    @staticmethod
+    def is_limited(answer: Answer) -> bool:
+        """Return whether an answer is the refusal of a rate limit. A healthy standby has this status too."""
+        return Adapter.is_limited(answer) and b'"standby"' not in answer.body
+
     @classmethod
     def headers(cls, token: Secret | None) -> dict[str, str]:
         """Return the header with the token, and one that prevents forwarding to another node."""
@@ -289,36 +192,63 @@ class VaultAdapter(Adapter):
         """Request the state of the node. NodeError if it is sealed, or does not store its data in Raft."""
         loop = asyncio.get_running_loop()
         began = loop.time()
-        is_full = self._turns.begin()
-        due = is_full or CONFIGURATION not in self.hints
-        self._failed.clear()
+        self._turns.begin()
+        health = await self._begin(api)
+        leader, _, _, main_loop, logs = await asyncio.gather(
+            self._optional(LEADER, ask_leader, api),
+            self._update_servers(api, health),
+            self._update_metrics(api),
+            self._intervals.ask(api, METRICS, began, is_needed=not self.situation.sees_main_loop),
+            self._ask_logs(api, health),
+        )
+        servers = self._servers
+        await self._check_storage(api, health, leader, servers)
+        own_address = leader.address if leader is not None and leader.is_self else ""
+        own_id = None if self._metrics is None else self._metrics.node_id
+        own = None if servers is None else self._own(servers, own_id, own_address, api.host)
+        own_id = own_id if own is None else own.node_id
+        self._address = (own_address if own is None else own.address) or self._address
+        self._update_deposed(health, logs)
+        status = replace(
+            self._status(health, leader, own_id, loop.time()),
+            protocol_version=None if own is None else int(own.protocol_version or 0) or None,
+            age=loop.time() - began,
+        )
+        if status.leader_id == "":
+            self._intervals.reset()
+        if leader is not None:
+            self._active = leader.is_self, leader.address
+        self._is_settled = bool(status.leader_id) and (
+            leader is None or leader.address in {"", status.leader_address}
+        )
+        identity = None if own_id is None else NodeIdentity(own_id, self._address, self._heartbeat_timeout)
+        opinion = self._opinion(health, own_address, logs)
+        news = self._turns.news(opinion, identity, None if servers is None else servers.configuration)
+        # A leader that lost its office, for example because its disk is full, can still report its old view.
+        is_current = logs is not None and logs.leader == status.leader_id
+        known = member_logs(logs, status.age) if logs is not None and is_current else []
+        return [*news, *main_loop, *known, *self._served(api, health, leader, loop.time()), status]
+
+    async def _begin(self, api: Api) -> Health:
+        """Request the health, and decide the pace of the other requests."""
         try:
-            health = await _ask_health(api)
+            health = await ask_health(api)
         except NodeError as error:
             self._entries = StateEntries()  # the node can have restarted before its next answer
             self._intervals.reset()
+            self._servers, self._metrics, self._is_settled = None, None, False
             self._active_term = self._active_term if error.reason == "timeout" else 0
             raise
-        leader, servers, metrics, main_loop, logs = await asyncio.gather(
-            self._optional(LEADER, _ask_leader, api),
-            self._optional(CONFIGURATION, partial(self._ask_servers, due=due), api),
-            self._scrape(api, is_full=is_full),
-            self._intervals.ask(api, METRICS, began),
-            self._ask_logs(api),
-        )
-        late, late_age = (None, 0.0) if servers is not None else self._late_servers(loop.time())
-        servers = servers or late
-        await self._check_storage(api, health, leader, servers)
-        entered = None if metrics is None else self._entries.last(metrics.entered)
-        metrics = metrics or Metrics()
-        own_address = leader.address if leader is not None and leader.is_self else ""
-        own = None if servers is None else self._own(servers, metrics.node_id, own_address, api.host)
-        own_id = metrics.node_id if own is None else own.node_id
-        self._address = (own_address if own is None else own.address) or self._address
-        names_leader = servers is not None and late_age < _LEADER_VALID
-        named = servers.leader if servers is not None and names_leader else None
-        claims_active = leader is not None and leader.is_self and not health.standby
-        self._update_deposed(health, logs)
+        own = health, self._active, self._failed.get(CONFIGURATION), self._is_settled
+        is_well = self.situation.is_well and self._is_settled
+        self._pace.begin((own, self.situation.summary), is_well=is_well, backs_off=api.backs_off)
+        return health
+
+    def _status(self, health: Health, leader: Leader | None, own_id: str | None, now: float) -> NodeStatus:
+        """Return the role and the leader that the answers prove."""
+        entered = None if self._metrics is None else self._entries.last(self._metrics.entered)
+        names_leader = self._servers is not None and now < self._leader_until
+        named = self._servers.leader if self._servers is not None and names_leader else None
         if named is not None and named.node_id == own_id and (health.performance_standby or self._is_deposed):
             # Both can name themselves. An ordinary standby does so only if it has just been elected.
             named, names_leader = None, False
@@ -328,44 +258,38 @@ class VaultAdapter(Adapter):
         if named is not None and role is not Role.UNKNOWN:
             self._entries.learn(role)
             self._leads = role is Role.LEADER
-        names_no_active = self._names_no_active(leader, health)
-        has_no_leader = named is None and (
+        names_no_active, failure = self._names_no_active(leader, health), self._failed.get(CONFIGURATION)
+        has_no_leader = (
             names_leader
             or role is Role.CANDIDATE
-            or (self._failed.get(CONFIGURATION) == "redirect" and health.replication_dr_mode != "secondary")
-            or self._failed.get(CONFIGURATION) == _NO_ACTIVE
+            or (failure == "redirect" and health.replication_dr_mode != "secondary")
+            or failure == NO_ACTIVE
             or names_no_active
             or health.ha_connection_healthy is False
         )
-        status = NodeStatus(
+        metrics, follows = self._metrics or Metrics(), named is not None and role is Role.FOLLOWER
+        return NodeStatus(
             role=role,
             term=metrics.term,
             commit_index=None if leader is None else leader.raft_committed_index or None,
             applied_index=None if leader is None else leader.raft_applied_index or None,
             fsm_pending=metrics.fsm_pending,
-            protocol_version=None if own is None else int(own.protocol_version or 0) or None,
             leader_id=named.node_id if named is not None else "" if has_no_leader else None,
             leader_address="" if named is None else named.address,
             heartbeats=False,
-            age=loop.time() - began,
-            still_active=self._is_deposed or (claims_active and named is not None and role is Role.FOLLOWER),
+            still_active=self._is_deposed or (follows and _claims_active(health, leader)),
         )
-        if has_no_leader:
-            self._intervals.reset()
-        identity = None if own_id is None else NodeIdentity(own_id, self._address, self._heartbeat_timeout)
-        opinion = self._opinion(health, own_address, logs)
-        news = self._turns.news(opinion, identity, None if servers is None else servers.configuration)
-        is_active = claims_active and self._leads is not False and not self._is_deposed
-        if is_active and not self._was_active:
-            self._intervals.hurry(loop.time())  # a Vault standby redirects the request
-        self._was_active = is_active
-        served = self._members.result(loop.time()) if is_active and api.sends(self.auth_header) else None
-        # A leader that lost its office, for example because its disk is full, can still report its old view.
-        is_current = logs is not None and named is not None and logs.leader == named.node_id
-        known = _member_logs(logs, loop.time() - began) if logs is not None and is_current else []
-        return [*news, *main_loop, *known, *([] if served is None else [served]), status]
 
-    def _update_deposed(self, health: _Health, logs: _Autopilot | None) -> None:
+    def _served(self, api: Api, health: Health, leader: Leader | None, now: float) -> list[RequestServed]:
+        """Return whether the node serves requests, if it is the active one."""
+        is_active = _claims_active(health, leader) and self._leads is not False and not self._is_deposed
+        if is_active and not self._was_active:
+            self._intervals.hurry(now)  # a Vault standby redirects the request
+        self._was_active = is_active
+        served = self._members.result(now) if is_active and api.sends(self.auth_header) else None
+        return [] if served is None else [served]
+
+    def _update_deposed(self, health: Health, logs: Autopilot | None) -> None:
         """It led in the term of the last report to it, or else in the first one in which it was active."""
         if health.standby:
             self._is_deposed, self._active_term = False, 0
@@ -374,7 +298,7 @@ class VaultAdapter(Adapter):
             self._active_term = reported or self._active_term or own
             self._is_deposed = own > self._active_term
 
-    def _opinion(self, health: _Health, own_address: str, logs: _Autopilot | None) -> ServerOpinion:
+    def _opinion(self, health: Health, own_address: str, logs: Autopilot | None) -> ServerOpinion:
         """Return what the server knows besides Raft. Only the active node reports its ``own_address``."""
         if self._address != self._local_address:
             local = (each for each in (self._address, self._local_address) if is_this_host(host_of(each)))
@@ -390,13 +314,13 @@ class VaultAdapter(Adapter):
         )
 
     async def _check_storage(
-        self, api: Api, health: _Health, leader: _Leader | None, servers: _Servers | None
+        self, api: Api, health: Health, leader: Leader | None, servers: Servers | None
     ) -> None:
         """NodeError if the node does not use Raft. Add a hint if it never reports its members."""
         # With another storage, there is no committed index. With Raft only as ha_storage, there are members.
         has_index = leader is not None and leader.raft_committed_index > 0
         self._has_raft = self._has_raft or has_index or servers is not None
-        if not self._has_raft and (await read(api, SEAL_STATUS, _SEAL_STATUS)).storage_type != "raft":
+        if not self._has_raft and await ask_storage(api) != "raft":
             needs = "or, if only ha_storage is Raft, a token that can read the members"
             raise NodeError("not_found", f"{SEAL_STATUS}: expected the storage_type 'raft', {needs}")
         self._has_raft = True
@@ -405,39 +329,49 @@ class VaultAdapter(Adapter):
                 "a DR secondary does not report its members, whatever the token: name them with --peer"
             )
 
-    def _names_no_active(self, leader: _Leader | None, health: _Health) -> bool:
+    def _names_no_active(self, leader: Leader | None, health: Health) -> bool:
         """Return whether ``sys/leader`` proves that there is no active node."""
         if leader is None or leader.is_self:
             return False
         self._names_active |= bool(leader.address)
         return self._names_active and not leader.address and not health.ha_connection_healthy
 
-    def _late_servers(self, now: float) -> tuple[_Servers | None, float]:
-        """Return the members in an answer that came too late for its turn, and its age."""
-        for found in (self._members.late(now), self._forwarded.late(now)):
-            if found is not None and found[1] < _MEMBERS_VALID:
-                with suppress(NodeError):
-                    return _servers(found[0]), found[1]
-        return None, 0.0
-
-    async def _scrape(self, api: Api, *, is_full: bool) -> Metrics | None:
-        """Request the metrics. Each request is in the audit log, so a disabled endpoint gets only a few."""
-        if not self._has_prometheus and not is_full:
-            return None
-        metrics = await self._optional(METRICS, _ask_metrics, api)
-        self._has_prometheus = self._failed.get(METRICS) != "disabled"
-        return metrics
-
-    async def _ask_logs(self, api: Api) -> _Autopilot | None:
-        """Request the logs of the members, every few seconds."""
+    async def _update_servers(self, api: Api, health: Health) -> None:
+        """Request the members if that is due, and use an answer that came too late for an earlier turn."""
         now = asyncio.get_running_loop().time()
-        if now < self._logs_due:
-            return None
-        self._logs_due = now + _LOGS_INTERVAL
-        found = await self._optional(AUTOPILOT, _ask_autopilot, api.without(NO_FORWARDING))
-        return None if found is None else found.data
+        if self._pace.is_due(CONFIGURATION, _PAUSE if health.standby else _SERVED_PAUSE):
+            servers = await self._optional(CONFIGURATION, self._ask_servers, api)
+            if servers is not None or CONFIGURATION in self._failed:
+                self._servers, self._leader_until, self._late = servers, inf, 0
+                return
+            self._leader_until = min(self._leader_until, now + _LEADER_VALID)
+        for answer, age in filter(None, (self._members.late(now), self._forwarded.late(now))):
+            with suppress(NodeError):
+                if age < _MEMBERS_VALID:
+                    self._servers, self._late = servers_in(answer), self._late + 1
+                    self._leader_until = inf if age < _LEADER_VALID else NEVER
+        if api.throttle is not None:
+            api.throttle.count_late(self._late)
 
-    def _own(self, servers: _Servers, own_id: str | None, own_address: str, api_host: str) -> _Server | None:
+    async def _update_metrics(self, api: Api) -> None:
+        """Request the metrics if that is due. A disabled endpoint stays disabled until a restart."""
+        if self._pace.is_due(METRICS, _PAUSE, hurries=self._failed.get(METRICS) != "disabled"):
+            self._metrics = await self._optional(METRICS, ask_metrics, api)
+
+    async def _ask_logs(self, api: Api, health: Health) -> Autopilot | None:
+        """Request the state of the autopilot. A standby needs it only for logs, and for future voters."""
+        needs_logs = not self.situation.sees_logs and not api.backs_off
+        has_nonvoters = self._servers is not None and not all(each.voter for each in self._servers.servers)
+        if health.standby and not needs_logs and not has_nonvoters:
+            return None
+        is_refused = self._failed.get(AUTOPILOT) == "permission"
+        if not self._pace.is_due(AUTOPILOT, _LOGS_PAUSE if needs_logs and not is_refused else _PAUSE):
+            return None
+        return await self._optional(AUTOPILOT, ask_autopilot, api.without(NO_FORWARDING))
+
+    def _own(
+        self, servers: Servers, own_id: str | None, own_address: str, api_host: str
+    ) -> RaftServer | None:
         """Return the node itself. Without metrics, only the active node reports its address."""
         self.hints.pop("id", None)  # of an earlier request
         own_id = own_id or next((one.node_id for one in servers.servers if one.address == own_address), None)
@@ -449,6 +383,7 @@ class VaultAdapter(Adapter):
 
     async def _optional(self, path: str, ask: Callable[[Api], Awaitable[_T]], api: Api) -> _T | None:
         """Return the response of an endpoint. If it fails, return None, and add a hint if there is one."""
+        self._failed.pop(path, None)
         try:
             # While a node becomes active, sys/leader and the metrics can take more than a second.
             async with asyncio.timeout(OPTIONAL_SHARE * api.timeout):
@@ -463,91 +398,31 @@ class VaultAdapter(Adapter):
         self.hints.pop(path, None)
         return response
 
-    async def _ask_servers(self, api: Api, *, due: bool) -> _Servers:
-        """Request the members. If that is refused, and a check of the token is ``due``, check it."""
+    async def _ask_servers(self, api: Api) -> Servers:
+        """Request the members. If that is refused, check the token."""
         forwarding = api.without(NO_FORWARDING)
         try:
             servers = await self._read_servers(api, forwarding)
         except NodeError as error:
-            if error.reason == "permission" and due:
+            if error.reason == "permission" and self._pace.is_due(self.whoami_path, EVERY, hurries=False):
                 refusal = await self._refusal_of_token(forwarding)
                 self.refused_token = self.refused_token if refusal is None else refusal
             raise
         self.refused_token = ""
         return servers
 
-    async def _read_servers(self, api: Api, forwarding: Api) -> _Servers:
+    async def _read_servers(self, api: Api, forwarding: Api) -> Servers:
         """Request the members. A Vault standby does not know them, and has to ask the active node."""
         try:
-            return _servers(await self._members.get(api, asyncio.get_running_loop().time()))
+            return servers_in(await self._members.get(api, asyncio.get_running_loop().time()))
         except NodeError as error:
             if error.reason != "redirect":
                 raise
-        return _servers(await self._forwarded.get(forwarding, asyncio.get_running_loop().time()))
+        return servers_in(await self._forwarded.get(forwarding, asyncio.get_running_loop().time()))
 
 
-async def _ask_health(api: Api) -> _Health:
-    """Request the health. NodeError if the node is not initialized, removed from the cluster or sealed.
-
-    Only the body shows that. There are many status codes, some of them only in Vault.
-    """
-    answer = await api.get(HEALTH)
-    if answer.content_type != "application/json":
-        reason = "content_type" if answer.status == 200 else "status"
-        raise NodeError(reason, f"{HEALTH}: expected JSON, got another type with status {answer.status}")
-    health = decode(HEALTH, answer, _HEALTH)
-    if not health.initialized:
-        raise NodeError("not_initialized", "the node is not initialized, or has not joined its cluster yet")
-    if health.removed_from_cluster:
-        raise NodeError("sealed", "the node was removed from the cluster: it can't be unsealed")
-    if health.sealed:
-        raise SealedError
-    return health
-
-
-async def _ask_leader(api: Api) -> _Leader:
-    return await read(api, LEADER, _LEADER)
-
-
-async def _ask_autopilot(api: Api) -> _AutopilotData:
-    return await read(api, AUTOPILOT, _AUTOPILOT)
-
-
-def _member_logs(found: _Autopilot, age: float) -> list[MemberLog]:
-    """Return the logs in a response that is ``age`` seconds old.
-
-    After an election, the index of a member is 0 until its first report, which should come in five seconds.
-    """
-    contacts = ((log, duration(log.last_contact) or 0.0) for log in found.servers.values())
-    return [
-        MemberLog(log.id, log.last_index, age + (0.0 if contact >= _MISSING else contact))
-        for log, contact in contacts
-        if log.last_index or contact >= _MISSING
-    ]
-
-
-def _servers(answer: Answer) -> _Servers:
-    """Return the members in a response. NodeError if there are none."""
-    if answer.status == 500 and b"active cluster node not found" in answer.body[:1024]:
-        raise NodeError(_NO_ACTIVE, f"{CONFIGURATION}: the cluster has no active node")
-    if answer.status != 200:
-        reason = {403: "permission", 404: "not_found"}.get(answer.status, "status")
-        raise NodeError(reason, f"{CONFIGURATION}: expected status 200, got {answer.status}")
-    found = decode(CONFIGURATION, answer, _CONFIGURATION).data.config
-    if sum(server.leader for server in found.servers) > 1:
-        raise NodeError("malformed", f"{CONFIGURATION}: expected one leader at most")
-    _ = found.configuration  # raises NodeError if it is not valid
-    return found
-
-
-async def _ask_metrics(api: Api) -> Metrics:
-    answer = await api.get(f"{METRICS}?format=prometheus")
-    reason = refusal(answer.status, answer.body)
-    if reason == "disabled":
-        raise NodeError(reason, "needs a telemetry stanza in the server's configuration (deploy/examples)")
-    if reason is not None:
-        raise NodeError(reason, f"{METRICS}: got status {answer.status}")
-    return read_metrics(answer.body)
+def _claims_active(health: Health, leader: Leader | None) -> bool:
+    return leader is not None and leader.is_self and not health.standby
 
 
 def _hint(path: str, error: NodeError) -> str:
@@ -566,7 +441,7 @@ def _hint(path: str, error: NodeError) -> str:
             return ""
 
 
-def _role(own_id: str | None, named: _Server | None, entered: Role | None, other_active: str) -> Role:
+def _role(own_id: str | None, named: RaftServer | None, entered: Role | None, other_active: str) -> Role:
     """Return the role if it is proven. A standby can be a candidate, and an active node a former leader.
 
     ``named`` is the leader in Raft's configuration: only the leader and its followers know one. ``entered``
@@ -577,69 +452,3 @@ def _role(own_id: str | None, named: _Server | None, entered: Role | None, other
     if own_id is not None:
         return Role.LEADER if named.node_id == own_id else Role.FOLLOWER
     return Role.FOLLOWER if other_active and named.address == other_active else Role.UNKNOWN
-
-
-def read_metrics(body: bytes) -> Metrics:
-    """Parse a scrape. Invalid numbers are ignored, and so are terms if there is more than one node id.
-
-    The label ``cluster`` changes when a node becomes active or standby, so a gauge can occur twice. A term
-    only increases, so the highest is the latest. Of the other gauges, the latest is unknown.
-    """
-    terms: list[int] = []
-    pending: list[int] = []
-    entered: dict[Role, int] = {}
-    ids: set[str] = set()
-    for name, labels, value in samples(body, _METRICS, Counter()):
-        try:
-            number = integer(value)
-            if role := state(name):
-                entered[role] = number
-            elif (gauge := suffix(name, b"raft_storage_stats_")) is not None:
-                (terms if gauge == b"term" else pending).append(number)
-                if found := peer_id(labels):
-                    ids.add(found)
-        except ValueError:
-            continue
-    if len(ids) != 1:
-        return Metrics(entered=entered)
-    return Metrics(
-        node_id=ids.pop(),
-        term=max(terms, default=None),
-        fsm_pending=pending[0] if len(pending) == 1 else None,
-        entered=entered,
-    )
-
-
-class StateEntries:
-    """Finds the latest state of a node from the counters of entered states."""
-
-    def __init__(self) -> None:
-        self._before: Mapping[Role, int] = {}
-        self._last: Role | None = None
-
-    def last(self, entered: Mapping[Role, int]) -> Role | None:
-        """Return the latest state, given the current counters. None if it is unknown.
-
-        It is the state of the only counter, or of the only one that increased. If a counter decreased or is
-        missing, the process restarted, or the oldest metrics expired. If all expired, the state is unchanged.
-        """
-        before, self._before = self._before, entered
-        is_reset = any(entered.get(role, -1) < count for role, count in before.items())
-        changed = [role for role, count in entered.items() if is_reset or count != before.get(role)]
-        if changed and not (
-            self._last is Role.FOLLOWER and not is_reset and _is_again_follower(before, entered)
-        ):
-            self._last = changed[0] if len(changed) == 1 else None
-        return self._last
-
-    def learn(self, role: Role) -> None:
-        """Set the current state from another source, if the counters do not show it."""
-        self._last = self._last or role
-
-
-def _is_again_follower(before: Mapping[Role, int], entered: Mapping[Role, int]) -> bool:
-    """Return whether a follower became candidate, and follower again each time."""
-    candidate, follower = (
-        entered.get(role, 0) - before.get(role, 0) for role in (Role.CANDIDATE, Role.FOLLOWER)
-    )
-    return candidate == follower > 0

@@ -71,6 +71,8 @@ class Prober(ABC, Generic[R]):
         self.peer = peer
         self.address = address
         self.timing = timing
+        self.lacks_tls = False
+        """The port is known to require TLS, and the prober has none. It then sends no request at all."""
         self._take_result = report
         self._connection: Channel[R] | None = None
         self._schedule = Schedule()
@@ -116,7 +118,7 @@ class Prober(ABC, Generic[R]):
             if connection is None:
                 return False
         if is_new and self._is_silent_port():
-            connection.knock()
+            self._knock(connection)
         else:
             self._asked_at = self.clock.now()
             connection.ask()
@@ -137,9 +139,12 @@ class Prober(ABC, Generic[R]):
         await self._evaluate(result)
         return False
 
+    def _knock(self, connection: Channel[R]) -> None:
+        connection.knock()
+
     def _is_silent_port(self) -> bool:
         is_recent = self.clock.now() - self._asked_at < _SILENT_PORT_INTERVAL
-        return is_recent and self._unanswered >= _LOGGED_AFTER and not self._ever_answered
+        return self.lacks_tls or (is_recent and self._unanswered >= _LOGGED_AFTER and not self._ever_answered)
 
     async def _connect(self) -> Channel[R] | None:
         try:

@@ -20,10 +20,10 @@ from raft_exporter.config.types import is_text, parse_address, shown
 from raft_exporter.runtime.errors import ConfigError, TlsError, WireError
 from raft_exporter.runtime.logs import event
 from raft_exporter.sources.probe.connection import Connection, connect
-from raft_exporter.sources.probe.prober import Prober
+from raft_exporter.sources.probe.prober import Channel, Prober
 from raft_exporter.sources.probe.raft_port import PLAIN, PortProtocol
 from raft_exporter.sources.probe.timing import Timing
-from raft_exporter.sources.probe.wire import PROBE, Answer, AnswerReader
+from raft_exporter.sources.probe.wire import PING, PROBE, Answer, AnswerReader
 from raft_exporter.sources.tls import TlsLayer
 
 _log = logging.getLogger(__name__)
@@ -33,6 +33,9 @@ _MAX_ID: Final = 256
 _RENEWED_WITHIN: Final = 3600.0
 """Seconds after which a connection is replaced if the certificate expires soon: there may be a new one."""
 
+_FIRST_PAUSE: Final = 2.0
+_LONGEST_PAUSE: Final = 60.0
+"""Seconds between two probes of a node at term 0, which logs each one. In between, it gets pings."""
 
 _CLOSED_AFTER_HANDSHAKE: Final = WireError(
     "the port closed the connection after the TLS handshake. Consul and Nomad do this unless the certificate "
@@ -63,6 +66,7 @@ class RaftConnection(Connection[Reply]):
         self._before, self._prefix = protocol.before, protocol.prefix
         self._tls = tls
         self._reader = AnswerReader()
+        self._pause = self._probe_due = 0.0
 
     @classmethod
     async def open(cls, host: str, port: int, timing: Timing, protocol: PortProtocol = PLAIN) -> Self:
@@ -90,6 +94,9 @@ class RaftConnection(Connection[Reply]):
         if len(answers) > self.outstanding:
             self._abort(WireError("expected one answer to one request, got more"))
         elif answers:
+            if answers[0].term == 0:
+                self._pause = min(max(2 * self._pause, _FIRST_PAUSE), _LONGEST_PAUSE)
+                self._probe_due = asyncio.get_running_loop().time() + self._pause
             end = None if self._tls is None else self._tls.certificate_end
             self._answer(Reply(answers[0], round_trip, end))
 
@@ -109,8 +116,8 @@ class RaftConnection(Connection[Reply]):
     def _send(self) -> None:
         if self._tls is not None and not self._tls.established:
             return
-        request, self._prefix = self._prefix + PROBE, b""
-        self._asked_at = asyncio.get_running_loop().time()
+        self._asked_at = now = asyncio.get_running_loop().time()
+        request, self._prefix = self._prefix + (PING if now < self._probe_due else PROBE), b""
         if self._tls is not None:
             self._tls.send(request)
             request = self._tls.outgoing()
@@ -144,10 +151,18 @@ class RaftProber(Prober[Reply]):
         self._protocol = protocol
         self._any_id = _is_address(peer, address)
         self._opened_at = 0.0
+        self.only_touches = False
+        """With ``lacks_tls``, it checks only that the port is open, because the process logs each knock."""
 
     async def _open(self) -> RaftConnection:
         self._opened_at = time.monotonic()
         return await RaftConnection.open(*self.address, self.timing, self._protocol)
+
+    def _knock(self, connection: Channel[Reply]) -> None:
+        if self.only_touches and isinstance(connection, Connection):
+            connection.reset()
+        else:
+            connection.knock()
 
     async def _evaluate(self, reply: Reply) -> None:
         answer = reply.answer

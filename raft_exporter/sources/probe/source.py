@@ -6,7 +6,7 @@ import asyncio
 import logging
 from collections.abc import Callable, Mapping
 from functools import partial
-from typing import TypeAlias
+from typing import Final, TypeAlias
 
 from msgspec import Struct
 
@@ -21,12 +21,16 @@ from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.tasks import Tasks
 from raft_exporter.runtime.watched_files import WatchedFiles
 from raft_exporter.sources.member_tasks import PerMember
+from raft_exporter.sources.node_api.registry import class_of
 from raft_exporter.sources.probe.raft_port import RAFT_PORTS, PortProtocol
 from raft_exporter.sources.probe.raft_probe import RaftProber, identify
 from raft_exporter.sources.probe.timing import Timing
 from raft_exporter.sources.probe.tls_probe import TlsProber
 
 _log = logging.getLogger(__name__)
+
+_WITNESSED: Final = 2.5
+"""As a multiple of T. Each sidecar asks its node once per T, and the others fetch its report as often."""
 
 _Protocols: TypeAlias = Mapping[Port, PortProtocol]
 
@@ -40,17 +44,23 @@ class _Target(Struct, frozen=True):
 
 
 class ProbeSource:
-    """Runs one prober for each member. ``kind`` returns the system that the node runs, if it is known."""
+    """Runs one prober for each member.
+
+    ``kind`` returns the system that the node runs, if it is known. ``requires_tls`` returns whether the Raft
+    port of the node is known to require TLS.
+    """
 
     def __init__(
         self,
         state: ClusterState,
         take: Callable[[Evidence], None],
         kind: Callable[[], Kind | None],
+        requires_tls: Callable[[], bool] = bool,
     ) -> None:
         self._state = state
         self._take = take
         self._kind = kind
+        self._requires_tls = requires_tls
         self._config = Config()
         self._static: dict[str, str] = {}
         """The configured address of each static member."""
@@ -87,7 +97,7 @@ class ProbeSource:
         self._config = config
         self._static = {peer.id: peer.address for peer in config.peers}
 
-    def update(self) -> None:
+    def update(self, now: float) -> None:
         """Start and stop probers, so that there is one for each member at its present address."""
         targets: dict[str, _Target] = {}
         if self.enabled:
@@ -99,8 +109,12 @@ class ProbeSource:
                     targets[peer] = _Target(address, port, protocol)
         self._probers.assign(targets)
         timing = self._timing()
+        lacks_tls = self._config.probe.tls is None and self._requires_tls()
+        is_logged = lacks_tls and class_of(self._kind()).logs_empty_connections
         for prober in self._probers.workers():
-            prober.timing = timing
+            prober.timing, prober.lacks_tls = timing, lacks_tls
+            if isinstance(prober, RaftProber):
+                prober.only_touches = is_logged and self._is_witnessed(prober.peer, now)
 
     def stop(self) -> set[asyncio.Task[None]]:
         """Stop all probers. Return their tasks: they end when no answer is left unread at a node."""
@@ -111,6 +125,11 @@ class ProbeSource:
         """Whether members are probed. This needs the node's system, because it determines the protocol."""
         probe, url = self._config.probe, self._config.node.api.url
         return probe.enabled and (url is None or probe.port is not None or self._kind() is not None)
+
+    def _is_witnessed(self, peer: str, now: float) -> bool:
+        """Return whether the API of a member has just answered its own sidecar, so that its process runs."""
+        member = self._state.members.get(peer)
+        return member is not None and now - member.witnessed_log_at < _WITNESSED * self._state.thresholds.unit
 
     def _prober(self, peer: str, target: _Target) -> RaftProber | TlsProber:
         if target.protocol is None:

@@ -12,9 +12,10 @@ from raft_exporter.cluster.evidence import Configuration, NodeIdentity, NodeStat
 from raft_exporter.config.schema import ApiConfig, NodeConfig, TlsConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.node_api.client import REASONS, Answer, Api
+from raft_exporter.sources.http import Answer
+from raft_exporter.sources.node_api.client import REASONS, Api
 from raft_exporter.sources.node_api.json_api import JsonAdapter
-from raft_exporter.sources.node_api.patient_request import PATIENT
+from raft_exporter.sources.node_api.throttle import PATIENT
 
 PATIENCE = 3600.0
 """Seconds: the timeout of a request that gets an answer. It never expires, however busy the machine is."""

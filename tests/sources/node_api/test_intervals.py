@@ -4,7 +4,7 @@ import pytest
 
 from raft_exporter.cluster.evidence import MainLoopWorked, TelemetryHeard
 from raft_exporter.runtime.errors import NodeError
-from raft_exporter.sources.node_api.client import Answer
+from raft_exporter.sources.http import Answer
 from raft_exporter.sources.node_api.intervals import Intervals
 from tests.sources.node_api.fake import Direct
 
@@ -75,3 +75,24 @@ async def test_failed_requests_are_repeated_at_once_for_five_seconds_after_a_nod
     for now in range(1, 60):
         await intervals.ask(api, "/metrics", now)
     assert len(api.requests) == 1 + 6
+
+
+async def test_an_endpoint_that_logs_an_error_each_time_gets_fewer_and_fewer_requests():
+    api, intervals = Direct({"/metrics": Answer(500, "text/plain", b"unsupported value: NaN")}), Intervals()
+    for now in range(0, 3600, 10):
+        await intervals.ask(api, "/metrics", now)
+    assert len(api.requests) == len([0, 60, 180, 420, 900, 1860])
+
+
+async def test_nothing_is_requested_while_the_telemetry_shows_the_main_loop():
+    api = Direct({"/metrics": interval(0, **HEALTHY)})
+    assert (await Intervals().ask(api, "/metrics", 0, is_needed=False), api.requests) == ([], [])
+
+
+async def test_each_interval_is_requested_once_when_its_end_is_known():
+    intervals, requests, found = Intervals(), 0, 0
+    for now in range(305):
+        api = Direct({"/metrics": interval((now + 7) // 10, **HEALTHY)})
+        found += bool(await intervals.ask(api, "/metrics", now))
+        requests += len(api.requests)
+    assert (found, requests) == (31, 3 + 31)

@@ -1,5 +1,6 @@
 """The loop that asks the node, and the detection of its system."""
 
+import asyncio
 import logging
 import ssl
 from contextlib import asynccontextmanager
@@ -56,6 +57,7 @@ class Source(NodeSource):
 async def beside(node, **config):
     async with served(node) as url, open_session() as session:
         yield Source(url, session, **config)
+        await stop_patient_requests()
 
 
 async def test_the_kind_is_detected_once():
@@ -122,7 +124,13 @@ async def test_a_leader_whose_api_hangs_serves_no_requests():
     node = Node({"/status": returns(body)})
     async with beside(node, kind="rqlite") as source:
         assert RequestServed(served=True) in await source.update()
-        node.answers["/status"] = hangs
+        recovered = asyncio.Event()
+
+        async def waits(request):
+            await recovered.wait()
+            return await returns(body)(request)
+
+        node.answers["/status"] = waits
         source.timing = ApiTiming(1.0, HASTE)
         assert await source.update() == []
         [first] = await source.update()
@@ -130,10 +138,10 @@ async def test_a_leader_whose_api_hangs_serves_no_requests():
         assert (first.served, second.served) == (False, False)
         assert 0 < first.waiting < second.waiting
         assert lost == StatusLost()
-        node.answers["/status"] = returns(body)
+        assert source.inputs.requests == 2, "one open request"
+        recovered.set()
         source.timing = ApiTiming(1.0, PATIENCE)
         assert RequestServed(served=True) in await source.update()
-        await stop_patient_requests()
 
 
 async def test_the_token_is_read_again_when_its_file_changes_and_never_logged(tmp_path, caplog):

@@ -7,7 +7,7 @@ import pytest
 
 from raft_exporter.cluster.evidence import RequestServed
 from raft_exporter.runtime.errors import NodeError
-from raft_exporter.sources.node_api.client import Answer
+from raft_exporter.sources.http import Answer
 from raft_exporter.sources.node_api.patient_request import PatientRequest
 from tests.sources.node_api.fake import Direct
 

@@ -20,7 +20,8 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.node_api.adapter import EVERY
-from raft_exporter.sources.node_api.vault import Metrics, StateEntries, VaultAdapter, read_metrics
+from raft_exporter.sources.node_api.vault import VaultAdapter
+from raft_exporter.sources.node_api.vault_answers import Metrics, StateEntries, read_metrics
 from tests.sources.any_json import spoiled
 from tests.sources.node_api.fake import (
     HASTE,
@@ -374,7 +375,7 @@ async def test_without_permission_the_active_node_has_no_role():
     assert (await turn(active(), adapter)).hints == {}
 
 
-async def test_a_disabled_endpoint_gets_one_request_in_ten_turns():
+async def test_a_disabled_endpoint_gets_one_request_in_thirty_turns_also_after_a_change():
     scrapes = []
 
     def refuse(request):
@@ -382,7 +383,7 @@ async def test_a_disabled_endpoint_gets_one_request_in_ten_turns():
         return NO_PROMETHEUS(request)
 
     async with asking(active(metrics=refuse), VaultAdapter(), token="root") as turns:
-        await turns(2 * EVERY)
+        await turns(60)
     assert sum(scrapes) == 2
 
 
@@ -679,8 +680,7 @@ async def test_an_active_node_that_has_lost_its_leadership_is_noticed(node, stil
         assert (found.of(MemberLog), found.of(RequestServed)) == ([], [])
 
 
-async def test_a_leader_can_be_deposed_before_any_member_has_reported_to_it(monkeypatch):
-    monkeypatch.setattr("raft_exporter.sources.node_api.vault._LOGS_INTERVAL", 0.0)
+async def test_a_leader_can_be_deposed_before_any_member_has_reported_to_it():
     adapter = VaultAdapter()
     nodes = [active(autopilot=terms(n1=term, n2=0, n3=0)) for term in (4, 5)]
     found = [(await turn(node, adapter)).status.still_active for node in (*nodes, standby(), nodes[1])]

@@ -7,7 +7,7 @@ import pytest
 from raft_exporter.config.schema import LoginConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.node_api.client import Answer
+from raft_exporter.sources.http import Answer
 from raft_exporter.sources.node_api.vault_token import TokenKeeper
 
 GRANTED = Answer(200, "application/json", b'{"auth": {"client_token": "t", "lease_duration": 172800}}')

@@ -19,9 +19,9 @@ UNRECOGNIZED_NAME = b"\x15\x03\x01\x00\x02\x02\x70"
 """The answer of Vault or OpenBao to a ClientHello."""
 
 
-def answer(node_id="n2"):
+def answer(node_id="n2", term=3):
     """Return the answer of a Raft node to a probe."""
-    body = {"ID": node_id.encode(), "Addr": b"a:1", "Term": 3, "LastLog": 7, "Success": False}
+    body = {"ID": node_id.encode(), "Addr": b"a:1", "Term": term, "LastLog": 7, "Success": False}
     return b"\xa0" + msgpack.packb(body, use_bin_type=False)
 
 

@@ -20,7 +20,7 @@ from raft_exporter.sources.probe.raft_port import PortProtocol
 from raft_exporter.sources.probe.raft_probe import RaftConnection, RaftProber, identify
 from raft_exporter.sources.probe.timing import Timing
 from raft_exporter.sources.probe.tls_probe import HelloConnection, TlsProber
-from raft_exporter.sources.probe.wire import PROBE
+from raft_exporter.sources.probe.wire import PING, PROBE
 from tests.serving import serving
 from tests.sources.fakes import Script, advance, always, in_background, once
 from tests.sources.probe.probing import (
@@ -284,6 +284,46 @@ async def test_a_port_that_never_answers_gets_few_requests():
     node = once(b"")
     assert outcomes(await probe(node, 20)) == {Outcome.BAD_ANSWER}
     assert node.requests == [PROBE] * 3
+
+
+async def test_a_port_that_is_known_to_require_tls_gets_no_request():
+    node, results = once(b""), []
+    async with serving(node) as port:
+        prober = RaftProber("n2", ("127.0.0.1", port), FAST, results.append)
+        prober.lacks_tls = True
+        async with in_background(prober.run()):
+            await until(lambda: len(results) >= 5)
+    assert (outcomes(results), node.requests) == ({Outcome.BAD_ANSWER}, [])
+
+
+async def test_a_port_that_is_only_touched_needs_no_process_but_must_be_open():
+    results = []
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        prober = RaftProber("n2", listener.getsockname(), FAST, results.append)
+        prober.lacks_tls = prober.only_touches = True
+        async with in_background(prober.run()):
+            await until(lambda: len(results) >= 5)
+            assert outcomes(results) == {Outcome.BAD_ANSWER}
+            listener.close()
+            await until(lambda: results[-1].outcome is Outcome.REFUSED)
+
+
+async def test_a_node_at_term_0_gets_a_probe_after_growing_pauses_and_pings_in_between():
+    term = 0
+    node = always(lambda request: answer(term=term) if request == PROBE else b"\xa1!\xc0")
+    async with serving(node) as port:
+        connection = await RaftConnection.open("127.0.0.1", port, FAST)
+        for _ in range(180):
+            await connection.ask()
+            advance(1.0)
+        term = 2
+        for _ in range(5):
+            await connection.ask()
+            advance(1.0)
+        await connection.close()
+    probes = [second for second, request in enumerate(node.requests) if request == PROBE]
+    assert probes == [0, 2, 6, 14, 30, 62, 122, 182, 183, 184]
+    assert set(node.requests) == {PROBE, PING}
 
 
 async def test_a_port_that_never_answers_still_shows_whether_its_process_runs():

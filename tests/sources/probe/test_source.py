@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Outcome, Server
+from raft_exporter.cluster.evidence import Configuration, NodeIdentity, NodeStatus, Outcome, Role, Server
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config import Config
@@ -52,15 +52,37 @@ async def test_a_running_prober_follows_the_interval(change, interval, monkeypat
     state.take(members(1), 0.0)
     source = ProbeSource(state, lambda _: None, lambda: None)
     await source.start(Config())
-    source.update()
+    source.update(0.0)
     (prober,) = source._probers.workers()
     prober.clock = StoppedClock()
     due, resume = await prober.clock.rests.get()
     assert due == 0.5
     change(state)
-    source.update()
+    source.update(0.0)
     resume.set()
     due, _ = await prober.clock.rests.get()
     await asyncio.wait(source.stop())
     assert due == pytest.approx(interval)
     assert prober.timing.timeout == pytest.approx(min(interval, 0.5))
+
+
+@pytest.mark.parametrize(
+    ("kind", "requires_tls", "now", "expected"),
+    [
+        ("consul", False, 1.0, (False, False)),
+        ("consul", True, 1.0, (True, False)),
+        ("rqlite", False, 1.0, (False, False)),
+        ("rqlite", True, 1.0, (True, True)),
+        ("rqlite", True, 3.0, (True, False)),
+    ],
+)
+async def test_a_port_with_tls_gets_only_what_its_server_does_not_log(kind, requires_tls, now, expected):
+    state = ClusterState(Thresholds.of(1.0), (), 0.0)
+    for each in (NodeIdentity("n1", "127.0.0.1:1"), members(1), NodeStatus(Role.LEADER, last_log_index=7)):
+        state.take(each, 0.0)
+    source = ProbeSource(state, lambda _: None, lambda: kind, lambda: requires_tls)
+    await source.start(Config())
+    source.update(now)
+    (prober,) = source._probers.workers()
+    await asyncio.wait(source.stop())
+    assert (prober.lacks_tls, prober.only_touches) == expected

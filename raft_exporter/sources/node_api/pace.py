@@ -1,0 +1,80 @@
+"""How often an adapter sends costly requests: rarely while all is well, and at once after a change."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec import Struct
+
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.sources.telemetry.heartbeats import SOURCE as TELEMETRY
+
+_AFTER_CHANGE: Final = 5
+"""Turns after each change in which all is requested. Some answers follow a change by a second or two."""
+_TROUBLE: Final = 30
+"""The same while something is wrong. An election takes less."""
+_WATCHFUL: Final = 120
+_WATCHFUL_PAUSE: Final = 5
+"""Until so many turns after a change, a problem shortens each pause to this."""
+_RECENT: Final = 15.0
+"""Seconds within which the telemetry of a healthy node has a sign of its main loop."""
+
+
+class Situation(Struct, frozen=True):
+    """What the sidecar knows from its other sources. By default, it knows nothing."""
+
+    summary: object = None
+    """It changes with the state of a member, and with the leader or the members of another sidecar."""
+    is_well: bool = False
+    sees_logs: bool = False
+    """The sidecar of each member that is online reports its log."""
+    sees_main_loop: bool = False
+    """The telemetry of the node shows its main loop, or the sidecar has just begun to listen for it."""
+
+    @classmethod
+    def of(cls, state: ClusterState, now: float) -> Situation:
+        """Return the situation at the observed time ``now``."""
+        states = {peer: member.detected.state for peer, member in state.members.items()}
+        online = [state.members[peer] for peer, each in states.items() if each is State.ONLINE]
+        reports = {
+            peer: (each.report.leader, each.report.configuration and each.report.configuration.servers)
+            for peer, each in state.reports.credible(state.thresholds, now).items()
+        }
+        leaders = {state.node.leader_id, *(leader for leader, _ in reports.values())}
+        awaited_since = state.started_at if TELEMETRY in state.inputs.up else NEVER
+        return cls(
+            summary=(states, reports),
+            is_well=len(online) == len(states) and len(leaders) == 1,
+            sees_logs=all(now - each.witnessed_log_at < state.thresholds.gone_after for each in online),
+            sees_main_loop=now - max(state.node.main_loop_seen_at, awaited_since) < _RECENT,
+        )
+
+
+class Pace:
+    """Decides in each turn which requests are due."""
+
+    def __init__(self) -> None:
+        self._turn = self._changed_at = 0
+        self._summary: object = None
+        self._longest = 1.0
+        """The longest pause in this turn."""
+        self._asked_at: dict[str, float] = {}
+
+    def begin(self, summary: object, *, is_well: bool, backs_off: bool) -> None:
+        """Begin a turn. Another ``summary`` is a change. ``backs_off``: the server struggles."""
+        self._turn += 1
+        if summary != self._summary:
+            self._summary, self._changed_at = summary, self._turn
+        age = self._turn - self._changed_at
+        if age < (_AFTER_CHANGE if is_well else _TROUBLE):
+            self._longest = _WATCHFUL_PAUSE if backs_off else 1
+        else:
+            self._longest = float("inf") if is_well or backs_off or age >= _WATCHFUL else _WATCHFUL_PAUSE
+
+    def is_due(self, request: str, pause: int, *, hurries: bool = True) -> bool:
+        """Return whether to send a request now. While all is well, it is due after ``pause`` turns."""
+        if self._turn - self._asked_at.get(request, NEVER) < min(pause, self._longest if hurries else pause):
+            return False
+        self._asked_at[request] = self._turn
+        return True

@@ -1,0 +1,118 @@
+"""Keeps the requests of the sidecar from adding to the load of a server that struggles."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Coroutine, Hashable
+from dataclasses import dataclass
+from typing import Any, Final
+
+from raft_exporter.cluster.input_counters import InputCounters
+from raft_exporter.cluster.states import NEVER
+from raft_exporter.runtime.tasks import start_once
+from raft_exporter.sources.http import Answer
+
+PATIENT: Final = "patient request"
+"""The name of the tasks that wait for an answer. They end with the event loop."""
+PATIENCE: Final = 10.0
+"""Seconds for which a request continues without an answer. A server can log one that its client ends."""
+
+_SLOW: Final = 3
+"""The number of successive late answers after which an endpoint gets a pause."""
+_SLOW_PAUSE: Final = 3.0
+_LIMITED_PAUSE: Final = 16.0
+"""The longest pauses in seconds: after a late answer, and after the status 429."""
+_REMEMBERED: Final = 60.0
+"""Seconds after the last pause for which the server counts as overloaded."""
+
+_IS_SLOW: Final = "the server answers slowly"
+_IS_LIMITED: Final = "the server limits the rate of requests (status 429)"
+
+_Request = Callable[[], Coroutine[Any, Any, Answer]]
+
+
+@dataclass
+class _Endpoint:
+    open: asyncio.Task[Answer] | None = None
+    late: int = 0
+    """The number of successive answers that came after their caller had given up."""
+    refusal: Answer | None = None
+    """The last answer, if it had the status 429."""
+    refused_at: float = NEVER
+    pause: float = 0.0
+    """The seconds of the last pause after a refusal."""
+    due: float = NEVER
+
+
+class Throttle:
+    """Allows one open request for each endpoint, lets it finish, and pauses after late or refused ones.
+
+    ``is_limited`` returns whether an answer is the refusal of a rate limit. ``inputs`` counts the requests.
+    """
+
+    def __init__(self, is_limited: Callable[[Answer], bool], inputs: InputCounters) -> None:
+        self._inputs = inputs
+        self._is_limited = is_limited
+        self._endpoints: dict[Hashable, _Endpoint] = {}
+        self._reason, self._paused_at = "", NEVER
+
+    @property
+    def reason(self) -> str:
+        """Why the sidecar asks less than usual, or an empty text."""
+        return self._reason if self._reason and _now() - self._paused_at < _REMEMBERED else ""
+
+    async def send(self, key: Hashable, request: _Request, *, joins: bool = False) -> Answer:
+        """Return the answer to a new request. In the pause after a refusal, return that refusal again.
+
+        The caller limits the time. The request continues after that. A caller that ``joins`` also accepts
+        the answer to a request that is open already.
+        """
+        endpoint = self._endpoints.setdefault(key, _Endpoint())
+        if joins and endpoint.open is not None:
+            return await asyncio.shield(endpoint.open)
+        while endpoint.open is not None or _now() < endpoint.due:
+            if endpoint.open is not None:
+                await asyncio.wait({endpoint.open})
+            elif endpoint.refusal is not None:
+                return endpoint.refusal
+            else:
+                await asyncio.sleep(endpoint.due - _now())
+        self._inputs.requests += 1
+        began, gave_up = _now(), False
+        sent = endpoint.open = start_once(PATIENT, request())
+        sent.add_done_callback(lambda _: self._done(endpoint, sent, _now() - began if gave_up else None))
+        try:
+            return await asyncio.shield(sent)
+        finally:
+            gave_up = not sent.done()
+
+    def count_late(self, successive: int) -> None:
+        """Add how many successive answers were late for a caller that waits beyond its turn."""
+        if successive >= _SLOW:
+            self._reason, self._paused_at = _IS_SLOW, _now()
+
+    def close(self) -> None:
+        """End the open requests."""
+        for endpoint in self._endpoints.values():
+            if endpoint.open is not None:
+                endpoint.open.cancel()
+
+    def _done(self, endpoint: _Endpoint, sent: asyncio.Task[Answer], late_after: float | None) -> None:
+        now, endpoint.open = _now(), None
+        answer = None if sent.cancelled() or sent.exception() else sent.result()
+        endpoint.late = 0 if answer is None or late_after is None else endpoint.late + 1
+        endpoint.refusal = answer if answer is not None and self._is_limited(answer) else None
+        if endpoint.refusal is not None:
+            again = now - endpoint.refused_at < _REMEMBERED
+            endpoint.refused_at, endpoint.pause = now, min(2 * endpoint.pause if again else 2, _LIMITED_PAUSE)
+            self._pause(endpoint, endpoint.pause, _IS_LIMITED)
+        elif late_after is not None and endpoint.late >= _SLOW:
+            self._pause(endpoint, min(2 * late_after, _SLOW_PAUSE), _IS_SLOW)
+
+    def _pause(self, endpoint: _Endpoint, seconds: float, reason: str) -> None:
+        endpoint.due = _now() + seconds
+        self._reason, self._paused_at = reason, _now()
+
+
+def _now() -> float:
+    return asyncio.get_running_loop().time()

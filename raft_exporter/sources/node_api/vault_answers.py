@@ -1,0 +1,301 @@
+"""The answers of Vault and OpenBao, and the requests for them."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Mapping
+from typing import Annotated, Final
+
+from msgspec import Meta, Struct
+from msgspec.json import Decoder
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import Configuration, MemberLog, Role, Server, Suffrage
+from raft_exporter.runtime.errors import NodeError, SealedError
+from raft_exporter.sources.http import Answer
+from raft_exporter.sources.node_api.adapter import configuration, decode, read
+from raft_exporter.sources.node_api.client import Api
+from raft_exporter.sources.raft_stats import Address, GoDuration, Id, duration
+from raft_exporter.sources.telemetry.prometheus_parser import (
+    integer,
+    peer_id,
+    refusal,
+    samples,
+    state,
+    suffix,
+)
+
+HEALTH: Final = "/v1/sys/health"
+LEADER: Final = "/v1/sys/leader"
+SEAL_STATUS: Final = "/v1/sys/seal-status"
+CONFIGURATION: Final = "/v1/sys/storage/raft/configuration"
+AUTOPILOT: Final = "/v1/sys/storage/raft/autopilot/state"
+METRICS: Final = "/v1/sys/metrics"
+
+_METRICS: Final = re.compile(rb"raft_(?:storage_stats_(?:term|fsm_pending)|state_)")
+"""The metrics also have the indices, but only as 32-bit floats. ``sys/leader`` has the exact numbers."""
+
+_REPORT_INTERVAL: Final = 5.0
+"""Seconds between two reports of a follower to the leader about its log."""
+_MISSING: Final = 2 * _REPORT_INTERVAL
+"""Seconds without a report after which the log of a follower stands still, as the leader sees it.
+
+A former leader whose disk is full answers heartbeats, but sends no reports.
+"""
+
+NO_ACTIVE: Final = "no_active_node"
+
+_Index = Annotated[int, Meta(ge=0, le=2**63 - 1)]
+
+
+class Health(Struct, frozen=True):
+    """``sys/health``."""
+
+    initialized: bool
+    sealed: bool
+    standby: bool
+    performance_standby: bool = False
+    """Whether this is a standby of Vault Enterprise that answers requests by itself."""
+    replication_dr_mode: str = ""
+    removed_from_cluster: bool = False
+    cluster_id: Annotated[str, Meta(pattern=r"\A[ -~]{0,256}\Z")] = ""
+    ha_connection_healthy: bool | None = None
+    """Whether the active node answered in the last ten seconds. Only a Vault standby reports it."""
+
+
+class Leader(Struct, frozen=True):
+    """``sys/leader``: the active node, and the indices of the requested node."""
+
+    is_self: bool
+    leader_cluster_address: Annotated[str, Meta(max_length=512)] = ""
+    raft_committed_index: _Index = 0
+    raft_applied_index: _Index = 0
+
+    @property
+    def address(self) -> str:
+        """The Raft address of the active node. Empty if there is none."""
+        return self.leader_cluster_address.removeprefix("https://")
+
+
+class _SealStatus(Struct, frozen=True):
+    storage_type: str
+
+
+class RaftServer(Struct, frozen=True):
+    """A member in the Raft configuration."""
+
+    node_id: Id
+    address: Address
+    leader: bool
+    voter: bool
+    protocol_version: Annotated[str, Meta(pattern=r"\A[0-9]{0,3}\Z")] = ""
+
+
+class Servers(Struct, frozen=True):
+    """The Raft configuration."""
+
+    servers: tuple[RaftServer, ...]
+
+    @property
+    def leader(self) -> RaftServer | None:
+        """The member that is marked as the leader."""
+        return next((server for server in self.servers if server.leader), None)
+
+    @property
+    def configuration(self) -> Configuration:
+        """The members as evidence. NodeError if they are not valid."""
+        servers = (
+            Server(each.node_id, each.address, Suffrage.VOTER if each.voter else Suffrage.NONVOTER)
+            for each in self.servers
+        )
+        return replace(configuration(CONFIGURATION, servers), needs_leader=True)
+
+
+class _Config(Struct, frozen=True):
+    config: Servers
+
+
+class _Data(Struct, frozen=True):
+    data: _Config
+
+
+class _Log(Struct, frozen=True):
+    """What the leader knows about a member. ``last_contact`` is when the member reported its index."""
+
+    id: Id
+    last_index: _Index
+    last_contact: GoDuration
+    last_term: _Index = 0
+    node_type: str = ""
+
+
+class Autopilot(Struct, frozen=True):
+    """What the active node knows about the members."""
+
+    leader: Id
+    servers: dict[str, _Log]
+
+    @property
+    def terms(self) -> tuple[int, int]:
+        """The term of the active node, and the latest one in which another member reported to it, or 0."""
+        own = max((log.last_term for log in self.servers.values() if log.id == self.leader), default=0)
+        return own, max((log.last_term for log in self.servers.values() if log.id != self.leader), default=0)
+
+
+class _AutopilotData(Struct, frozen=True):
+    data: Autopilot | None
+
+
+_HEALTH: Final = Decoder(Health)
+_LEADER: Final = Decoder(Leader)
+_SEAL_STATUS: Final = Decoder(_SealStatus)
+_CONFIGURATION: Final = Decoder(_Data)
+_AUTOPILOT: Final = Decoder(_AutopilotData)
+
+
+class Metrics(Struct, frozen=True):
+    """The values of one scrape. ``entered``: how often the node entered each state."""
+
+    node_id: str | None = None
+    term: int | None = None
+    fsm_pending: int | None = None
+    entered: Mapping[Role, int] = {}
+
+
+async def ask_health(api: Api) -> Health:
+    """Request the health. NodeError if the node is not initialized, removed from the cluster or sealed.
+
+    Only the body shows that. There are many status codes, some of them only in Vault.
+    """
+    answer = await api.get(HEALTH)
+    if answer.content_type != "application/json":
+        reason = "content_type" if answer.status == 200 else "status"
+        raise NodeError(reason, f"{HEALTH}: expected JSON, got another type with status {answer.status}")
+    health = decode(HEALTH, answer, _HEALTH)
+    if not health.initialized:
+        raise NodeError("not_initialized", "the node is not initialized, or has not joined its cluster yet")
+    if health.removed_from_cluster:
+        raise NodeError("sealed", "the node was removed from the cluster: it can't be unsealed")
+    if health.sealed:
+        raise SealedError
+    return health
+
+
+async def ask_leader(api: Api) -> Leader:
+    """Request the active node, and the indices of this one."""
+    return await read(api, LEADER, _LEADER)
+
+
+async def ask_autopilot(api: Api) -> Autopilot | None:
+    """Request the state of the autopilot."""
+    return (await read(api, AUTOPILOT, _AUTOPILOT)).data
+
+
+def member_logs(found: Autopilot, age: float) -> list[MemberLog]:
+    """Return the logs in a response that is ``age`` seconds old.
+
+    After an election, the index of a member is 0 until its first report, which should come in five seconds.
+    """
+    contacts = ((log, duration(log.last_contact) or 0.0) for log in found.servers.values())
+    return [
+        MemberLog(log.id, log.last_index, age + (0.0 if contact >= _MISSING else contact))
+        for log, contact in contacts
+        if log.last_index or contact >= _MISSING
+    ]
+
+
+def servers_in(answer: Answer) -> Servers:
+    """Return the members in a response. NodeError if there are none."""
+    if answer.status == 500 and b"active cluster node not found" in answer.body[:1024]:
+        raise NodeError(NO_ACTIVE, f"{CONFIGURATION}: the cluster has no active node")
+    if answer.status != 200:
+        reason = {403: "permission", 404: "not_found"}.get(answer.status, "status")
+        raise NodeError(reason, f"{CONFIGURATION}: expected status 200, got {answer.status}")
+    found = decode(CONFIGURATION, answer, _CONFIGURATION).data.config
+    if sum(server.leader for server in found.servers) > 1:
+        raise NodeError("malformed", f"{CONFIGURATION}: expected one leader at most")
+    _ = found.configuration  # raises NodeError if it is not valid
+    return found
+
+
+async def ask_metrics(api: Api) -> Metrics:
+    """Request the metrics in the format of Prometheus."""
+    answer = await api.get(f"{METRICS}?format=prometheus")
+    reason = refusal(answer.status, answer.body)
+    if reason == "disabled":
+        raise NodeError(reason, "needs a telemetry stanza in the server's configuration (deploy/examples)")
+    if reason is not None:
+        raise NodeError(reason, f"{METRICS}: got status {answer.status}")
+    return read_metrics(answer.body)
+
+
+async def ask_storage(api: Api) -> str:
+    """Request the type of the storage."""
+    return (await read(api, SEAL_STATUS, _SEAL_STATUS)).storage_type
+
+
+def read_metrics(body: bytes) -> Metrics:
+    """Parse a scrape. Invalid numbers are ignored, and so are terms if there is more than one node id.
+
+    The label ``cluster`` changes when a node becomes active or standby, so a gauge can occur twice. A term
+    only increases, so the highest is the latest. Of the other gauges, the latest is unknown.
+    """
+    terms: list[int] = []
+    pending: list[int] = []
+    entered: dict[Role, int] = {}
+    ids: set[str] = set()
+    for name, labels, value in samples(body, _METRICS, Counter()):
+        try:
+            number = integer(value)
+            if role := state(name):
+                entered[role] = number
+            elif (gauge := suffix(name, b"raft_storage_stats_")) is not None:
+                (terms if gauge == b"term" else pending).append(number)
+                if found := peer_id(labels):
+                    ids.add(found)
+        except ValueError:
+            continue
+    if len(ids) != 1:
+        return Metrics(entered=entered)
+    return Metrics(
+        node_id=ids.pop(),
+        term=max(terms, default=None),
+        fsm_pending=pending[0] if len(pending) == 1 else None,
+        entered=entered,
+    )
+
+
+class StateEntries:
+    """Finds the latest state of a node from the counters of entered states."""
+
+    def __init__(self) -> None:
+        self._before: Mapping[Role, int] = {}
+        self._last: Role | None = None
+
+    def last(self, entered: Mapping[Role, int]) -> Role | None:
+        """Return the latest state, given the current counters. None if it is unknown.
+
+        It is the state of the only counter, or of the only one that increased. If a counter decreased or is
+        missing, the process restarted, or the oldest metrics expired. If all expired, the state is unchanged.
+        """
+        before, self._before = self._before, entered
+        is_reset = any(entered.get(role, -1) < count for role, count in before.items())
+        changed = [role for role, count in entered.items() if is_reset or count != before.get(role)]
+        if changed and not (
+            self._last is Role.FOLLOWER and not is_reset and _is_again_follower(before, entered)
+        ):
+            self._last = changed[0] if len(changed) == 1 else None
+        return self._last
+
+    def learn(self, role: Role) -> None:
+        """Set the current state from another source, if the counters do not show it."""
+        self._last = self._last or role
+
+
+def _is_again_follower(before: Mapping[Role, int], entered: Mapping[Role, int]) -> bool:
+    """Return whether a follower became candidate, and follower again each time."""
+    candidate, follower = (
+        entered.get(role, 0) - before.get(role, 0) for role in (Role.CANDIDATE, Role.FOLLOWER)
+    )
+    return candidate == follower > 0

@@ -1,0 +1,263 @@
+"""The load on the server: few audited requests while all is well, and fewer when it struggles."""
+
+import asyncio
+from collections import Counter
+
+import pytest
+from msgspec.structs import replace
+
+from bench._fleet_cluster import SyntheticCluster
+from raft_exporter.cluster.evidence import Role
+from raft_exporter.cluster.input_counters import InputCounters
+from raft_exporter.sources.http import Answer
+from raft_exporter.sources.node_api.adapter import Adapter
+from raft_exporter.sources.node_api.hashicorp_agent import SELF
+from raft_exporter.sources.node_api.pace import Situation
+from raft_exporter.sources.node_api.registry import class_of
+from raft_exporter.sources.node_api.throttle import Throttle
+from raft_exporter.sources.node_api.vault import VaultAdapter
+from tests.sources.fakes import advance
+from tests.sources.node_api.bodies import consul_self, nomad_self, rqlite_status
+from tests.sources.node_api.fake import Node, ask_once, asking, returns
+from tests.sources.node_api.test_node_source import beside
+from tests.sources.node_api.test_vault import (
+    AUTOPILOT,
+    CONFIGURATION,
+    DENIED,
+    HEALTH,
+    LEADER,
+    METRICS,
+    N2_LEADS,
+    active,
+    configuration,
+    health,
+    leader,
+    standby,
+)
+
+WELL = Situation("all online", is_well=True, sees_logs=True, sees_main_loop=True)
+OK, LIMITED = Answer(200, "", b""), Answer(429, "", b"")
+
+
+def adapter_in(situation):
+    adapter = VaultAdapter()
+    adapter.situation = situation
+    return adapter
+
+
+async def audited(node, turns, count):
+    """Return the requests of so many turns that the server writes to its audit log."""
+    node.paths()
+    await turns(count)
+    found = Counter(node.paths())
+    assert (found.pop(HEALTH), found.pop(LEADER)) == (count, count)
+    return found
+
+
+@pytest.mark.parametrize(
+    ("node", "situation", "expected"),
+    [
+        (active(), WELL, {CONFIGURATION: 12, METRICS: 2, AUTOPILOT: 2}),
+        (standby(), WELL, {CONFIGURATION: 2, METRICS: 2}),
+        (standby(), replace(WELL, sees_logs=False), {CONFIGURATION: 2, METRICS: 2, AUTOPILOT: 12}),
+        (
+            standby(configuration=returns(configuration(nonvoter="n3"))),
+            WELL,
+            {CONFIGURATION: 2, METRICS: 2, AUTOPILOT: 2},
+        ),
+        (standby(), replace(WELL, is_well=False), {CONFIGURATION: 2, METRICS: 2}),
+        (
+            standby(configuration=DENIED, metrics=DENIED, autopilot=DENIED),
+            replace(WELL, sees_logs=False),
+            {CONFIGURATION: 2, METRICS: 2, AUTOPILOT: 2, VaultAdapter.whoami_path: 2},
+        ),
+    ],
+    ids=[
+        "active",
+        "standby",
+        "a member without sidecar",
+        "a non-voter",
+        "a lasting problem",
+        "a refused token",
+    ],
+)
+async def test_a_minute_without_a_change_has_few_audited_requests(node, situation, expected):
+    async with asking(node, adapter_in(situation), token="root") as turns:
+        await turns(130)
+        assert await audited(node, turns, 60) == expected
+
+
+async def test_the_last_answers_apply_between_two_requests():
+    node = standby()
+    async with asking(node, adapter_in(WELL), token="root") as turns:
+        await turns(10)
+        node.answers[LEADER] = leader(index=40)
+        assert await audited(node, turns, 5) == {}
+        status = (await turns()).status
+    assert (status.role, status.leader_id, status.term, status.commit_index) == (Role.FOLLOWER, "n1", 3, 40)
+
+
+@pytest.mark.parametrize("change", ["another source", "health", "active node"])
+async def test_a_change_is_followed_at_once(change):
+    node, adapter = standby(), adapter_in(WELL)
+    async with asking(node, adapter, token="root") as turns:
+        await turns(10)
+        node.answers[CONFIGURATION] = N2_LEADS
+        assert (await turns()).status.leader_id == "n1"
+        if change == "another source":
+            adapter.situation = replace(WELL, summary="n1 is suspect")
+        elif change == "health":
+            node.answers[HEALTH] = health(200)
+        else:
+            node.answers[LEADER] = leader(is_self=True)
+            await turns()
+        assert (await turns()).status.leader_id == "n2"
+
+
+async def test_a_new_problem_is_watched_in_each_turn_and_then_less():
+    node, adapter = standby(), adapter_in(WELL)
+    async with asking(node, adapter, token="root") as turns:
+        await turns(10)
+        adapter.situation = replace(WELL, summary="n3 is offline", is_well=False)
+        assert [(await audited(node, turns, 30))[CONFIGURATION] for _ in range(5)] == [30, 6, 6, 6, 1]
+
+
+async def test_after_a_refusal_of_a_rate_limit_a_problem_causes_no_burst_of_requests():
+    node = standby(leader=returns({"errors": ["rate limit quota exceeded"]}, 429))
+    async with beside(node, kind="vault") as source:
+        for _ in range(20):
+            await source.update()
+        assert "status 429" in source.throttle.reason
+    found = Counter(node.paths())
+    assert (found[HEALTH], found[CONFIGURATION]) == (20, 4)
+    assert found[LEADER] < 5, "a busy machine can end a pause"
+    assert source.inputs.requests == found.total()
+
+
+async def test_the_health_of_a_standby_is_no_rate_limit():
+    async with beside(standby(), kind="vault") as source:
+        await source.update()
+        assert source.throttle.reason == ""
+
+
+@pytest.mark.parametrize(
+    ("kind", "path", "body", "added", "expected"),
+    [
+        ("consul", SELF, consul_self, {}, False),
+        (
+            "consul",
+            SELF,
+            consul_self,
+            {"DebugConfig": {"TLS": {"InternalRPC": {"VerifyIncoming": True}}}},
+            True,
+        ),
+        ("nomad", SELF, nomad_self, {"config": {"TLSConfig": None}}, False),
+        ("nomad", SELF, nomad_self, {"config": {"TLSConfig": {"EnableRPC": True}}}, True),
+        (
+            "nomad",
+            SELF,
+            nomad_self,
+            {"config": {"TLSConfig": {"EnableRPC": True, "RPCUpgradeMode": True}}},
+            False,
+        ),
+        ("rqlite", "/status", rqlite_status, {"mux": {"tls": "disabled"}}, False),
+        ("rqlite", "/status", rqlite_status, {"mux": {"tls": "enabled"}}, True),
+    ],
+)
+async def test_a_server_reports_whether_its_raft_port_requires_tls(kind, path, body, added, expected):
+    adapter = class_of(kind)()
+    await ask_once(Node({path: returns(body() | added)}), adapter)
+    assert adapter.raft_requires_tls is expected
+
+
+def test_the_situation_changes_with_the_state_of_a_member():
+    cluster = SyntheticCluster(faulty=False)
+    state = cluster._tables["n2"]
+    before = Situation.of(state, cluster._turns)
+    assert (before.is_well, before.sees_logs, before.sees_main_loop) == (True, True, False)
+    cluster.turn()
+    assert Situation.of(state, cluster._turns) == before
+    cluster._down = True
+    cluster.turn()
+    after = Situation.of(state, cluster._turns)
+    assert (after.summary == before.summary, after.is_well) == (False, False)
+
+
+class Server:
+    """Answers a request when the test calls ``answer``."""
+
+    def __init__(self):
+        self.throttle = Throttle(Adapter.is_limited, InputCounters())
+        self.requests = []
+
+    async def turn(self, answer=None):
+        """Send a request, and give up unless there is an answer. Return the result."""
+        sent = asyncio.create_task(self.throttle.send("/status", self._request))
+        await self._settle()
+        if answer is not None:
+            await self.answer(answer)
+        sent.cancel()
+        await self._settle()
+        return None if sent.cancelled() else sent.result()
+
+    async def answer(self, answer):
+        if not self.requests[-1].done():
+            self.requests[-1].set_result(answer)
+        await self._settle()
+
+    async def _request(self):
+        self.requests.append(asyncio.get_running_loop().create_future())
+        return await self.requests[-1]
+
+    async def _settle(self):
+        for _ in range(10):
+            await asyncio.sleep(0)
+
+
+@pytest.fixture
+async def server(monkeypatch):
+    """Its clock moves only with ``advance``."""
+    loop = asyncio.get_running_loop()
+    monkeypatch.setattr(loop, "time", lambda now=float(int(loop.time())): now)  # noqa: B008
+    return Server()
+
+
+async def test_a_request_continues_after_its_turn_and_is_not_repeated_meanwhile(server):
+    assert [await server.turn() for _ in range(5)] == [None] * 5
+    assert [each.done() for each in server.requests] == [False]
+    await server.answer(Answer(200, "", b"old"))
+    assert await server.turn(OK) is OK
+    assert (len(server.requests), server.throttle.reason) == (2, "")
+
+
+async def test_three_late_answers_are_followed_by_a_pause(server):
+    for _ in range(3):
+        assert server.throttle.reason == ""
+        await server.turn()
+        advance(1.0)
+        await server.answer(OK)
+    assert server.throttle.reason == "the server answers slowly"
+    advance(1.9)
+    assert (await server.turn(OK), len(server.requests)) == (None, 3)
+    advance(0.2)
+    assert await server.turn(OK) is OK
+    advance(60)
+    assert server.throttle.reason == ""
+
+
+async def test_the_pauses_grow_while_a_rate_limit_refuses(server):
+    sent_at = []
+    for second in range(70):
+        before = len(server.requests)
+        assert await server.turn(LIMITED) is LIMITED
+        sent_at += [second] * (len(server.requests) - before)
+        advance(1.0)
+    assert sent_at == [0, 2, 6, 14, 30, 46, 62]
+
+
+async def test_the_end_of_the_source_ends_its_requests(server):
+    await server.turn()
+    server.throttle.close()
+    await server.answer(OK)
+    await asyncio.sleep(0)
+    assert server.requests[0].cancelled()
