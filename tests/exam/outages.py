@@ -424,14 +424,14 @@ def address_of_load_balancer(exam):
     usual = sidecar.config.read_text()
     config = yaml.safe_load(usual)
     del config["node"]["api"]["url"]
+    config.pop("telemetry", None)  # a sidecar with any source does not look for the server
     exam.say(f"the sidecar of {server.name} has no URL, and VAULT_ADDR leads to {leader.name}")
     for text, env in ((yaml.safe_dump(config), {"VAULT_ADDR": leader.url}), (usual, {})):
-        sidecar.stop()
         sidecar.config.write_text(text)
         sidecar.env = env
-        sidecar.start()
-        node = require("it knows its node", lambda: ((sidecar.view() or {}).get("node") or {}).get("id"))
-        if node != server.id:
+        _forget_state(cluster, server)
+        require("it reads a server", lambda: (sidecar.view() or {}).get("node", {}).get("up"))
+        if (node := sidecar.view()["node"]["id"]) != server.id:
             exam.history.bad_advice.append(Span(f"the sidecar of {server.name} watches {node}", began))
         time.sleep(75 if env else 0)
     _expect_silence(exam, began, "is about a cluster that works")

@@ -68,7 +68,7 @@ class OpenBaoServer(Server, OpenBaoNode):
         super().start()
 
     def join(self, member: Self) -> None:
-        self.unseal_key, self.headers = member.unseal_key, member.headers
+        self.unseal_key, self.headers = member.unseal_key, dict(member.headers)
         self.restart()
 
     def has_given_up(self) -> bool:
