@@ -4,6 +4,8 @@ Each figure is compared with another program in the same run: the sidecar of an 
 prometheus-blackbox-exporter, or a small exporter that uses client_golang. Programs are measured in turn or at
 the same time, so other work on the machine affects them equally. The members of the clusters are simulated
 on loopback.
+
+With --server, it measures instead what the sidecars cost real servers with TLS and ACLs. This needs root.
 """
 
 from __future__ import annotations
@@ -22,6 +24,7 @@ import aiohttp
 import click
 from msgspec import Struct
 
+from bench import _server_cost
 from bench._footprint_members import Members
 from bench._footprint_programs import (
     BLACKBOX,
@@ -38,6 +41,8 @@ from bench._run import run
 from bench._summary import finish, median_ratio, rounded, table
 from bench._usage import usage
 from raft_exporter.runtime.errors import DemoError, RaftExporterError
+from tests.exam.cluster import VARIANTS
+from tests.systems.cluster import SYSTEMS
 
 _SCRAPE_SECONDS: Final = 5.0
 _PROBES: Final = 6.0
@@ -333,11 +338,45 @@ def lay_out(figures: Sequence[Figure]) -> str:
     default=6.0,
     show_default=True,
     type=click.FloatRange(min=0, min_open=True),
-    help="Seconds of each measurement of an idle sidecar.",
+    help="Seconds of each measurement of an idle sidecar or server.",
 )
 @click.option("--baseline", default="d4fa789", show_default=True, metavar="COMMIT", help="The older commit.")
-def main(only: tuple[str, ...], n: int, seconds: float, baseline: str) -> None:
+@click.option("--server", type=click.Choice(list(SYSTEMS)), help="Measure the cost for this system.")
+@click.option(
+    "--part", "parts", multiple=True, type=click.Choice(_server_cost.PARTS), help="With --server, only this."
+)
+@click.option(
+    "--variant", default="example", type=click.Choice(list(VARIANTS)), help="The set-up for --server."
+)
+@click.option("--spare-core", is_flag=True, help="With --server, the sidecars get a core of their own.")
+def main(
+    *,
+    only: tuple[str, ...],
+    n: int,
+    seconds: float,
+    baseline: str,
+    server: str | None,
+    parts: tuple[str, ...],
+    variant: str,
+    spare_core: bool,
+) -> None:
     """Run the benchmark and print the results."""
+    if server is not None:
+        with tempfile.TemporaryDirectory(prefix="raft-cost-") as home:
+            try:
+                costs = _server_cost.measure(
+                    server,
+                    variant,
+                    parts or _server_cost.PARTS,
+                    n=n,
+                    seconds=seconds,
+                    home=Path(home),
+                    spare_core=spare_core,
+                )
+            except (RaftExporterError, OSError) as error:
+                raise click.ClickException(str(error)) from error
+        finish(_server_cost.lay_out(costs), {"n": n, "window": seconds, "variant": variant, "costs": costs})
+        return
     BUILD.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(dir=BUILD) as home:  # on a disk, because /tmp can be in memory
         try:

@@ -26,6 +26,7 @@ class NomadServer(AgentServer):
     tls_name = "server.global.nomad"
     has_regions = True
     gossip_port = 4648
+    prometheus_setting = "prometheus_metrics = true"
     trailing_logs_setting = "server.raft_trailing_logs"
     alone: ClassVar[dict[str, Any]] = {"server": {"bootstrap_expect": 1}}
     other_raft_port: ClassVar[dict[str, Any]] = {"ports": {"rpc": 4657}}

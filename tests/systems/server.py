@@ -76,6 +76,7 @@ class Server(RaftNode):
     has_regions: ClassVar[bool] = False
     gossip_port: ClassVar[int] = 0
     trailing_logs_setting: ClassVar[str] = ""
+    prometheus_setting: ClassVar[str] = 'prometheus_retention_time = "60s"'
     alone: ClassVar[dict[str, Any]] = {}
     other_raft_port: ClassVar[dict[str, Any]] = {}
     """Values for ``changed``: it starts a cluster by itself, or has another Raft port."""
@@ -262,7 +263,8 @@ class Server(RaftNode):
         if not (self.variant.example and self.variant.telemetry):
             return []
         path = self.home / f"telemetry-{self.host}.hcl"
-        path.write_text(self.example("telemetry.hcl"))
+        more = f"  {self.prometheus_setting}\n" if self.variant.prometheus else ""
+        path.write_text(self.example("telemetry.hcl").replace("\ntelemetry {\n", f"\ntelemetry {{\n{more}"))
         return [path]
 
     def example(self, name: str) -> str:

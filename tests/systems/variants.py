@@ -19,6 +19,7 @@ class Variant(Struct, frozen=True):
       sidecar with one command line.
     * ``telemetry``: with ``example``, the servers send their telemetry to the sidecars.
     * ``probe_tls``: the sidecars have the key of their server, for a Raft port with TLS.
+    * ``prometheus``: with ``telemetry``, the servers also export their metrics for Prometheus.
     """
 
     name: str
@@ -28,6 +29,7 @@ class Variant(Struct, frozen=True):
     telemetry: bool = True
     probe_tls: bool = False
     voters: int = 3
+    prometheus: bool = False
 
 
 ONE_LINE: Final = Variant("one line")
