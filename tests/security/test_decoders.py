@@ -16,7 +16,7 @@ from raft_exporter import config
 from raft_exporter.config.strict_yaml import MAX_BYTES
 from raft_exporter.demo.cluster import until
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.node_api import adapter, vault
+from raft_exporter.sources.node_api import adapter, vault_answers
 from raft_exporter.sources.node_api import client as node_api
 from raft_exporter.sources.observer import stream
 from raft_exporter.sources.probe import wire
@@ -116,7 +116,7 @@ CASES: Final = {
         lambda: fill(node_api.MAX_BODY, b"", b"raft_", b"\n"),
     ),
     "Prometheus metrics of Vault": Case(
-        vault.read_metrics,
+        vault_answers.read_metrics,
         b"raft_state_leader 1\n",
         lambda: fill_with_numbers(node_api.MAX_BODY, b"", b'raft_storage_stats_term{peer_id="%d"} 1\n'),
     ),
