@@ -79,6 +79,14 @@ groups:
       - record: cluster:raft_voting_sidecar:count
         expr: sum by (cluster, namespace) (raft_cluster_quorum > bool 0 unless on (cluster, namespace, job, instance) instance:raft_voteless_sidecar:max)
 
+      # The node of each sidecar without a vote, as `peer`. It stays while the sidecar does not answer.
+      - record: instance:raft_voteless_node:last
+        expr: >
+          group by (cluster, namespace, job, instance, peer) (label_replace(label_replace(
+            (last_over_time(raft_node_info{id!=""}[5m]) or instance:raft_voteless_node:last)
+            and on (cluster, namespace, job, instance) (instance:raft_target_down:group or instance:raft_voteless_sidecar:max), "id", "$1", "exported_id", "(.+)"), "peer", "$1", "id", "(.+)"
+          ))
+
       - alert: RaftNoReporters
         expr: >
           group by (cluster, namespace) (cluster:raft_last_seen:timestamp > 0 or instance:raft_voteless_node:last and on (cluster, namespace, job, instance) instance:raft_target_down:group)
@@ -209,14 +217,6 @@ groups:
   - name: raft.leaders
     interval: 10s
     rules:
-      # The node of each sidecar without a vote, as `peer`. It stays while the sidecar does not answer.
-      - record: instance:raft_voteless_node:last
-        expr: >
-          group by (cluster, namespace, job, instance, peer) (label_replace(label_replace(
-            (last_over_time(raft_node_info{id!=""}[5m]) or instance:raft_voteless_node:last)
-            and on (cluster, namespace, job, instance) (instance:raft_target_down:group or instance:raft_voteless_sidecar:max), "id", "$1", "exported_id", "(.+)"), "peer", "$1", "id", "(.+)"
-          ))
-
       - record: cluster_peer:raft_leader_term:max
         expr: >
           max by (cluster, namespace, peer) (raft_node_term * on (cluster, namespace, job, instance) group_left (peer) topk by (cluster, namespace, job, instance) (1,
@@ -325,9 +325,9 @@ groups:
       # The name of each member, or its id where the system has no names. It stays while a check of the member is active.
       - record: cluster_peer_name:raft_member:last
         expr: >
-          topk by (cluster, namespace, peer) (1, group by (cluster, namespace, peer, name) (label_replace(label_replace(group by (cluster, namespace, peer, exported_peer, name, exported_name) (
-            raft_peer_info{exported_name!=""} or raft_peer_info{name!=""} unless on (cluster, namespace, job, instance, name) up{name!=""}
-          ), "peer", "$1", "exported_peer", "(.+)"), "name", "$1", "exported_name", "(.+)")))
+          topk by (cluster, namespace, peer) (1, group by (cluster, namespace, peer, name) (label_replace(label_replace(
+            raft_peer_info{exported_name!=""} or raft_peer_info{name!=""} unless on (cluster, namespace, job, instance, name) up{name!=""}, "peer", "$1", "exported_peer", "(.+)"), "name", "$1", "exported_name", "(.+)")
+          ))
           or on (cluster, namespace, peer) (cluster_peer_name:raft_member:last and on (cluster, namespace, peer) cluster:raft_health_check:active)
           or on (cluster, namespace, peer) label_replace(group by (cluster, namespace, peer) (
             label_replace(raft_peer_info{name=""}, "peer", "$1", "exported_peer", "(.+)") or instance:raft_sidecar:last == 1 and on (cluster, namespace, job, instance) up{name!=""}
