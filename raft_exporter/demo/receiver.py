@@ -39,6 +39,10 @@ class Notification(Struct, frozen=True, rename="camel"):
     at: float = 0.0
 
 
+_NOTIFICATION: Final = msgspec.json.Decoder(Notification)
+"""It is created here, because msgspec can crash if two threads are the first to decode a type."""
+
+
 class Receiver:
     """A web server that records notifications while the context is open."""
 
@@ -81,7 +85,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         """Record a notification."""
         try:
             body = self.rfile.read(min(int(self.headers["Content-Length"]), _MAX_BODY))
-            notification = msgspec.json.decode(body, type=Notification)
+            notification = _NOTIFICATION.decode(body)
         except (msgspec.MsgspecError, TypeError, ValueError):
             self.send_error(400)
             return

@@ -59,6 +59,7 @@ _CHECKUP: Final = Decoder(Checkup)
 _ADVICE: Final = Decoder(RestartAdvice)
 _OVERRIDES: Final = Decoder(ActiveOverrides)
 _SET: Final = Decoder(OverrideSet)
+_FAULT: Final = Decoder(Fault)
 _TARGETS: Final = Decoder(list[TargetGroup])
 _CLEARED: Final = Decoder(OverrideCleared)
 
@@ -265,7 +266,7 @@ class SidecarClient:
 def _reason(body: bytes) -> str:
     """Return the error text of the response, or an empty text."""
     try:
-        text = one_line(msgspec.json.decode(body, type=Fault).error)
+        text = one_line(_FAULT.decode(body).error)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
         return ""
     return f": {text[:_MAX_REASON]}"
