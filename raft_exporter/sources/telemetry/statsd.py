@@ -18,12 +18,18 @@ from raft_exporter.sources.telemetry.heartbeats import SOURCE, Telemetry
 
 _log = logging.getLogger(__name__)
 
-REASONS: Final = (*statsd_parser.REASONS, "unreadable", "not_relayed")
+REASONS: Final = ("oversized", *statsd_parser.REASONS, "unreadable", "not_relayed")
 """The reasons to reject a packet or a line, or not to relay a packet."""
 _MIN_SILENCE: Final = 3.0
 """The shortest silence in seconds after which telemetry counts as down. An idle node sends every second."""
 _MAX_PACKET: Final = 256 * 1024
 """The maximum size of a packet in bytes. UDP allows 64 KiB, Unix sockets more."""
+_BATCH: Final = 64
+"""The most packets that are read at once. Then the event loop does its other work."""
+_PAUSE: Final = 0.1
+"""The longest time in seconds for which the packets of a busy node wait. Its sink also waits so long."""
+_BUSY: Final = 0.02
+"""A node is busy if there are fewer seconds between its packets."""
 
 
 class StatsdSource:
@@ -43,6 +49,8 @@ class StatsdSource:
         self._relay: Relay | None = None
         self._logged: set[str] = set()
         self._buffer = bytearray(_MAX_PACKET)
+        self._read_at: dict[socket.socket, float] = {}
+        self._pauses: dict[socket.socket, asyncio.TimerHandle] = {}
         for reason in REASONS:
             inputs.rejected.setdefault((SOURCE, reason), 0)
 
@@ -75,6 +83,8 @@ class StatsdSource:
 
     def close(self) -> None:
         """Close all sockets."""
+        for pause in self._pauses.values():
+            pause.cancel()
         while self._places:
             place = self._places.pop()
             for sock in place.sockets:
@@ -83,9 +93,9 @@ class StatsdSource:
         if self._relay is not None:
             self._relay.close()
 
-    def take(self, data: bytes, at: float, *, truncated: bool = False) -> None:
-        """Evaluate a packet that arrived at ``at``."""
-        packet = statsd_parser.parse(data, truncated=truncated)
+    def take(self, data: bytes, at: float) -> None:
+        """Evaluate the lines that arrived at ``at``."""
+        packet = statsd_parser.parse(data)
         for reason in packet.faults:
             self._reject(reason)
         if not packet.raft:
@@ -108,19 +118,44 @@ class StatsdSource:
                 self._telemetry.leader_heard(at)
 
     def _readable(self, sock: socket.socket) -> None:
-        """Read one packet. If there are more, the event loop calls this again after its other work."""
+        """Read the waiting packets, and evaluate them together.
+
+        A busy node sends a thousand packets per second. To wake up for each one takes its CPU time, so UDP
+        then pauses until half a batch is due. A Unix socket holds too few packets for that, and a relay must
+        not lose a burst.
+        """
+        packets: list[bytes] = []
+        size = 0
+        while len(packets) < _BATCH and size < _MAX_PACKET and (packet := self._receive(sock)) is not None:
+            packets.append(packet)
+            size += len(packet)
+        if not packets:
+            return
+        self.take(b"\n".join(packets), self._now())
+        loop = asyncio.get_running_loop()
+        gap = (loop.time() - self._read_at.get(sock, NEVER)) / len(packets)
+        self._read_at[sock] = loop.time()
+        if gap < _BUSY and len(packets) < _BATCH and sock.family != socket.AF_UNIX and self._relay is None:
+            loop.remove_reader(sock)
+            pause = min(gap * _BATCH / 2, _PAUSE)
+            self._pauses[sock] = loop.call_later(pause, loop.add_reader, sock, self._readable, sock)
+
+    def _receive(self, sock: socket.socket) -> bytes | None:
+        """Read and relay one packet. Return its whole lines, or None if no packet waits."""
         try:
             size, _, flags, _ = sock.recvmsg_into([self._buffer])
         except (BlockingIOError, InterruptedError):
-            return
+            return None
         except OSError:
             self._reject("unreadable")
-            return
+            return None
         truncated = bool(flags & socket.MSG_TRUNC)
         data = bytes(memoryview(self._buffer)[:size])
         if self._relay is not None and (truncated or not self._relay.send(data)):
             self._reject("not_relayed")
-        self.take(data, self._now(), truncated=truncated)
+        if truncated:
+            self._reject("oversized")
+        return data.rpartition(b"\n")[0] if truncated else data
 
     def _reject(self, reason: str) -> None:
         """Count a rejected packet or line. Only the first one with this reason is logged."""

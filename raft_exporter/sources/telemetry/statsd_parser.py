@@ -14,8 +14,8 @@ from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Role
 
-REASONS: Final = ("oversized", "malformed", "bad_value")
-"""The reasons to reject a packet or a line."""
+REASONS: Final = ("malformed", "bad_value")
+"""The reasons to reject a line."""
 MAX_HEARTBEAT: Final = 86_400.0
 """The longest valid round trip in seconds."""
 
@@ -180,9 +180,9 @@ def _is_pair(first: float, second: float) -> bool:
     return 0 <= second - first <= _MAX_DIFFERENCE
 
 
-def parse(packet: bytes, *, truncated: bool = False) -> Packet:
-    """Parse a packet. Invalid lines are ignored, and so is the last line of a truncated packet."""
-    faults = ["oversized"] if truncated else []
+def parse(packet: bytes) -> Packet:
+    """Parse a packet. Invalid lines are ignored."""
+    faults: list[str] = []
     lines: list[Line] = []
     found = False
     end = -1
@@ -194,8 +194,6 @@ def parse(packet: bytes, *, truncated: bool = False) -> Packet:
         end = packet.find(b"\n", name_end)
         if end < 0:
             end = len(packet)
-            if truncated:
-                continue
         line = _parse_line(match[0], packet[name_end:end])
         if isinstance(line, str):
             faults.append(line)

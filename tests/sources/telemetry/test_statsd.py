@@ -15,6 +15,7 @@ from raft_exporter.demo.cluster import free_ports
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.sources.telemetry import statsd
 from raft_exporter.sources.telemetry.heartbeats import SOURCE
+from tests.sources.fakes import advance
 from tests.sources.telemetry.captured import RAFT, packets
 from tests.sources.telemetry.listener import Listener
 from tests.waiting import until
@@ -158,7 +159,7 @@ async def test_many_packets_do_not_block_the_event_loop():
         await asyncio.sleep(0)
         await asyncio.sleep(0)
         assert 0 < take.call_count <= 2
-        await until(lambda: take.call_count == 200)
+        await until(lambda: sum(each.args[0].count(LEADER) for each in take.call_args_list) == 200)
 
 
 async def test_every_packet_is_relayed_unchanged():
@@ -281,3 +282,22 @@ def test_each_reason_is_logged_once(caplog):
         listener.hear("raft.state.leader:secret", at=1.0)
     assert len(caplog.records) == 2
     assert "secret" not in caplog.text
+
+
+async def test_the_packets_of_a_busy_node_are_read_together_after_a_pause(monkeypatch):
+    monkeypatch.setattr(statsd, "_BUSY", 3600.0)
+    monkeypatch.setattr(statsd, "_BATCH", 10**12)
+    monkeypatch.setattr(statsd, "_PAUSE", 60.0)
+    async with listening() as (listener, node):
+        take = listener.source.take = Mock()
+        for count in (1, 2):
+            node.send(LEADER)
+            await until(lambda count=count: take.call_count == count)
+        for line in (b"a:1|c", b"b:1|c"):
+            node.send(line)
+            await asyncio.sleep(0)
+            await asyncio.sleep(0)
+        assert take.call_count == 2
+        advance(60)
+        await until(lambda: take.call_count == 3)
+        assert take.call_args.args[0] == b"a:1|c\nb:1|c"

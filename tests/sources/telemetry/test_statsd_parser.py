@@ -125,11 +125,6 @@ def test_a_peer_that_is_not_utf8_is_malformed():
         assert parse(line) == Packet(raft=True, faults=("malformed",))
 
 
-def test_the_last_line_of_a_truncated_packet_is_ignored():
-    packet = parse(b"s.raft.state.leader:1|c\ns.raft.replication.heartbeat.n1:0.4|ms", truncated=True)
-    assert packet == Packet(raft=True, lines=(StateEntered(Role.LEADER, ""),), faults=("oversized",))
-
-
 def test_a_line_has_only_one_name():
     line = b"s.raft.replication.heartbeat.x.raft.state.leader:1|ms\n"
     assert parse(line).lines == (Heartbeat("x.raft.state.leader", 0.001),)
