@@ -1,6 +1,7 @@
 # every-key.yml
 # All keys, with examples of their values. All keys are optional.
 node:
+  system: consul # default: detected
   id: n1
   raft: 10.0.0.1:7000
   data_dir: /var/lib/orders/raft # for the health checks disk_full and disk_full_soon
@@ -9,6 +10,7 @@ node:
     url: http://127.0.0.1:8500
     kind: consul # default: detected
     token_file: /etc/raft-exporter/node.token
+    basic_auth: false # whether token_file has user:password
     login: # for Vault and OpenBao, instead of token_file
       role: raft-exporter
       mount: kubernetes # the path of the authentication method
@@ -29,6 +31,8 @@ node:
       last_log_index: raft.last_log_index
       commit_index: raft.commit_index
       applied_index: raft.applied_index
+      snapshot_index: raft.last_snapshot_index
+      fsm_pending: raft.fsm_pending
       leader_id: raft.leader.id
       leader_address: raft.leader.address
       last_contact: raft.last_contact
@@ -36,6 +40,8 @@ node:
       server_id: id
       server_address: address
       server_suffrage: suffrage
+    no_leader_status: 503 # for kind json
+    leader_gauge: raft_state{state="Leader"} # for kind prometheus
 web:
   listen: ["10.0.0.1:19641", "127.0.0.1:19641"]
   socket: /run/raft-exporter/sidecar.sock # for commands on this host; "" disables it

@@ -161,7 +161,7 @@ class Sidecar:
 
     def view(self) -> ClusterView:
         """Return the present state of the cluster."""
-        return cluster_view(self.state, self._now(), self._wall(), self.health, self._node.kind)
+        return cluster_view(self.state, self._now(), self._wall(), self.health, self._node.system)
 
     def targets(self) -> Sequence[TargetGroup] | None:
         """Return the sidecars of all members, or None while the members are unknown."""
@@ -176,11 +176,13 @@ class Sidecar:
             "telemetry": bool(config.telemetry.listen) or config.telemetry.prometheus.url is not None,
         }
         around = DiagnosticsInput(
-            kind=self._node.kind,
+            kind=self._node.system,
+            readings=self._node.readings,
+            advice=self._node.advice,
             hints=self._node.hints,
             node_error=self._node.error,
             sources=tuple(source for source, wanted in configured.items() if wanted),
-            probes=self._probing.enabled,
+            probes=config.probe.enabled,
             backing_off=self._node.backing_off,
             sidecars=self._peers.known(),
             clocks=self._peers.clocks,
@@ -257,9 +259,9 @@ class Sidecar:
             node_error=self._node.error,
             refused_token=self._node.refused_token,
             token_ends_in=self._node.token_ends_in,
-            unreported=self._node.unreported,
+            advice=self._node.advice,
             server_dir=self._node.server_dir,
-            system=self._node.kind or "",
+            system=self._node.system or "",
             node_failure=self._node.failure,
             clocks=dict(self._peers.clocks),
             test_alert=self._real() < self._test_alert_until,
@@ -302,7 +304,7 @@ class Sidecar:
             wall=self._wall,
             lag=lambda: self._lag,
             store_errors=lambda: self._store.errors,
-            kind=lambda: self._node.kind,
+            kind=lambda: self._node.system,
             reloads=lambda: self._reloader.reloads,
             health=self.health,
             p99=self._node.percentiles.p99,

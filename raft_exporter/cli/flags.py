@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cli import main
 from raft_exporter.config import Config, SidecarConfig, check, parse_peer, parse_sidecar, without_own_peer
+from raft_exporter.config.programs import PROGRAMS, with_defaults
 from raft_exporter.config.schema import WITHOUT_EFFECT
 from raft_exporter.config.types import (
     parse_address,
@@ -20,6 +21,7 @@ from raft_exporter.config.types import (
     parse_file_path,
     parse_listen_address,
     parse_name,
+    parse_node_url,
     parse_observer_listen,
     parse_server_id,
     parse_telemetry_listen,
@@ -57,6 +59,7 @@ def _checked(parse: Callable[[str], object]) -> Callable[[str], str]:
 
 
 FLAGS: Final[Mapping[str, tuple[str, Callable[[str], object]]]] = {
+    "system": ("node.system", str),
     "id": ("node.id", parse_server_id),
     "raft": ("node.raft", _checked(parse_address)),
     "peer": ("peers", parse_peer),
@@ -67,6 +70,8 @@ FLAGS: Final[Mapping[str, tuple[str, Callable[[str], object]]]] = {
     "node_role": ("node.api.login.role", parse_name),
     "data_dir": ("node.data_dir", parse_directory_path),
     "telemetry": ("telemetry.listen", _checked(parse_telemetry_listen)),
+    "telemetry_url": ("telemetry.prometheus.url", parse_node_url),
+    "probe_port": ("probe.port", str),
     "heartbeat_timeout": ("node.heartbeat_timeout", parse_duration),
     "sidecars": ("reports.sidecars", parse_sidecar),
     "web_config": ("web.config_file", parse_file_path),
@@ -100,7 +105,12 @@ def with_flags(config: Config, flags: RunFlags) -> Config:
     if faults:
         raise ConfigError(faults)
     check(config, "command line")
-    return without_own_peer(config)
+    config = without_own_peer(replace(config, node=with_defaults(config.node)))
+    program = PROGRAMS.get(config.node.system or "")
+    if program is not None and not program.names_members and not (config.peers and config.node.raft):
+        example = "--raft HOST:PORT for this node, and --peer ID=HOST:PORT for the others"
+        raise ConfigError([f"{program.title} does not report its members: add {example}"])
+    return config
 
 
 def _values(texts: Iterable[str]) -> Iterator[str]:

@@ -14,6 +14,7 @@ from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.output import json_option, show, show_json
 from raft_exporter.config.schema import Port, TlsConfig
 from raft_exporter.runtime.errors import ClientError, TlsError, WireError, system_reason
+from raft_exporter.sources.node_api.registry import class_of
 from raft_exporter.sources.probe.connection import Connection
 from raft_exporter.sources.probe.raft_port import USUAL_PORTS, PortProtocol, usual_port
 from raft_exporter.sources.probe.raft_probe import RaftConnection, Reply
@@ -32,7 +33,7 @@ from raft_exporter.sources.probe.tls_probe import Alert, HelloConnection
 )
 @click.option(
     "--port",
-    type=click.Choice(get_args(Port)),
+    type=click.Choice([port for port in get_args(Port) if port != "tcp"]),
     help='Protocol of the Raft port: "plain" for hashicorp/raft itself, "vault" also for OpenBao. Default: '
     f"by port number ({USUAL_PORTS}, others plain).",
 )
@@ -62,15 +63,16 @@ def probe(
     host, number = configuration.parse_address(address)
     port = port or usual_port(number)
     settings = TlsConfig(**files, verify=not no_verify) if tls or no_verify or any(files.values()) else None
-    if port == "vault" and settings is not None:
-        raise click.UsageError("--port vault supports no TLS options")
+    only_members = class_of(port).answers_only_members
+    if only_members and settings is not None:
+        raise click.UsageError(f"--port {port} supports no TLS options")
     limit = configuration.format_duration(timeout)
 
     async def ask() -> Reply | Alert:
         timing = Timing.once(timeout)
         connection: Connection[Reply] | Connection[Alert]
         try:
-            if port == "vault":
+            if only_members:
                 connection = await HelloConnection.open(host, number, timing)
             else:
                 connection = await RaftConnection.open(host, number, timing, PortProtocol.of(port, settings))

@@ -19,8 +19,9 @@ from raft_exporter import config as configuration
 from raft_exporter.cli.earlier_options import EarlierOptions
 from raft_exporter.cli.flags import TOKEN, variables_without_effect, with_flags
 from raft_exporter.config import Config
+from raft_exporter.config.programs import SYSTEM_NAMES
 from raft_exporter.config.protection import check_kept, in_use
-from raft_exporter.config.schema import WITHOUT_EFFECT
+from raft_exporter.config.schema import WITHOUT_EFFECT, Port
 from raft_exporter.runtime.dns_lookups import LookupThreads
 from raft_exporter.runtime.errors import RaftExporterError
 from raft_exporter.runtime.logs import Format, Level, event, setup
@@ -43,6 +44,12 @@ _M_ARENA_MAX: Final = -8
     epilog="Example: raft-exporter run --node http://127.0.0.1:8500",
 )
 @click.option("--config", type=click.Path(path_type=Path), help="Configuration file (YAML).")
+@click.option(
+    "--system",
+    type=click.Choice(SYSTEM_NAMES, case_sensitive=False),
+    metavar="NAME",
+    help=f"The program that the node runs: {', '.join(SYSTEM_NAMES)}. Default: detected.",
+)
 @click.option("--id", help="Raft server id of the node. Default: as reported by the node.")
 @click.option(
     "--raft", metavar="HOST:PORT", help="Raft address of the node. Default: as reported by the node."
@@ -58,7 +65,7 @@ _M_ARENA_MAX: Final = -8
 @click.option(
     "--node",
     metavar="URL",
-    help=f"HTTP API of the node: {NAMES}. Example: http://127.0.0.1:8500.",
+    help=f"HTTP API of the node: {NAMES}, or that of --system. Example: http://127.0.0.1:8500.",
 )
 @click.option("--node-token-file", metavar="PATH", help="File with the token for the HTTP API of the node.")
 @click.option(
@@ -76,6 +83,15 @@ _M_ARENA_MAX: Final = -8
     multiple=True,
     metavar="ADDRESS",
     help="Where the node sends statsd metrics: udp:127.0.0.1:PORT or unixgram:/path. Repeatable.",
+)
+@click.option(
+    "--telemetry-url", metavar="URL", help="Prometheus endpoint of the node, instead of --telemetry."
+)
+@click.option(
+    "--probe-port",
+    type=click.Choice(get_args(Port)),
+    metavar="PROTOCOL",
+    help=f"Protocol of the Raft ports: {', '.join(get_args(Port))}. Default: that of the node's system.",
 )
 @click.option(
     "--heartbeat-timeout",

@@ -37,13 +37,14 @@ class Suffrage(StrEnum):
 class ProbeKind(StrEnum):
     """A kind of probe, by what an answer proves.
 
-    ``raft`` proves that the member's main loop runs, ``tls`` that its process runs, and ``sidecar`` that
-    its host is up.
+    ``raft`` proves that the member's main loop runs, ``tls`` and ``tcp`` that its process runs, and
+    ``sidecar`` that its host is up.
     """
 
     RAFT = "raft"
     TLS = "tls"
     SIDECAR = "sidecar"
+    TCP = "tcp"
 
 
 class Outcome(StrEnum):
@@ -343,7 +344,8 @@ class Report(Struct, frozen=True, tag=True):
     or follows a leader, so its configuration is current. ``sealed``: it waits to be unsealed.
     ``api_down``: its API does not answer its sidecar. ``causes`` has the name of the cause for some of the
     ``checks``. ``address`` and ``cluster_id`` are those of that node, ``leader`` is the id of its leader, and
-    ``commit_seconds`` how long a commit usually took while it led.
+    ``commit_seconds`` how long a commit usually took while it led. ``follows``: that node reports that it
+    is not the leader.
     """
 
     reporter: str
@@ -365,6 +367,7 @@ class Report(Struct, frozen=True, tag=True):
     cluster_id: str = ""
     leader: str = ""
     commit_seconds: float | None = None
+    follows: bool = False
 
 
 class OtherReport(Struct, frozen=True, tag=True):

@@ -25,7 +25,7 @@ class MemberEvidence(Struct):
     status_at: float = NEVER
     """The last status of this node. Other members have none."""
     process_at: float = NEVER
-    """The last answered TLS probe. It proves that the process is up, but not its main loop."""
+    """The last answered TLS or TCP probe. It proves that the process is up, but not its main loop."""
     main_loop_at: float = NEVER
     """The last answered Raft probe. It proves that the main loop runs."""
     opaque_at: float = NEVER
@@ -43,7 +43,7 @@ class MemberEvidence(Struct):
     asked_at: float = NEVER
     """When the unanswered probe was sent."""
     asks_main_loop: bool = True
-    """The unanswered probe is a Raft probe, not a TLS probe."""
+    """The unanswered probe is a Raft probe."""
     main_loop_stopped: bool = False
     """Its telemetry continues without a sign of the main loop. Only its own sidecar knows this."""
     unanswered: int = 0

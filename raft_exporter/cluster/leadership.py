@@ -43,12 +43,15 @@ def leadership(state: ClusterState, now: float) -> Leadership:
     never_probed = state.own is None or state.own.evidence.main_loop_at == NEVER
     unproven = node.role is Role.LEADER and never_probed
     exists = True if leader is not None else _exists(state, now)
+    missing_since = _missing_since(state) if exists is False else None
+    if exists is None and state.knows_members and node.all_follow_since is not None:
+        exists, missing_since = False, node.all_follow_since
     return Leadership(
         exists=exists,
         id=leader,
         address=address,
         contact_age=None if unproven else age(node.leader_contact_at, now),
-        missing_since=_missing_since(state) if exists is False else None,
+        missing_since=missing_since,
     )
 
 

@@ -119,6 +119,8 @@ class Member:
         """The id in the answer to a probe, if the member is only known by its address."""
         self.witnessed_log_at = NEVER
         """When its own sidecar last knew ``last_log_index``."""
+        self.answered_at = NEVER
+        """The last answer to a probe of its Raft port."""
         self._probe_failed = False
         self._probed_log_at = self._refused_at = self._witnessed_at = NEVER
         self._first_bad_answer_at = NEVER
@@ -354,6 +356,11 @@ class Member:
         return max(self.evidence.main_loop_at, self.evidence.reported_main_loop_at)
 
     @property
+    def hangs(self) -> bool:
+        """Whether its process exists, but does not answer."""
+        return self.detected.reason in {Reason.PROCESS_SILENT, Reason.MAIN_LOOP_SILENT}
+
+    @property
     def is_voter(self) -> bool:
         """Whether it counts for the majority."""
         return self.server.suffrage is Suffrage.VOTER and not self.removed
@@ -392,7 +399,7 @@ class Member:
     @property
     def is_probed(self) -> bool:
         """Whether this sidecar probes its Raft port."""
-        return any(self.probes[kind].total for kind in (ProbeKind.RAFT, ProbeKind.TLS))
+        return any(self.probes[kind].total for kind in ProbeKind if kind is not ProbeKind.SIDECAR)
 
     @property
     def _host_at(self) -> float:
@@ -412,6 +419,7 @@ class Member:
             known.main_loop_at = max(known.main_loop_at, at)
         else:
             known.process_at = max(known.process_at, at)
+        self.answered_at = max(self.answered_at, at)
         known.unanswered = int(late)
         known.bad_answers = 0
         known.path_proven = True

@@ -65,6 +65,8 @@ class Node:
     """The last contact with the known leader. If the node leads: the last time its main loop answered."""
     leader_heartbeat_at: float = NEVER
     """The last heartbeat from a leader in the telemetry, which does not name the leader."""
+    all_follow_since: float | None = None
+    """Since when all voters that run report that they do not lead."""
     leader_changes_total: int = 0
     elections_total: int = 0
     timers: dict[Timer, tuple[int, float]] = field(default_factory=dict)
@@ -131,6 +133,11 @@ class Node:
     def leader_before(self, at: float) -> str:
         """Return the id of the last known leader, or that of the one before if it is newer than ``at``."""
         return self._former_leader_id if self.leader_id and self.leader_since > at else self._last_leader_id
+
+    def set_all_follow(self, all_follow: bool, now: float) -> None:
+        """Set whether all voters that run report that they do not lead."""
+        if not all_follow or self.all_follow_since is None:
+            self.all_follow_since = now if all_follow else None
 
     def set_role(self, role: Role) -> bool:
         """Set the role, and return whether it changed."""

@@ -7,7 +7,7 @@ page and event log are views of it.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Final
 
 from msgspec.structs import replace
@@ -46,7 +46,7 @@ from raft_exporter.cluster.membership import Members
 from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.cluster.quorum import majority
-from raft_exporter.cluster.reports import MAX_REPORTERS, Reports, own_contact_at, summarize
+from raft_exporter.cluster.reports import MAX_REPORTERS, ReceivedReport, Reports, own_contact_at, summarize
 from raft_exporter.cluster.saved_state import MAX_AGE, Memory
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.cluster.thresholds import Thresholds
@@ -148,6 +148,7 @@ class ClusterState:
             if transition is not None and not member.removed:
                 transitions.append(transition)
         self.members.drop_removed(now)
+        self.node.set_all_follow(self._all_follow(credible, now), now)
         return transitions
 
     def detection_interval(self, now: float) -> float:
@@ -183,6 +184,7 @@ class ClusterState:
             configuration=self.configuration,
             checks=checks,
             leads=self.role(now) is Role.LEADER,
+            follows=self.role(now) in {Role.FOLLOWER, Role.CANDIDATE},
             log=self._own_log(now),
             has_leader=self._has_leader(now),
             sealed=self.is_sealed(self.node.id, now),
@@ -291,6 +293,15 @@ class ClusterState:
             return self.inputs.up.get("node") is False
         received = self.reports.own_report(peer, self.thresholds, now)
         return received is not None and received.report.api_down
+
+    def _all_follow(self, reports: Mapping[str, ReceivedReport], now: float) -> bool:
+        """Return whether each voter reports that it does not lead, or is gone. One that hangs can lead."""
+        following = {peer for peer, each in reports.items() if each.report.follows}
+        return self.role(now) is Role.FOLLOWER and all(
+            each.server.id in {*following, self.node.id}
+            or (each.detected.state is State.OFFLINE and not each.hangs)
+            for each in self.members.voters
+        )
 
     def _has_leader(self, now: float) -> bool:
         return self.node_up(now) and self.node.has_leader

@@ -15,6 +15,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raft_exporter.cluster.thresholds import Policy
+from raft_exporter.config.programs import SYSTEM_NAMES
 from raft_exporter.config.schema import (
     DEFAULT_OBSERVER_SOCKET,
     DIRECTORY,
@@ -196,7 +197,15 @@ def _check(config: Config, faults: Faults) -> None:
             _check_once(sidecars, sidecar.id, f"reports.sidecars[{index}].id", sidecar.id, faults)
     if config.telemetry.listen and config.telemetry.prometheus.url:
         faults.add("telemetry.prometheus.url", "expected either this key or telemetry.listen, got both")
+    _check_system(config.node, faults)
     _check_policy(config.policy, faults)
+
+
+def _check_system(node: NodeConfig, faults: Faults) -> None:
+    if node.system is not None and node.system not in SYSTEM_NAMES:
+        faults.add("node.system", f"expected one of {', '.join(SYSTEM_NAMES)}, got {shown(node.system)}")
+    if node.api.kind == "prometheus" and not (node.api.leader_gauge or node.system):
+        faults.add("node.api.leader_gauge", "expected this key with 'kind: prometheus', got nothing")
 
 
 def _check_once(seen: dict[_K, str], key: _K, path: str, text: str, faults: Faults) -> None:

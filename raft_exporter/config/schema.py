@@ -59,6 +59,7 @@ TelemetryListen: TypeAlias = Annotated[
 ]
 HostName: TypeAlias = Annotated[str, Notation(types.HOST_NAME, types.parse_host_name)]
 FieldPath: TypeAlias = Annotated[str, Notation(types.FIELD_PATH, types.parse_field_path)]
+Gauge: TypeAlias = Annotated[str, Notation(types.GAUGE, _checked(types.parse_gauge))]
 ServerId: TypeAlias = Annotated[str, Notation(types.SERVER_ID, types.parse_server_id)]
 Name: TypeAlias = Annotated[str, Notation(types.NAME, types.parse_name)]
 TargetLabel: TypeAlias = Annotated[str, Notation(alert_labels.TARGET_LABEL, alert_labels.parse_target_label)]
@@ -69,9 +70,9 @@ System: TypeAlias = Literal["vault", "nomad", "consul", "rqlite"]
 
 OpenBao counts as Vault. Nomad comes before Consul, since it also has the path that identifies Consul.
 """
-Kind: TypeAlias = Literal[System, "json"]
-Port: TypeAlias = Literal["plain", System]
-"""What stands before hashicorp/raft's protocol on a Raft port."""
+Kind: TypeAlias = Literal[System, "json", "prometheus"]
+Port: TypeAlias = Literal["plain", System, "tcp"]
+"""What stands before hashicorp/raft's protocol on a Raft port. ``tcp`` is any other protocol."""
 
 
 def _system(words: tuple[str, ...]) -> Notation:
@@ -133,12 +134,19 @@ class JsonFieldsConfig(Struct, frozen=True):
     address: Annotated[FieldPath | None, Meta(description="The node's Raft address.")] = None
     role: Annotated[
         FieldPath | None,
-        Meta(description="The node's role: follower, candidate, leader or shutdown."),
+        Meta(
+            description="The node's role: follower, candidate, leader or shutdown, or whether it leads. "
+            "Default: derived from the leader."
+        ),
     ] = None
     term: Annotated[FieldPath | None, Meta(description="The current term.")] = None
     last_log_index: Annotated[FieldPath | None, Meta(description="The last log index.")] = None
     commit_index: Annotated[FieldPath | None, Meta(description="The commit index.")] = None
     applied_index: Annotated[FieldPath | None, Meta(description="The applied index.")] = None
+    snapshot_index: Annotated[FieldPath | None, Meta(description="The index of the last snapshot.")] = None
+    fsm_pending: Annotated[
+        FieldPath | None, Meta(description="The number of batches that wait for the state machine.")
+    ] = None
     leader_id: Annotated[
         FieldPath | None, Meta(description="The leader's server id; empty or null without a leader.")
     ] = None
@@ -147,7 +155,13 @@ class JsonFieldsConfig(Struct, frozen=True):
         FieldPath | None,
         Meta(description="Time since the last contact with the leader: seconds, or text such as '46ms'."),
     ] = None
-    servers: Annotated[FieldPath | None, Meta(description="The list of members, which are objects.")] = None
+    servers: Annotated[
+        FieldPath | None,
+        Meta(
+            description="The members: a list of objects, a list of Raft addresses, or the text "
+            "'latest_configuration' of raft.Stats()."
+        ),
+    ] = None
     server_id: Annotated[FieldPath, Meta(description="In each member: its server id.")] = "id"
     server_address: Annotated[FieldPath, Meta(description="In each member: its Raft address.")] = "address"
     server_suffrage: Annotated[
@@ -169,7 +183,7 @@ class LoginConfig(Struct, frozen=True):
 
 
 class ApiConfig(Struct, frozen=True):
-    """The HTTP API of the node, for a supported system."""
+    """The HTTP API of the node."""
 
     url: Annotated[
         ApiUrl | None,
@@ -182,8 +196,12 @@ class ApiConfig(Struct, frozen=True):
     ] = None
     token_file: Annotated[
         FilePath | None,
-        Meta(description="File with the API token, or for rqlite with 'user:password'."),
+        Meta(description="File with the API token, or for basic authentication with 'user:password'."),
     ] = None
+    basic_auth: Annotated[
+        bool,
+        Meta(description="Use basic authentication instead of a token. rqlite always uses it."),
+    ] = False
     login: Annotated[
         LoginConfig,
         Meta(description="For Vault and OpenBao: log in instead of using 'token_file'."),
@@ -200,11 +218,25 @@ class ApiConfig(Struct, frozen=True):
     fields: Annotated[
         JsonFieldsConfig, Meta(description="For 'kind: json': the path of each value in the response.")
     ] = JsonFieldsConfig()
+    no_leader_status: Annotated[
+        Annotated[int, Meta(ge=400, le=599)] | None,
+        Meta(description="For 'kind: json': the HTTP status that means that the node knows no leader."),
+    ] = None
+    leader_gauge: Annotated[
+        Gauge | None, Meta(description="For 'kind: prometheus': the series that is 1 while the node leads.")
+    ] = None
 
 
 class NodeConfig(Struct, frozen=True):
     """The node that this sidecar monitors."""
 
+    system: Annotated[
+        Name | None,
+        Meta(
+            description="The program that the node runs, as in the list of 'run --help'. It sets the "
+            "defaults of the keys below. Default: detected."
+        ),
+    ] = None
     id: Annotated[
         ServerId | None, Meta(description="The node's Raft server id. Default: reported by the node.")
     ] = None
@@ -290,7 +322,10 @@ class ProbeConfig(Struct, frozen=True):
     port: Annotated[
         Port | None,
         _system(get_args(Port)),
-        Meta(description="Protocol of the Raft ports. Default: that of the node's system."),
+        Meta(
+            description="Protocol of the Raft ports. With 'tcp', any process that accepts and closes a "
+            "connection counts as the member, also a proxy. Default: that of the node's system."
+        ),
     ] = None
     tls: Annotated[
         TlsConfig | None, Meta(description="TLS settings for the Raft ports. Without this key, TLS is off.")

@@ -36,6 +36,7 @@ API_URL = (
 TELEMETRY_LISTEN = "'udp:host:port' or 'unixgram:/path/of/socket'"
 HOST_NAME = "the name of a host"
 FIELD_PATH = "keys and list positions separated by dots, such as 'raft.peers.0'"
+GAUGE = "the name of a gauge, with at most one label as in 'raft_state{state=\"Leader\"}'"
 MAX_URL = 512
 """The maximum length of a URL."""
 
@@ -56,6 +57,9 @@ _BASE_URL = re.compile(
     r"(?P<scheme>https?)://(?P<host>\[[^\[\]%]+\]|[^\[\]/:@?#%]+)(?::(?P<port>[0-9]{1,5}))?/?"
 )
 _NODE_URL = re.compile(rf"{_BASE_URL.pattern.removesuffix('/?')}(?:[/?][!-~]*)?")
+_GAUGE = re.compile(
+    r'([A-Za-z_:][A-Za-z0-9_:]{0,255})(?:\{([A-Za-z_][A-Za-z0-9_]{0,63})="([ !#-~]{0,64})"\})?'
+)
 _BARE_IPV6 = re.compile(r"https?://(?:[0-9A-Fa-f]*:){2}")
 # The path of a Unix socket has 108 bytes on Linux, including a zero byte at the end.
 _SOCKET_PATH_BYTES = 107
@@ -218,6 +222,14 @@ def parse_field_path(text: str) -> str:
     if not is_text(text, 256) or "" in text.split("."):
         raise _fault(FIELD_PATH, text)
     return text
+
+
+def parse_gauge(text: str) -> tuple[str, tuple[str, str] | None]:
+    """Split a series into the name of its metric and its label."""
+    match = _GAUGE.fullmatch(text)
+    if match is None:
+        raise _fault(GAUGE, text)
+    return match[1], (match[2], match[3]) if match[2] else None
 
 
 def parse_node_url(text: str) -> str:

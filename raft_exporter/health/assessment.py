@@ -10,6 +10,7 @@ from msgspec import Struct
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
+from raft_exporter.health.checks.causes import MAY_LEAD
 from raft_exporter.health.checks.check import Problem, Severity
 from raft_exporter.health.checks.node import STATE_UNKNOWN, TEST_ALERT
 from raft_exporter.health.checks.quorum import LEADER_UNRESPONSIVE, NO_LEADER
@@ -69,7 +70,7 @@ def assess(
     node_error: str,
 ) -> Assessment:
     """Draw all conclusions at the observed time ``now``. ``node_error`` is why the node's API fails."""
-    quorum, leader = quorum_of(state, voters), leadership(state, now)
+    quorum, leader = quorum_of(state, voters, now), leadership(state, now)
     stopping = [each for each in active if each.check.stops_writes]
     unconfirmed = next((each for each in confirming if each.check.stops_writes), None)
     writes: bool | None = None
@@ -78,6 +79,8 @@ def assess(
             writes = False if any(_blocks_all(state, each, now) for each in stopping) else None
         elif leader.exists and unconfirmed is None:
             writes = sum(each.confirms for each in voters.values()) >= quorum.quorum or None
+    may_stop = next((each for each in confirming if each.cause is MAY_LEAD), None)
+    unconfirmed = unconfirmed or may_stop
     unknown = _unknown(state, quorum, unconfirmed, node_error)
     alerting = (each for each in active if each.peer not in state.overrides and each.check is not TEST_ALERT)
     severities = {each.check.severity for each in alerting}

@@ -60,12 +60,12 @@ class SidecarStatus(Struct, frozen=True):
     """What the system answers if it refuses the token of the sidecar."""
     token_ends_in: float | None = None
     """Seconds until the token of the sidecar ends, if that is soon and it can't be renewed."""
-    unreported: frozenset[str] = frozenset()
-    """The names of the needs that no setting meets on the system of the node."""
+    advice: Mapping[str, str] = {}
+    """How to meet a need on the system of the node, by its name, if that is not the usual way."""
     server_dir: str = ""
     """The directory with the folder ``raft`` of the node, if its API reports it."""
     system: str = ""
-    """The kind of the node's API, such as ``consul``."""
+    """The program that the node runs, such as ``consul``, or the kind of its API."""
     node_failure: str = ""
     """The kind of ``node_error``, such as ``sealed``."""
     clocks: Mapping[str, float] = {}

@@ -93,7 +93,7 @@ def voters_of(state: ClusterState, log: LogHistory, troubles: Troubles, now: flo
     }
 
 
-def quorum_of(state: ClusterState, voters: Mapping[str, Voter]) -> Quorum | None:
+def quorum_of(state: ClusterState, voters: Mapping[str, Voter], now: float) -> Quorum | None:
     """Return the quorum of these voters, or None if the members are unknown."""
     if not state.knows_members:
         return None
@@ -109,10 +109,17 @@ def quorum_of(state: ClusterState, voters: Mapping[str, Voter]) -> Quorum | None
         counting += voter.standing is Standing.COUNTS and shown is State.ONLINE
         unseen += voter is UNSEEN_LOG and shown is State.ONLINE
         possible += voter.standing is not Standing.LOST
-    lost = possible < needed
+    lost = possible < needed and not _has_shrunk(state, now)
     tolerance = counting + unseen - needed if lost else max(counting + unseen - needed, 0)
     is_known = not unknown and not (unseen and tolerance > 0)
     return Quorum(len(present), needed, online, unknown, tolerance if is_known else None, lost)
+
+
+def _has_shrunk(state: ClusterState, now: float) -> bool:
+    """Return whether static members may have left the cluster. A leader without a majority steps down."""
+    leader = state.members.get(leadership(state, now).id or "")
+    works = leader is not None and now - leader.main_loop_heard_at < state.thresholds.suspect_after
+    return works and state.configuration is None
 
 
 def _removed(state: ClusterState, peer: str) -> Voter:

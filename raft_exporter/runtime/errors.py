@@ -27,6 +27,10 @@ class WireError(RaftExporterError):
     """A response that is invalid in hashicorp/raft's RPC protocol. The connection can't be used again."""
 
 
+class GrpcError(WireError):
+    """The greeting of a gRPC server instead of a response. It proves that the process runs."""
+
+
 class TlsError(WireError):
     """A failed TLS handshake or connection, such as an untrusted certificate or an alert."""
 

@@ -27,7 +27,7 @@ from raft_exporter.sources.node_api.client import TokenFile, socket_of
 from raft_exporter.sources.node_api.finder import Finder
 from raft_exporter.sources.node_api.metrics_endpoint import PrometheusTelemetry
 from raft_exporter.sources.node_api.pace import Situation
-from raft_exporter.sources.node_api.registry import headers_of, tls_of
+from raft_exporter.sources.node_api.registry import SYSTEMS, headers_of, tls_of
 from raft_exporter.sources.node_api.source import SOURCE as API
 from raft_exporter.sources.node_api.source import ApiTiming, NodeSource
 from raft_exporter.sources.observer.source import SOURCE as OBSERVER
@@ -92,7 +92,7 @@ class NodeSources:
             self._state.inputs.up.setdefault(TELEMETRY, False)
         if telemetry.listen or telemetry.prometheus.url is not None:
             self._tasks.start("telemetry", self._flush)
-        if not _has_source(config):
+        if not _has_source(config) or (config.node.api.kind in SYSTEMS and config.node.api.url is None):
             self._tasks.start("search for a server", partial(self._find, config))
 
     async def apply(self, config: Config) -> None:
@@ -118,6 +118,16 @@ class NodeSources:
     def kind(self) -> Kind | None:
         """The system that the node runs. None if it is not known yet, or if the node's API is not used."""
         return None if self._api is None else self._api.kind
+
+    @property
+    def system(self) -> str | None:
+        """The name of the described program, or else :attr:`kind`."""
+        return None if self._api is None else self._api.system
+
+    @property
+    def readings(self) -> Mapping[str, str]:
+        """What each configured field has read, while the API answers."""
+        return self._adapter.readings if self._adapter is not None and self._up(API) else {}
 
     @property
     def hints(self) -> Mapping[str, str]:
@@ -168,9 +178,9 @@ class NodeSources:
         return "" if self._adapter is None else self._adapter.server_dir
 
     @property
-    def unreported(self) -> frozenset[str]:
-        """The names of the needs that no setting meets on the system of the node."""
-        return frozenset() if self._adapter is None else self._adapter.unreported()
+    def advice(self) -> Mapping[str, str]:
+        """How to meet a need on the system of the node, by its name, if that is not the usual way."""
+        return {} if self._adapter is None else self._adapter.advice()
 
     @property
     def error(self) -> str:
@@ -194,20 +204,28 @@ class NodeSources:
         """Look for a server on this host, unless an observer connects."""
         if OBSERVER in self._state.inputs.up:
             await asyncio.sleep(_OBSERVER_SECONDS)
-        while self._found is None and not self._state.node.introduced:
-            self._found = await self._finder.find(config.node, self._stored_id())
+        while self._found is None and not self._is_observed(config):
+            self._found = await self._finder.find(
+                replace(config.node, heartbeat_timeout=None), self._stored_id()
+            )
             if self._found is None:
                 await asyncio.sleep(_FIND_SECONDS)
-            elif not self._state.node.introduced:
+            elif not self._is_observed(config):
                 event(_log, logging.INFO, "found a server on this host", url=self._found.api.url)
                 self._start_clients(config)
+
+    def _is_observed(self, config: Config) -> bool:
+        """Return whether an observer has reported the id of a node whose system is not named."""
+        return self._state.node.introduced and config.node.api.kind is None
 
     def _start_clients(self, config: Config) -> None:
         node = self._found or config.node
         api, prometheus = replace(node.api, tls=tls_of(node.api)), config.telemetry.prometheus
         if api.url is not None:
             self._api = NodeSource(
-                replace(node, api=api, heartbeat_timeout=config.node.heartbeat_timeout),
+                replace(
+                    node, api=api, heartbeat_timeout=config.node.heartbeat_timeout or node.heartbeat_timeout
+                ),
                 self._session(socket_of(api.url)),
                 timing=lambda: ApiTiming.of(self._state.thresholds.unit, api),
                 take=self._take_from_api,
@@ -224,7 +242,9 @@ class NodeSources:
                 self._telemetry,
                 self._state.inputs,
                 tls=api.tls,
-                headers=lambda: headers_of(self.kind or api.kind, self._token or token.read()),
+                headers=lambda: headers_of(
+                    self.kind or api.kind, self._token or token.read(), basic=api.basic_auth
+                ),
                 interval=lambda: prometheus.interval or self._state.thresholds.unit / 2,
                 clock=self._now,
             )

@@ -94,25 +94,29 @@ class RaftStats(Struct, frozen=True):
         )
 
     def configuration(self) -> Configuration | None:
-        """Parse ``latest_configuration``, which Go printed with ``%+v``.
-
-        Return None if it is not valid. An id with spaces is not valid, since it is ambiguous.
-        """
-        text = self.latest_configuration
-        if not (text.startswith("[") and text.endswith("]")):
-            return None
-        servers, end, inner = list[Server](), 0, text[1:-1]
-        for part in _SERVER.finditer(inner):
-            suffrage = SUFFRAGES.get(part[1])
-            if part.start() != end or suffrage is None:
-                return None
-            servers.append(Server(part[2], part[3], suffrage))
-            end = part.end()
-        whole = end == len(inner) and not inner.endswith(" ")
-        if not whole or not is_configuration(servers):
-            return None
+        """Return the configuration, or None if ``latest_configuration`` is not valid."""
+        servers = parse_servers(self.latest_configuration)
         # hashicorp/raft up to 1.7.3 always returns 0.
-        return Configuration(tuple(servers), index=number(self.latest_configuration_index) or None)
+        index = number(self.latest_configuration_index) or None
+        return None if servers is None else Configuration(servers, index=index)
+
+
+def parse_servers(text: str) -> tuple[Server, ...] | None:
+    """Parse ``latest_configuration``, which Go printed with ``%+v``.
+
+    Return None if it is not valid. An id with spaces is not valid, since it is ambiguous.
+    """
+    if not (text.startswith("[") and text.endswith("]")):
+        return None
+    servers, end, inner = list[Server](), 0, text[1:-1]
+    for part in _SERVER.finditer(inner):
+        suffrage = SUFFRAGES.get(part[1])
+        if part.start() != end or suffrage is None:
+            return None
+        servers.append(Server(part[2], part[3], suffrage))
+        end = part.end()
+    whole = end == len(inner) and not inner.endswith(" ")
+    return tuple(servers) if whole and is_configuration(servers) else None
 
 
 def number(count: Count | None) -> int | None:

@@ -5,7 +5,7 @@ All times are in seconds. A value is null if it is unknown.
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Mapping
 from operator import itemgetter
 
 from msgspec import Struct
@@ -297,7 +297,7 @@ def _health_view(state: ClusterState, health: HealthChecks, assessment: Assessme
         BlindSpot(
             need.name,
             need.text,
-            setting_for(need, state, health.sidecar.unreported),
+            setting_for(need, state, health.sidecar.advice),
             tuple(each.name for each in checks),
         )
         for need, checks in health.blind.items()
@@ -314,13 +314,10 @@ def _health_view(state: ClusterState, health: HealthChecks, assessment: Assessme
     )
 
 
-def setting_for(need: Need, state: ClusterState, unreported: Collection[str]) -> str:
+def setting_for(need: Need, state: ClusterState, advice: Mapping[str, str]) -> str:
     """Return how to add what the sidecar can't see, with the sources that its node has."""
-    if need.name in unreported:
-        return "no setting adds it: the server does not report it"
-    up = state.inputs.up
-    only_observer = up.get("observer") is not None and "node" not in up
-    return need.without_api if only_observer and need.without_api else need.setting
+    usual = need.setting if "node" in state.inputs.up else need.without_api or need.setting
+    return advice.get(need.name, usual)
 
 
 def node_view(state: ClusterState, now: float, system: str | None = None) -> NodeView:

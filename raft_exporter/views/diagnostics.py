@@ -10,10 +10,12 @@ from raft_exporter.cluster.facts import probe_unanswered
 from raft_exporter.cluster.member import Member, age
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
+from raft_exporter.config.programs import PROGRAMS
 from raft_exporter.health.checks.check import Check as HealthCheck
 from raft_exporter.health.checks.check import Need
+from raft_exporter.health.checks.needs import ADD_TELEMETRY
 from raft_exporter.sources.node_api.adapter import OptionalHint
-from raft_exporter.sources.node_api.registry import NAMES, class_of
+from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of
 from raft_exporter.views.api_responses import Check, Checkup
 from raft_exporter.views.cluster_view import setting_for
 from raft_exporter.views.wording import duration
@@ -51,16 +53,24 @@ class DiagnosticsInput(Struct, frozen=True):
     lag: float
     backing_off: str = ""
     """Why the sidecar sends fewer requests to the node than usual."""
+    readings: Mapping[str, str] = {}
+    """What each field of a description has read."""
+    advice: Mapping[str, str] = {}
+    """How to meet a need on this system, by its name, if that is not the usual way."""
 
 
 _SOURCES = {"observer": "observer", "node": "API", "telemetry": "telemetry"}
 """The name of each source in the output."""
-_HOW_TO_ADD = {
-    "observer": "embed it in a Go service (observer/README.md)",
-    "node": f"add --node URL, for {NAMES}",
-    "telemetry": 'add --telemetry udp:127.0.0.1:8125, and statsd_address = "127.0.0.1:8125" to the node\'s '
-    "telemetry configuration, for the heartbeats of each member",
-}
+_ADD_OBSERVER = "if it is your own Go service, embed the observer (observer/README.md)"
+_TITLES = ", ".join(each.title for each in PROGRAMS.values())
+_ADD_API = (
+    f"add --node URL for {NAMES}, or --system NAME for {_TITLES}; for any other program, describe its status "
+    "endpoint (docs/systems.md)"
+)
+_ADD_STATSD = (
+    'add --telemetry udp:127.0.0.1:8125, and statsd_address = "127.0.0.1:8125" to the node\'s telemetry '
+    "configuration, for the heartbeats of each member"
+)
 
 
 def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checkup:
@@ -108,15 +118,30 @@ def _sources(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
         elif source in around.sources:
             error = around.node_error if source == "node" else ""
             yield Check(name, False, "no valid data", error or _rejected(state, source))
+        elif source == "observer" and state.node.status is not None and state.node.status.heartbeats:
+            hint = "the node has ended, or has stopped its observer: call Stop only when Raft shuts down"
+            yield Check(name, False, "was connected, but is gone", hint)
         else:
-            useful = not up or (source == "telemetry" and class_of(around.kind).metrics_path != "")
-            yield Check(name, None, "not used", _HOW_TO_ADD[source] if useful else "")
+            yield Check(name, None, "not used", "" if "observer" in up else _how_to_add(source, around))
+    for field, reading in around.readings.items():
+        yield Check(f"field {field}", True, reading)
     if around.backing_off:
         hint = "the sidecar sends fewer requests until this ends, so it can report a fault later"
         yield Check("load", None, around.backing_off, hint)
     for endpoint, hint in sorted(around.hints.items()):
         result = None if isinstance(hint, OptionalHint) else False
         yield Check(endpoint, result, "not available", str(hint))  # the API encodes no subclass of str
+
+
+def _how_to_add(source: str, around: DiagnosticsInput) -> str:
+    """Return how to add a source, or an empty text if this program does not have it."""
+    if source != "telemetry":
+        return "" if "node" in around.sources else _ADD_API if source == "node" else _ADD_OBSERVER
+    if around.kind in PROGRAMS:
+        return PROGRAMS[around.kind].telemetry
+    if around.kind in SYSTEMS:
+        return _ADD_STATSD if class_of(around.kind).metrics_path else ""
+    return ADD_TELEMETRY
 
 
 def _rejected(state: ClusterState, source: str) -> str:
@@ -183,7 +208,9 @@ def _raft_port(
         return Check(name, None, "the cluster removed it while it was offline")
     if not around.probes:
         return Check(name, None, "is not probed", "remove probe.enabled: false")
-    answer_age = age(max(member.evidence.main_loop_at, member.evidence.process_at), now)
+    if not member.is_probed and "node" in around.sources and around.kind is None:
+        return Check(name, None, "is not probed until the API of the node answers")
+    answer_age = age(member.answered_at, now)
     if answer_age is not None and answer_age < _MAX_PROBE_AGE:
         return Check(name, True, f"last answer {duration(answer_age)} ago")
     if now - member.evidence.vouched_at < _MAX_PROBE_AGE:
@@ -209,10 +236,11 @@ def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds
 
 
 def _blind(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
-    unreported = class_of(around.kind).unreported() if around.kind else ()
     for need, checks in around.blind.items():
         affected = ", ".join(check.name for check in checks)
-        yield Check("can't see", None, f"{need.text} (for {affected})", setting_for(need, state, unreported))
+        yield Check(
+            "can't see", None, f"{need.text} (for {affected})", setting_for(need, state, around.advice)
+        )
 
 
 def _sidecar(around: DiagnosticsInput) -> Iterator[Check]:

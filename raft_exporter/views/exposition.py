@@ -280,7 +280,7 @@ class Exposition:
                 durations = Buckets(member.heartbeats, _FEW_HEARTBEAT_BOUNDS if small else BOUNDS)
                 rows[metrics.PEER_HEARTBEAT_DURATION].append(((peer,), durations))
             for kind, record in member.probes.items():
-                if small and not record.total:
+                if (small or kind is ProbeKind.TCP) and not record.total:
                     continue
                 rows[metrics.PEER_PROBES].append(((peer, kind), record.total))
                 rows[metrics.PEER_PROBE_FAILURES] += [

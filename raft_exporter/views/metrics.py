@@ -279,8 +279,9 @@ PEER_HEARTBEAT_DURATION: Final = Metric(
 PEER_PROBES: Final = Metric(
     "raft_peer_probes_total",
     _C,
-    "Probes of the member. raft: Raft request. tls: TLS handshake with Vault or OpenBao. sidecar: report "
-    "of its sidecar. A probe without an answer counts once per timeout.",
+    "Probes of the member. raft: Raft request. tls: TLS handshake with Vault or OpenBao. tcp: connection "
+    "to a port with another protocol. sidecar: report of its sidecar. A probe without an answer counts "
+    "once per timeout.",
     ("peer", "probe"),
 )
 PEER_PROBE_FAILURES: Final = Metric(

@@ -7,7 +7,6 @@ import shutil
 import signal
 import subprocess
 import sys
-import textwrap
 from pathlib import Path
 
 import pytest
@@ -29,7 +28,6 @@ TEXT = "\n".join([OVERRIDES, *((ROOT / page).read_text() for page in PAGES)])
 
 BLOCKS = re.findall(r"^```(\w*)\n(.*?)^```$", TEXT, re.MULTILINE | re.DOTALL)
 CONSOLE = [text for language, text in BLOCKS if language == "console"]
-GO = [text for language, text in BLOCKS if language == "go"]
 YAML = [text for language, text in BLOCKS if language == "yaml"]
 SCRAPES = [text for text in YAML if "scrape_configs" in yaml.safe_load(text)]
 CONFIGS = {text.splitlines()[0].removeprefix("# "): text for text in YAML if text not in SCRAPES}
@@ -83,7 +81,6 @@ def test_every_code_block_is_tested():
     assert TEXT.count("```") == 2 * len(BLOCKS)
     assert {language for language, _ in BLOCKS} == {"console", "go", "yaml"}
     assert sorted(commands([INSTALL, *MAKE, *RUN, *CLIENT_STEPS, *PROBLEMS])) == sorted(commands(STEPS))
-    assert len(GO) == 1
     assert len(SCRAPES) == 1
     assert list(CONFIGS) == ["raft-exporter.yml"]
 
@@ -93,13 +90,6 @@ def test_every_metric_exists():
     commands = set(re.findall(r"`(raft_[a-z_]+)`", TEXT))
     assert commands
     assert commands <= exported
-
-
-def test_the_go_example_equals_the_tested_one_of_the_module():
-    example = (ROOT / "observer" / "example_test.go").read_text()
-    body = re.search(r"^func Example\(\) \{\n(.*?)^\}$", example, re.MULTILINE | re.DOTALL)
-    assert body is not None
-    assert textwrap.dedent(body[1]) == GO[0]
 
 
 @pytest.mark.parametrize("name", CONFIGS)

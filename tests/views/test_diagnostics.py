@@ -5,12 +5,15 @@ import pytest
 
 from raft_exporter.cluster.evidence import (
     Configuration,
+    MainLoopWorked,
     NodeIdentity,
+    NodeStatus,
     Outcome,
     ProbeKind,
     ProbeResult,
     Report,
     ReportedMember,
+    Role,
     Server,
 )
 from raft_exporter.cluster.state import ClusterState
@@ -18,6 +21,7 @@ from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.checks import needs
 from raft_exporter.health.checks.members import TERM_TOO_HIGH
 from raft_exporter.sources.node_api.adapter import OptionalHint
+from raft_exporter.sources.node_api.vault import VaultAdapter
 from raft_exporter.views.api_responses import Check
 from raft_exporter.views.diagnostics import DiagnosticsInput, checkup
 
@@ -182,9 +186,9 @@ def test_different_raft_configurations_fail():
 @pytest.mark.parametrize("need", [needs.MAIN_LOOPS, needs.LOGS, needs.REQUESTS], ids=lambda need: need.name)
 @pytest.mark.parametrize(
     ("up", "token"),
-    [({"observer": True}, False), ({"observer": True, "node": True}, True), ({"observer": None}, True)],
+    [({"observer": True}, False), ({"observer": True, "node": True}, True), ({"observer": None}, False)],
 )
-def test_a_service_that_has_only_the_observer_is_not_asked_for_a_token(need, up, token):
+def test_a_service_without_an_api_is_not_asked_for_a_token(need, up, token):
     made = table("n1")
     made.inputs.up = up
     assert ("token" in checks(made, blind={need: []})["can't see"].hint) is token
@@ -206,5 +210,43 @@ def test_an_endpoint_that_no_check_needs_is_no_fault():
 
 
 def test_no_setting_is_advised_for_what_the_system_does_not_report():
-    found = checks(table(), kind="vault", blind={needs.TERMS: [TERM_TOO_HIGH]})
+    found = checks(table(), advice=VaultAdapter().advice(), blind={needs.TERMS: [TERM_TOO_HIGH]})
     assert found["can't see"].hint == "no setting adds it: the server does not report it"
+
+
+@pytest.mark.parametrize(
+    ("kind", "words"),
+    [
+        ("consul", "statsd_address"),
+        ("dkron", "--statsd-addr"),
+        ("weaviate", "PROMETHEUS_MONITORING_ENABLED"),
+        ("json", "if the program exports go-metrics"),
+        ("rqlite", ""),
+        ("dapr", ""),
+    ],
+)
+def test_each_program_gets_only_its_own_advice_about_telemetry(kind, words):
+    found = checks(table(), kind=kind, sources=("node",))
+    assert words in found["telemetry"].hint
+    assert (bool(found["telemetry"].hint), found["observer"].hint) == (bool(words), "")
+
+
+def test_a_sidecar_with_flags_alone_is_told_how_to_see_the_leader():
+    assert "--system NAME for Weaviate" in checks(table("n1"))["API"].hint
+
+
+def test_each_field_of_a_description_shows_its_value():
+    assert checks(table(), readings={"role": "State: Leader"})["field role"].text == "State: Leader"
+
+
+def test_telemetry_is_no_answer_of_the_raft_port():
+    known = table("n1")
+    known.take(MainLoopWorked(0.0), NOW)
+    probed(known, "n1", Outcome.BAD_ANSWER)
+    assert checks(known)["Raft port of n1"].text == "answers with another protocol"
+
+
+def test_an_observer_that_has_ended_is_not_advised_again():
+    known = table("n1")
+    known.take(NodeStatus(Role.LEADER), 1.0)
+    assert checks(known)["observer"].text == "was connected, but is gone"

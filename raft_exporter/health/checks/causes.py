@@ -25,6 +25,13 @@ FROZEN: Final = Cause(
     "Look on the host of {member} for a paused process, a lack of memory, or a disk that hangs. Then restart "
     "{member}.",
 )
+IF_IT_LEADS: Final = "If {member} leads, no writes are possible."
+MAY_LEAD: Final = Cause(
+    "may_lead",
+    "Try a write. If it hangs, and the log of {member} shows that it leads, run kill -9 on its process. "
+    "Otherwise, look on its host for a paused process, a lack of memory, or a disk that hangs.",
+    f"{{member}} does not answer, and the leader is unknown. {IF_IT_LEADS}",
+)
 PROXY: Final = Cause(
     "proxy",
     "Check on the host of {member} whether it runs, and start it if not. A proxy or another program accepts "
@@ -74,7 +81,7 @@ SNAPSHOTS: Final = (SNAPSHOT, *SNAPSHOT_LOOPS.values())
 
 OFFLINE: Final = (
     *(REFUSED, REFUSED_WITH_SEAL, SEALED, HOST_SILENT, FROZEN, PROXY, STRANGER, OTHER_CLUSTER, EXPIRED),
-    RETURNING,
+    *(RETURNING, MAY_LEAD),
 )
 """The results of :func:`why_offline`."""
 LOST: Final = (*OFFLINE, *SNAPSHOTS, FULL_DISK)
@@ -100,6 +107,8 @@ def why_offline(seen: Seen, peer: str) -> tuple[Cause | None, str]:
         is_told = member is state.own or state.reports.own_report(peer, state.thresholds, seen.now)
         why = "its Raft port accepts connections, but no Raft node answers"
         return (PROXY, why) if is_told or not seen.has_seal else (None, "")
+    if may_lead(seen, peer):
+        return MAY_LEAD, ""
     not_running = REFUSED_WITH_SEAL if seen.has_seal else REFUSED
     by_reason = {
         Reason.REFUSED: not_running,
@@ -108,6 +117,16 @@ def why_offline(seen: Seen, peer: str) -> tuple[Cause | None, str]:
         Reason.SILENT_FOR_ALL: HOST_SILENT,
     }
     return by_reason.get(member.detected.reason), ""
+
+
+def may_lead(seen: Seen, peer: str) -> bool:
+    """Return whether a voter hangs that can be the leader. A new leader would add an entry to the logs."""
+    members = seen.state.members
+    member = members[peer]
+    if seen.leader.exists is not None or not (member.is_voter and member.hangs):
+        return False
+    since = max(member.answered_at, member.evidence.armed_at) + seen.state.thresholds.suspect_after
+    return all(each.log_changed_at <= since for each in members.values())
 
 
 def has_expired(seen: Seen, peer: str) -> bool:
@@ -140,4 +159,6 @@ def _why_lost(seen: Seen, peer: str) -> Cause | None:
         return None if member.removed else snapshot(seen, peer)
     if member.detected.state in {State.OFFLINE, State.RECOVERING}:
         return why_offline(seen, peer)[0]
+    if may_lead(seen, peer):
+        return MAY_LEAD
     return FULL_DISK if peer in seen.full_disk else None

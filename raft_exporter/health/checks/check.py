@@ -83,7 +83,7 @@ class Seen:
     @cached_property
     def quorum(self) -> Quorum | None:
         """The quorum, or None if the members are unknown."""
-        return quorum_of(self.state, self.voters)
+        return quorum_of(self.state, self.voters, self.now)
 
     @cached_property
     def failing(self) -> dict[str, Member]:
@@ -152,7 +152,7 @@ class Need(Struct, frozen=True):
     """How to add it."""
     is_met: Callable[[Seen], bool]
     without_api: str = ""
-    """Replaces ``setting`` for a Go service that has only the observer, and so no token."""
+    """Replaces ``setting`` for a sidecar that uses no API, and so no token."""
 
 
 class Check(Struct, frozen=True):

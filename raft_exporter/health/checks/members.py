@@ -58,6 +58,8 @@ def _in_state(seen: Seen, states: Collection[State]) -> Iterator[Found]:
             cause, more = _snapshot(seen, peer)
         elif detected.reason is Reason.PROCESS_SILENT:
             cause = causes.FROZEN
+        if causes.may_lead(seen, peer):
+            cause, more = causes.MAY_LEAD, f" {causes.IF_IT_LEADS.format(member=seen.name(peer))}"
         summary = f"{seen.name(peer)} is {detected.state}: {why or REASONS[detected.reason]}.{more}"
         hold = recovery_time(seen.state.thresholds) if detected.state is State.RECOVERING else 0.0
         yield Found(summary, peer, detected.since, abandoned=member.abandoned, hold=hold, cause=cause)
@@ -105,7 +107,7 @@ PEER_STALLED: Final = Check(
     evident=True,
     needs=(MAIN_LOOPS,),
     replaces=("replication_stalled", "follower_lagging"),
-    causes=(causes.FROZEN, *causes.SNAPSHOTS),
+    causes=(causes.FROZEN, causes.MAY_LEAD, *causes.SNAPSHOTS),
 )
 
 

@@ -5,14 +5,22 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from raft_exporter.cluster.evidence import Role, Timer
+from raft_exporter.cluster.evidence import ProbeKind, Role, Timer
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.health.checks.check import Need, Seen
 
 _RECENT: Final = 30.0
 """Seconds. Every source reports more often."""
-_PROBE_ALL: Final = "let the sidecar probe the Raft port of each member"
+_PROBE_ALL: Final = "let the sidecar probe the Raft port of each member, with probe.tls if it uses TLS"
+_DESCRIBE: Final = (
+    "add --system NAME, or describe the status endpoint of the program (node.api.kind: json), or embed the "
+    "observer"
+)
+ADD_TELEMETRY: Final = (
+    "if the program exports go-metrics, add --telemetry udp:127.0.0.1:8125 for its statsd packets, or "
+    "--telemetry-url for its Prometheus endpoint"
+)
 
 
 def _healthy(seen: Seen) -> Iterator[Member]:
@@ -47,9 +55,11 @@ def _terms(seen: Seen) -> bool:
 
 
 def _certificates(seen: Seen) -> bool:
-    """Return whether each port answers Raft probes: it has no certificate, or the probe sees it."""
-    evidence = (each.evidence for each in seen.state.members.values())
-    return all(seen.now - max(each.opaque_at, each.process_at) >= _RECENT for each in evidence)
+    """Return whether no port refuses the probes in a way that TLS would explain."""
+    return all(
+        seen.now - each.evidence.opaque_at >= _RECENT and not each.probes[ProbeKind.TLS].total
+        for each in seen.state.members.values()
+    )
 
 
 MAIN_LOOPS: Final = Need(
@@ -57,23 +67,24 @@ MAIN_LOOPS: Final = Need(
     "whether the main loop of each member works",
     "give the sidecar a token that can read the metrics of the server, or use its telemetry",
     lambda seen: all(seen.now - each.main_loop_heard_at < _RECENT for each in _healthy(seen)),
-    without_api=_PROBE_ALL,
+    without_api=f"{_PROBE_ALL}; with gRPC, use the telemetry of the node",
 )
 LOGS: Final = Need(
     "log",
     "which log entries each member has",
     "give each sidecar a token for the API of its node, and let the sidecars reach each other",
     lambda seen: all(seen.now - each.log_at < _RECENT for each in _healthy(seen)),
-    without_api=_PROBE_ALL,
+    without_api=f"{_PROBE_ALL}; with gRPC, {_DESCRIBE}",
 )
 LEADER: Final = Need(
     "leader",
     "whether there is a leader",
     "use the API of the node, its observer or its telemetry",
     lambda seen: seen.leader.exists is not None,
+    without_api=_DESCRIBE,
 )
 COMMITS: Final = Need(
-    "commits", "what the leader commits", "use the API of the node or its observer", _commits
+    "commits", "what the leader commits", "use the API of the node or its observer", _commits, _DESCRIBE
 )
 COMMIT_TIMES: Final = Need("commit_times", "how long commits take", "use the telemetry of the node", _timers)
 REQUESTS: Final = Need(
@@ -88,12 +99,14 @@ TERMS: Final = Need(
     "the term of each member",
     "give each sidecar a token for the API of its node, or use its observer",
     _terms,
+    without_api=_DESCRIBE,
 )
 SNAPSHOTS: Final = Need(
     "snapshots",
     "when the node takes snapshots",
     "give the sidecar a token for the API of the node, or use its observer",
     lambda seen: seen.state.node.status is not None and seen.state.node.status.snapshot_index is not None,
+    without_api=_DESCRIBE,
 )
 CERTIFICATES: Final = Need(
     "certificates",

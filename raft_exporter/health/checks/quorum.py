@@ -52,6 +52,11 @@ def _lost(seen: Seen, peers: Collection[str]) -> str:
     return f"Lost: {seen.state.names_of(peers)}.{sentences}"
 
 
+def _if_it_leads(seen: Seen, peers: Collection[str]) -> str:
+    hanging = [peer for peer in peers if causes.may_lead(seen, peer)]
+    return f" {causes.IF_IT_LEADS.format(member=seen.state.names_of(hanging))}" if hanging else ""
+
+
 def _for_quorum(known: Iterable[Cause], warning: str) -> dict[Cause | None, Cause]:
     """Return the causes of lost voters, each with a sentence that protects the remaining ones."""
     return {each: replace(each, action=f"{each.action} {warning}") for each in known}
@@ -61,9 +66,15 @@ _KEEP_DATA: Final = "Do not remove members, and do not delete any data."
 _NO_RESTART: Final = "Do not restart any other voter before that."
 # Without a quorum, no member can be removed or join.
 _WITHOUT_QUORUM: Final = _for_quorum(
-    (each for each in causes.LOST if each not in {causes.STRANGER, causes.OTHER_CLUSTER}), _KEEP_DATA
+    (each for each in causes.LOST if each not in {causes.STRANGER, causes.OTHER_CLUSTER, causes.MAY_LEAD}),
+    _KEEP_DATA,
 )
+_WITHOUT_QUORUM[causes.MAY_LEAD] = _WITHOUT_QUORUM[causes.FROZEN]
 _AT_RISK: Final = _for_quorum(causes.LOST, _NO_RESTART)
+_AT_RISK[causes.MAY_LEAD] = replace(
+    _AT_RISK[causes.MAY_LEAD],
+    summary="The next failure loses the quorum. A voter hangs: if it leads, no writes are possible.",
+)
 _START_AND_UNSEAL: Final = Cause(
     "with_seal", f"Start the voters that are down, and unseal those that are sealed. {_KEEP_DATA}"
 )
@@ -98,7 +109,7 @@ QUORUM_LOST: Final = Check(
     keep_minutes=3,
     replaces=("quorum_at_risk", "no_leader"),
     restart=Restart.NO_OTHER,
-    causes=(*_WITHOUT_QUORUM.values(), _START_AND_UNSEAL),
+    causes=(*dict.fromkeys(_WITHOUT_QUORUM.values()), _START_AND_UNSEAL),
 )
 _BOOTSTRAPPED: Final = Cause(
     "bootstrapped",
@@ -237,6 +248,8 @@ def _leader_unresponsive(seen: Seen) -> Iterator[Found]:
     state, node, own = seen.state, seen.state.node, seen.state.own
     if node.unserved_since is None or own is None or own.detected.state is not State.ONLINE:
         return
+    if seen.failing and seen.sidecar.system == "json":
+        return  # an endpoint that the user has chosen can wait for all members
     since = max(node.unserved_since, own.detected.since)
     waits = node.requested_at - since >= _SLOW_ANSWER and seen.now - node.requested_at < 2 * _SLOW_ANSWER
     if waits and state.reports.leader(state.thresholds, seen.now) in {None, node.id}:
@@ -320,7 +333,8 @@ def _quorum_at_risk(seen: Seen) -> Iterator[Found]:
         holds = {Absence.RECOVERING: recovery_time(thresholds), Absence.CATCHING_UP: CATCH_UP_TIME}
         repeated = Absence.REPEATED in absences
         yield Found(
-            f"{QUORUM_AT_RISK.summary} {_online(quorum)}. {_lost(seen, missing)}",
+            f"{QUORUM_AT_RISK.summary} {_online(quorum)}. {_lost(seen, missing)}"
+            + _if_it_leads(seen, missing),
             since=seen.now - thresholds.join_grace if repeated else None,
             abandoned=any(state.members[peer].abandoned for peer in missing),
             hold=0.0 if repeated else max(holds.get(each, 0.0) for each in absences),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import base64
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Iterable, Sequence
 from enum import StrEnum
@@ -37,6 +38,7 @@ MAX_JSON: Final = 512 * 1024
 
 _MIN_HEARTBEAT_TIMEOUT, _MAX_HEARTBEAT_TIMEOUT = 0.005, 600.0
 """The valid range in seconds. hashicorp/raft does not accept less than five milliseconds."""
+NO_SETTING: Final = "no setting adds it: the server does not report it"
 _JSON: Final = ("application/json",)
 _REASONS: Final = {401: "permission", 403: "permission", 404: "not_found"}
 NO_CONFIG: Final = NodeConfig()
@@ -75,6 +77,8 @@ class Adapter(ABC):
     """The names of the system in messages."""
     detection_path: ClassVar[str] = ""
     """A path that identifies the system, and that needs no token. See :meth:`recognizes`."""
+    protects_detection_path: ClassVar[bool] = False
+    """Whether that path can need a token nevertheless. No other system has it then."""
 
     api_port: ClassVar[int] = 0
     """The default port of the API. 0 if there is none."""
@@ -93,10 +97,12 @@ class Adapter(ABC):
     raft_tls_prefix: ClassVar[bytes] = b""
     """What a client sends before the TLS handshake."""
     raft_port_hint: ClassVar[str] = (
-        "set probe.tls if the port uses TLS, or probe.port if the system adds its own protocol"
+        "check the address; if the port uses TLS or another protocol, set probe.tls or --probe-port"
     )
     """What to do if the Raft port answers with another protocol."""
 
+    answers_only_members: ClassVar[bool] = False
+    """Whether its Raft port refuses all others in the TLS handshake, so that only the TLS probe works."""
     logs_empty_connections: ClassVar[bool] = False
     """Whether its Raft port logs each connection that ends without a request."""
 
@@ -104,6 +110,8 @@ class Adapter(ABC):
     """The HTTP header with the token."""
     whoami_path: ClassVar[str] = ""
     """A path that any valid token can read, whatever its permissions. Empty if there is none."""
+    renews_token: ClassVar[bool] = False
+    """Whether the sidecar logs in and renews its token, as ``vault_token.py`` does it."""
 
     needs_special_request: ClassVar[bool] = False
     """Whether it answers the requests for its state also when it serves no clients."""
@@ -147,6 +155,8 @@ class Adapter(ABC):
     def __init__(self, node: NodeConfig = NO_CONFIG) -> None:
         self.hints: dict[str, str] = {}
         """The missing permissions and settings, by endpoint, in one line each."""
+        self.readings: dict[str, str] = {}
+        """What each configured field has read in the last answer."""
         self.refused_token = ""
         """A sentence that names the system if it refuses the token as invalid or expired, else empty."""
         self.data_dir = ""
@@ -200,12 +210,9 @@ class Adapter(ABC):
             return f"{' or '.join(self.names)} refuses the token of the sidecar (node.api.token_file)."
         return "" if answer.status == 200 else None
 
-    @classmethod
-    def unreported(cls) -> frozenset[str]:
-        """Return the names of the needs that no setting meets on this system."""
-        return frozenset(
-            need.name for need, condition in cls.delivers.items() if condition is Condition.NEVER
-        )
+    def advice(self) -> dict[str, str]:
+        """Return how to meet a need, by its name, if the advice of the need does not apply to this system."""
+        return {need.name: NO_SETTING for need, each in self.delivers.items() if each is Condition.NEVER}
 
     @classmethod
     def environment_token(cls) -> Secret | None:
@@ -215,7 +222,7 @@ class Adapter(ABC):
     @staticmethod
     def is_limited(answer: Answer) -> bool:
         """Return whether an answer is the refusal of a rate limit."""
-        return answer.status == HTTPStatus.TOO_MANY_REQUESTS
+        return answer.is_limited
 
     @staticmethod
     def recognizes(answer: object) -> bool:
@@ -263,14 +270,27 @@ async def read(api: Api, path: str, decoder: Decoder[_T], *, types: Collection[s
 
     NodeError if that fails. Its message has no text from the response, since that can contain the token.
     """
-    answer = await api.get(path)
     name = path or "the answer"
+    return decode(name, checked(name, await api.get(path), types), decoder)
+
+
+def checked(name: str, answer: Answer, types: Collection[str]) -> Answer:
+    """Return a response. NodeError unless it has the status 200 and one of the content ``types``."""
     if answer.status != 200:
         reason = _REASONS.get(answer.status, "status")
         raise NodeError(reason, f"{name}: expected status 200, got {_status(answer.status)}")
     if answer.content_type not in types:
         raise NodeError("content_type", f"{name}: expected the content type {' or '.join(types)}")
-    return decode(name, answer, decoder)
+    return answer
+
+
+def basic_authentication(token: Secret | None) -> dict[str, str]:
+    """Return the header for basic authentication. NodeError if the token is not 'user:password'."""
+    if token is None:
+        return {}
+    if ":" not in token.reveal():
+        raise NodeError("token_file", "node.api.token_file: expected 'user:password'")
+    return {"Authorization": "Basic " + base64.b64encode(token.reveal().encode()).decode()}
 
 
 def decode(name: str, answer: Answer, decoder: Decoder[_T]) -> _T:

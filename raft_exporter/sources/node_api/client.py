@@ -14,7 +14,6 @@ import ssl
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping
 from functools import partial
-from http import HTTPStatus
 from typing import TYPE_CHECKING, Final
 from urllib.parse import urlsplit
 
@@ -146,7 +145,7 @@ class Api:
                 return await self.throttle.send((path, *self._headers), request, joins=self._joins)
         except TimeoutError as error:
             raise NodeError(
-                "timeout", f"{without_query(path)}: no answer within {self.timeout:g} s"
+                "timeout", f"{without_query(path) or 'the request'}: no answer within {self.timeout:g} s"
             ) from error
 
     async def post(self, path: str, body: object) -> Answer:
@@ -156,7 +155,7 @@ class Api:
     async def _send(self, method: str, path: str, seconds: float, body: object = None) -> Answer:
         import aiohttp  # noqa: PLC0415 - slow to import, and `raft-exporter probe` does not need it
 
-        name = without_query(path)
+        name = without_query(path) or "the request"
         try:
             async with self._session.request(
                 method,
@@ -288,7 +287,7 @@ class Poller(ABC):
 
     def _is_limited(self, answer: Answer) -> bool:
         """Return whether an answer is the refusal of a rate limit."""
-        return answer.status == HTTPStatus.TOO_MANY_REQUESTS
+        return answer.is_limited
 
     def _lost(self) -> None:  # noqa: B027 - not all endpoints need it
         """Handle that the endpoint is down."""

@@ -12,15 +12,18 @@ import aiohttp
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import NodeIdentity
+from raft_exporter.config.programs import PROGRAMS, with_defaults
 from raft_exporter.config.schema import Kind, NodeConfig, TlsConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.sources.node_api.client import Api, socket_of
+from raft_exporter.sources.node_api.described import JsonAdapter
 from raft_exporter.sources.node_api.hashicorp_agent import Agent
 from raft_exporter.sources.node_api.registry import SYSTEMS, class_of, detect, headers_of, tls_of
 from raft_exporter.sources.tls import tls_context
 
 _TIMEOUT: Final = 1.0
+_NAME_MEMBERS: Final = [name for name, program in PROGRAMS.items() if program.names_members]
 _NOT_READY: Final = {"sealed", "not_initialized"}
 """The reasons for a failed request to a server that will run Raft later."""
 
@@ -50,7 +53,7 @@ class Finder:
 
         ``stored_id`` is the id of the node whose state is stored. Another server is not this node.
         """
-        systems = SYSTEMS.values()
+        systems = [each for each in SYSTEMS.values() if node.api.kind in {None, each.kind}]
         named = [each.url for system in systems for each in system.variables if each.url]
         usual = [f"http://127.0.0.1:{system.api_port}" for system in systems]
         secure = [url.replace("http:", "https:") for url in usual]
@@ -69,7 +72,28 @@ class Finder:
                 listed = ", ".join(f"{each.kind} at {each.url}" for each in found)
                 self.hint = f"several servers are on this host: choose one with --node ({listed})"
                 return None
-        return None
+        return None if node.api.kind else await self._find_program(node, stored_id)
+
+    async def _find_program(self, node: NodeConfig, stored_id: str | None) -> NodeConfig | None:
+        """Return the configuration for the only described program that names its members and this node."""
+        candidates = [with_defaults(replace(node, system=name)) for name in _NAME_MEMBERS]
+        ids = await asyncio.gather(*map(self._id_of, candidates))
+        found = [each for each, own in zip(candidates, ids, strict=True) if own and stored_id in {own, None}]
+        if len(found) > 1:
+            listed = ", ".join(f"{each.system}" for each in found)
+            self.hint = f"several servers are on this host: choose one with --system ({listed})"
+        return found[0] if len(found) == 1 else None
+
+    async def _id_of(self, node: NodeConfig) -> str | None:
+        """Return the id of the node, if the answer has all fields of the description."""
+        adapter = JsonAdapter(node)
+        api = Api(self._session(""), node.api.url or "", _TIMEOUT, headers={}, tls=TlsConfig(), context=None)
+        try:
+            evidence = await adapter.ask(api)
+        except NodeError:
+            return None
+        own = next((each.id for each in evidence if isinstance(each, NodeIdentity)), None)
+        return None if adapter.hints else own
 
     async def _ask(self, url: str, tls: TlsConfig) -> _Server | None:
         """Return the server at a URL. None if there is none, or if it is no member of a Raft cluster."""

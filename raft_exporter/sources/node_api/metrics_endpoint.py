@@ -28,7 +28,6 @@ REASONS: Final = (
 
 _MAX_INTERVAL: Final = 1.0
 """The longest interval in seconds. Between two scrapes, nothing is known about the heartbeats."""
-_TYPES: Final = {"text/plain", "application/openmetrics-text"}
 
 
 class PrometheusTelemetry(Poller):
@@ -91,7 +90,7 @@ class PrometheusTelemetry(Poller):
         for reason, count in scrape.rejected.items():
             self._inputs.rejected[SOURCE, reason] += count
         if not scrape.raft:
-            hint = "the node must be a server, without a filter on its telemetry"
+            hint = "the node must be a server that exports the go-metrics of hashicorp/raft, without a filter"
             raise self._error("no_raft", "expected Raft metrics, found none", hint)
         self._counters.take(scrape, at)
         self._telemetry.percentiles.add_response(answer.body, at)
@@ -111,7 +110,7 @@ class PrometheusTelemetry(Poller):
                 "not_found": "the endpoint does not exist: check telemetry.prometheus.url",
             }
             raise self._error(reason, f"expected status 200, got {answer.status}", hints.get(reason, ""))
-        if answer.content_type not in _TYPES:
+        if answer.content_type not in prometheus_parser.CONTENT_TYPES:
             hint = "add ?format=prometheus to telemetry.prometheus.url"
             raise self._error("content_type", "expected text/plain, got another type", hint)
 

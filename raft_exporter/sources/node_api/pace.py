@@ -6,6 +6,7 @@ from typing import Final
 
 from msgspec import Struct
 
+from raft_exporter.cluster.evidence import Server
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.sources.telemetry.heartbeats import SOURCE as TELEMETRY
@@ -31,6 +32,9 @@ class Situation(Struct, frozen=True):
     """The sidecar of each member that is online reports its log."""
     sees_main_loop: bool = False
     """The telemetry of the node shows its main loop, or the sidecar has just begun to listen for it."""
+    own_id: str | None = None
+    servers: tuple[Server, ...] = ()
+    """The members, from any source."""
 
     @classmethod
     def of(cls, state: ClusterState, now: float) -> Situation:
@@ -48,6 +52,8 @@ class Situation(Struct, frozen=True):
             is_well=len(online) == len(states) and len(leaders) == 1,
             sees_logs=all(now - each.witnessed_log_at < state.thresholds.gone_after for each in online),
             sees_main_loop=now - max(state.node.main_loop_seen_at, awaited_since) < _RECENT,
+            own_id=state.node.id,
+            servers=tuple(each.server for each in state.members.values()),
         )
 
 
@@ -69,8 +75,10 @@ class Pace:
         age = self._turn - self._changed_at
         if age < (_AFTER_CHANGE if is_well else _TROUBLE):
             self._longest = _WATCHFUL_PAUSE if backs_off else 1
+        elif age < _WATCHFUL and not is_well and not backs_off:
+            self._longest = _WATCHFUL_PAUSE
         else:
-            self._longest = float("inf") if is_well or backs_off or age >= _WATCHFUL else _WATCHFUL_PAUSE
+            self._longest = float("inf")
 
     def is_due(self, request: str, pause: int, *, hurries: bool = True) -> bool:
         """Return whether to send a request now. While all is well, it is due after ``pause`` turns."""

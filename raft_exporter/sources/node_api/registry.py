@@ -1,6 +1,6 @@
 """The registry of the supported systems.
 
-To add a system:
+If one URL has the state of a program, describe it in ``config/programs.yml``. To add any other system:
 
 1. Write the module ``NAME.py`` in this folder, with a class ``NameAdapter`` derived from ``Adapter``.
 2. Add NAME to ``System`` in ``config/schema.py``.
@@ -19,9 +19,9 @@ from msgspec.json import Decoder
 from raft_exporter.config.schema import ApiConfig, Kind, System, TlsConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.node_api.adapter import Adapter, read
+from raft_exporter.sources.node_api.adapter import Adapter, basic_authentication, read
 from raft_exporter.sources.node_api.client import Api
-from raft_exporter.sources.node_api.json_api import JsonAdapter
+from raft_exporter.sources.node_api.described import GaugeAdapter, JsonAdapter
 
 
 def _import(system: System) -> type[Adapter]:
@@ -40,12 +40,14 @@ _OTHER_SYSTEM: Final = {"status", "not_found", "permission", "content_type", "ma
 """The reasons for a failed request that only mean that the node runs another system."""
 
 
-def headers_of(kind: Kind | None, token: Secret | None) -> dict[str, str]:
+def headers_of(kind: Kind | None, token: Secret | None, *, basic: bool = False) -> dict[str, str]:
     """Return the HTTP headers of each request. There are none while the system is unknown.
 
     Without a ``token``, the environment variables of the system can have one.
     """
     adapter = class_of(kind)
+    if basic:
+        return basic_authentication(token)
     return {} if kind is None else adapter.headers(token or adapter.environment_token())
 
 
@@ -65,7 +67,8 @@ def tls_of(api: ApiConfig) -> TlsConfig:
 
 def class_of(kind: str | None) -> type[Adapter]:
     """Return the adapter of a system. For any other service, it has the defaults."""
-    return next((adapter for system, adapter in SYSTEMS.items() if system == kind), JsonAdapter)
+    adapters: tuple[type[Adapter], ...] = (*SYSTEMS.values(), GaugeAdapter)
+    return next((each for each in adapters if each.kind == kind), JsonAdapter)
 
 
 async def detect(api: Api) -> System:
@@ -80,9 +83,11 @@ async def detect(api: Api) -> System:
                 raise
             if error.reason == "permission":
                 refused.append(adapter.detection_path)
-    if refused == ["/status"]:
-        return "rqlite"  # rqlite with users refuses this path. The other systems do not have it.
+    for system, adapter in SYSTEMS.items():
+        if adapter.protects_detection_path and refused == [adapter.detection_path]:
+            return system
     note = f" ({', '.join(refused)} refused)" if refused else ""
     raise NodeError(
-        "malformed", f"expected one of {', '.join(SYSTEMS)}, recognized none{note}: set node.api.kind"
+        "malformed",
+        f"expected one of {', '.join(SYSTEMS)}, recognized none{note}: set node.api.kind, or use --system",
     )

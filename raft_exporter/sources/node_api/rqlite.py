@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 from collections.abc import Sequence
 from typing import Annotated, Final
 
@@ -19,6 +18,7 @@ from raft_exporter.sources.node_api.adapter import (
     Adapter,
     Condition,
     address_of,
+    basic_authentication,
     configuration,
     id_at,
     parse_heartbeat_timeout,
@@ -71,6 +71,7 @@ class RqliteAdapter(Adapter):
     kind = "rqlite"
     names = ("rqlite",)
     detection_path = STATUS
+    protects_detection_path = True
     api_port = 4001
     raft_port = 4002
     raft_prefix = b"\x01"
@@ -96,11 +97,7 @@ class RqliteAdapter(Adapter):
     @classmethod
     def headers(cls, token: Secret | None) -> dict[str, str]:
         """Return the header for basic authentication. NodeError if the token is not 'user:password'."""
-        if token is None:
-            return {}
-        if ":" not in token.reveal():
-            raise NodeError("token_file", "the token of a rqlite node: expected 'user:password'")
-        return {"Authorization": "Basic " + base64.b64encode(token.reveal().encode()).decode()}
+        return basic_authentication(token)
 
     async def ask(self, api: Api) -> Sequence[Evidence]:
         """Request the state of the node. NodeError if its store is not open."""

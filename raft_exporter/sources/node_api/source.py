@@ -14,15 +14,16 @@ from msgspec import Struct
 from raft_exporter.cluster.evidence import Evidence, NodeStatus, RequestServed, Role, StatusLost
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.config.schema import ApiConfig, Kind, NodeConfig
+from raft_exporter.health.checks import needs
 from raft_exporter.runtime.errors import NodeError, SealedError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.http import Answer
-from raft_exporter.sources.node_api.adapter import Adapter
+from raft_exporter.sources.node_api.adapter import Adapter, Condition
 from raft_exporter.sources.node_api.client import REASONS, TIMEOUT_SHARE, Api, Poller, TokenFile
 from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.node_api.patient_request import PatientRequest
-from raft_exporter.sources.node_api.registry import class_of, detect, headers_of
+from raft_exporter.sources.node_api.registry import SYSTEMS, class_of, detect, headers_of
 from raft_exporter.sources.node_api.vault_token import TokenKeeper
 
 _log = logging.getLogger(__name__)
@@ -61,7 +62,7 @@ class NodeSource(Poller):
         url = config.api.url or ""
         super().__init__(
             session,
-            url if config.api.kind == "json" else _WEB_INTERFACE.sub(r"\1", url),
+            _WEB_INTERFACE.sub(r"\1", url) if config.api.kind in {None, *SYSTEMS} else url,
             config.api.tls,
             inputs=inputs,
             source=SOURCE,
@@ -81,21 +82,27 @@ class NodeSource(Poller):
         self._slow: PatientRequest | None = None
         """Shows whether a leader whose answers are late answers at all. None while they are in time."""
         self._leads = False
+        """Whether the node leads, and its API shows whether it serves requests."""
         self._sealed = False
         self.token: Secret | None = None
         """The token in use: of the login, the file or the environment."""
         self.keeper = TokenKeeper(config.api.login, self._connect, lambda: self.token)
 
     async def keep_token(self) -> None:
-        """Keep the token valid, until cancelled. Only those of Vault and OpenBao need it."""
+        """Keep the token valid, until cancelled, if the system needs that."""
         await self._detected.wait()
-        if self.kind == "vault":
+        if class_of(self.kind).renews_token:
             await self.keeper.run()
 
     @property
     def kind(self) -> Kind | None:
         """The system that the node runs. None if it is not known yet."""
         return self._node.api.kind if self.adapter is None else self.adapter.kind
+
+    @property
+    def system(self) -> str | None:
+        """The name of the described program, or else :attr:`kind`."""
+        return self._node.system or self.kind
 
     def _interval(self) -> float:
         return self._timing().interval
@@ -121,7 +128,8 @@ class NodeSource(Poller):
             raise NodeError("timeout", f"no complete answer within {patience:g} s") from None
         if adapter.refused_token:
             self.keeper.refused()
-        self._leads = any(isinstance(each, NodeStatus) and each.role is Role.LEADER for each in evidence)
+        leads = any(isinstance(each, NodeStatus) and each.role is Role.LEADER for each in evidence)
+        self._leads = leads and adapter.delivers[needs.REQUESTS] is not Condition.NEVER
         if self._slow or (self._leads and not adapter.needs_special_request):
             self._slow = None
             self._take(RequestServed(served=True))
@@ -143,7 +151,7 @@ class NodeSource(Poller):
         return self.adapter
 
     async def _connect(self, patience: float, token: Secret | None) -> Api:
-        return await self._api(patience, headers_of(self.kind, token))
+        return await self._api(patience, headers_of(self.kind, token, basic=self._node.api.basic_auth))
 
     async def _ask_slow_leader(self, patience: float) -> None:
         """After a turn without a complete answer, find out whether the leader is only slow."""

@@ -88,7 +88,7 @@ _LOGS_PAUSE: Final = 5
 _PAUSE: Final = 30
 """Turns between two of any other audited request."""
 _LEADER_VALID: Final = 3.0
-"""Seconds after a request without an answer for which the last leader applies, or that in its late answer."""
+"""Seconds for which the last known leader applies without an answer. An older answer names no leader."""
 _MEMBERS_VALID: Final = 30.0
 """Seconds after a request for which the members in its late answer are used."""
 
@@ -108,12 +108,14 @@ class VaultAdapter(Adapter):
     )
     default_heartbeat_timeout = 5.0
     raft_port = 8201
+    answers_only_members = True
     raft_port_hint = "the node is sealed or not started"
     peers_file = "raft/peers.json in the path of its Raft storage"
     non_voter_setting = "retry_join_as_non_voter from its configuration"
     unseal = "Unseal them."
     auth_header = "X-Vault-Token"
     whoami_path = "/v1/sys/internal/ui/mounts"
+    renews_token = True
     needs_special_request = True
     delivers = Adapter.delivers | {
         needs.MAIN_LOOPS: Condition.TOKEN,
@@ -180,7 +182,7 @@ class VaultAdapter(Adapter):
     @staticmethod
     def is_limited(answer: Answer) -> bool:
         """Return whether an answer is the refusal of a rate limit. A healthy standby has this status too."""
-        return Adapter.is_limited(answer) and b'"standby"' not in answer.body
+        return answer.is_limited and b'"standby"' not in answer.body
 
     @classmethod
     def headers(cls, token: Secret | None) -> dict[str, str]:

@@ -10,7 +10,7 @@ from __future__ import annotations
 import logging
 from abc import ABC, abstractmethod
 from collections.abc import Callable
-from typing import ClassVar, Final, Generic, Protocol, TypeVar
+from typing import Final, Generic, Protocol, TypeVar
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult
 from raft_exporter.runtime.errors import ExpiredError, TlsError, WireError
@@ -58,7 +58,7 @@ class Prober(ABC, Generic[R]):
     ``peer`` is the server id of the member, ``address`` the host and port to probe.
     """
 
-    kind: ClassVar[ProbeKind]
+    kind: ProbeKind
     clock = Clock()
 
     def __init__(
@@ -129,7 +129,7 @@ class Prober(ABC, Generic[R]):
             # A node that stops closes its connections. Only a new connection shows whether it is back.
             await self._disconnect()
             if is_new:
-                self._no_answer(error)
+                self._no_answer(error, connection.waiting)
             return not is_new
         except TimeoutError:
             await self._disconnect()
@@ -156,8 +156,8 @@ class Prober(ABC, Generic[R]):
             return None
         return self._connection
 
-    def _no_answer(self, error: WireError) -> None:
-        """Report that a new connection had no valid answer."""
+    def _no_answer(self, error: WireError, waited: float) -> None:
+        """Report that a new connection had no valid answer after ``waited`` seconds."""
         self._unanswered += 1
         if isinstance(error, TlsError) or self._unanswered == _LOGGED_AFTER:
             self._log_bad_answer(error)

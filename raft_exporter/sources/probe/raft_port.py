@@ -8,12 +8,13 @@ from typing import Final, get_args
 from msgspec import Struct
 
 from raft_exporter.config.schema import Port, TlsConfig
-from raft_exporter.sources.node_api.registry import SYSTEMS
+from raft_exporter.sources.node_api.registry import SYSTEMS, class_of
 from raft_exporter.sources.tls import TlsLayer, tls_context
 
-RAFT_PORTS: Final[tuple[Port, ...]] = tuple(port for port in get_args(Port) if port != "vault")
-"""The ports that answer a Raft request. Those of Vault and OpenBao answer only members."""
-
+RAFT_PORTS: Final[tuple[Port, ...]] = tuple(
+    port for port in get_args(Port) if port != "tcp" and not class_of(port).answers_only_members
+)
+"""The ports that answer a Raft request."""
 
 USUAL_PORTS: Final = ", ".join(
     f"{adapter.raft_port} {system}" for system, adapter in SYSTEMS.items() if adapter.raft_port
@@ -42,9 +43,7 @@ class PortProtocol(Struct, frozen=True):
     @classmethod
     def of(cls, port: Port, tls: TlsConfig | None) -> PortProtocol:
         """Return the protocol of a Raft port. NodeError if a file of ``tls`` is not valid."""
-        prefix, before = b"", b""
-        if port != "plain":
-            prefix, before = SYSTEMS[port].raft_prefix, SYSTEMS[port].raft_tls_prefix
+        prefix, before = class_of(port).raft_prefix, class_of(port).raft_tls_prefix
         if tls is None:
             return cls(prefix=prefix)
         return cls(before, prefix, tls_context(tls), tls.server_name)

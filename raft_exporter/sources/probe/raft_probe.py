@@ -7,7 +7,6 @@ probe harmless.
 from __future__ import annotations
 
 import asyncio
-import logging
 import socket
 import time
 from collections.abc import Callable
@@ -17,17 +16,13 @@ from msgspec import Struct
 
 from raft_exporter.cluster.evidence import EXPIRES_SOON, Outcome, ProbeKind, ProbeResult
 from raft_exporter.config.types import is_text, parse_address, shown
-from raft_exporter.runtime.errors import ConfigError, TlsError, WireError
-from raft_exporter.runtime.logs import event
+from raft_exporter.runtime.errors import ConfigError, GrpcError, WireError
 from raft_exporter.sources.probe.connection import Connection, connect
 from raft_exporter.sources.probe.prober import Channel, Prober
 from raft_exporter.sources.probe.raft_port import PLAIN, PortProtocol
 from raft_exporter.sources.probe.timing import Timing
 from raft_exporter.sources.probe.wire import PING, PROBE, Answer, AnswerReader
 from raft_exporter.sources.tls import TlsLayer
-
-_log = logging.getLogger(__name__)
-
 
 _MAX_ID: Final = 256
 _RENEWED_WITHIN: Final = 3600.0
@@ -133,7 +128,7 @@ class RaftProber(Prober[Reply]):
     """Probes the main loop of one member.
 
     The answer must have the id ``peer``. If ``peer`` is the member's address, its id is unknown, and any id
-    is valid.
+    is valid. A port that speaks gRPC gets no further request: its greeting shows that the process runs.
     """
 
     kind = ProbeKind.RAFT
@@ -164,6 +159,16 @@ class RaftProber(Prober[Reply]):
         else:
             connection.knock()
 
+    def _is_silent_port(self) -> bool:
+        return self.kind is ProbeKind.TCP or super()._is_silent_port()
+
+    def _no_answer(self, error: WireError, waited: float) -> None:
+        self.kind = ProbeKind.TCP if isinstance(error, GrpcError) else ProbeKind.RAFT
+        if self.kind is ProbeKind.TCP:
+            self._report(Outcome.OK, round_trip=waited, host_age=0.0)
+        else:
+            super()._no_answer(error, waited)
+
     async def _evaluate(self, reply: Reply) -> None:
         answer = reply.answer
         if answer.id not in {"", self.peer} and not self._any_id:
@@ -185,33 +190,17 @@ class RaftProber(Prober[Reply]):
             await self._disconnect()
 
 
+class TcpProber(RaftProber):
+    """Probes a port with any protocol, without a request. A process that runs answers, or closes it."""
+
+    kind = ProbeKind.TCP
+
+    def _no_answer(self, error: WireError, waited: float) -> None:
+        self._report(Outcome.OK, round_trip=waited, host_age=0.0)
+
+
 def _is_address(peer: str, address: tuple[str, int]) -> bool:
     try:
         return parse_address(peer) == address
     except ConfigError:
         return False
-
-
-async def identify(address: tuple[str, int], timing: Timing, protocol: PortProtocol = PLAIN) -> Answer:
-    """Probe the node at ``address`` until it answers. Before hashicorp/raft v1.3.7, the answer has no id."""
-    logged = set[str]()
-    while True:
-        try:
-            connection = await RaftConnection.open(*address, timing, protocol)
-            try:
-                return (await connection.ask()).answer
-            finally:
-                await connection.close(patience=timing.timeout)
-        except TlsError as error:
-            if str(error) not in logged:
-                logged.add(str(error))
-                event(
-                    _log,
-                    logging.WARNING,
-                    "reading the node's id from its Raft port failed",
-                    address="{}:{}".format(*address),
-                    error=error,
-                )
-        except (OSError, WireError):
-            pass  # the node is not up yet
-        await asyncio.sleep(timing.interval)

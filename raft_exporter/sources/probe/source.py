@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Callable, Mapping
-from functools import partial
 from typing import Final, TypeAlias
 
 from msgspec import Struct
@@ -13,17 +12,17 @@ from msgspec import Struct
 from raft_exporter.cluster.evidence import Evidence, NodeIdentity
 from raft_exporter.cluster.reports import MAX_REPORTERS
 from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import NEVER
 from raft_exporter.config import Config
 from raft_exporter.config.schema import Kind, Port, TlsConfig
 from raft_exporter.config.types import parse_address
 from raft_exporter.runtime.errors import ConfigError, NodeError, StartError
 from raft_exporter.runtime.logs import event
-from raft_exporter.runtime.tasks import Tasks
 from raft_exporter.runtime.watched_files import WatchedFiles
 from raft_exporter.sources.member_tasks import PerMember
-from raft_exporter.sources.node_api.registry import class_of
+from raft_exporter.sources.node_api.registry import SYSTEMS, class_of
 from raft_exporter.sources.probe.raft_port import RAFT_PORTS, PortProtocol
-from raft_exporter.sources.probe.raft_probe import RaftProber, identify
+from raft_exporter.sources.probe.raft_probe import RaftProber, TcpProber
 from raft_exporter.sources.probe.timing import Timing
 from raft_exporter.sources.probe.tls_probe import TlsProber
 
@@ -66,9 +65,7 @@ class ProbeSource:
         """The configured address of each static member."""
         self._probers: PerMember[_Target, RaftProber | TlsProber] = PerMember(self._prober)
         self._protocols: WatchedFiles[_Protocols] = _protocols(None)
-        self._tasks = Tasks()
-        self._identified_at: tuple[str, int] | None = None
-        """The address of this node while the sidecar asks it for its id."""
+        self._id_is_missed = False
 
     async def start(self, config: Config) -> None:
         """Start to probe. StartError if a file of ``probe.tls`` can't be used."""
@@ -76,17 +73,9 @@ class ProbeSource:
         node = config.node
         if node.id is not None:
             self._take(NodeIdentity(id=node.id, address=node.raft or ""))
-        elif node.raft is not None and self._state.node.id is None:
+        elif node.raft is not None:
             self._take(NodeIdentity(id="", address=node.raft))
         self.apply(config)
-        if (
-            node.raft is not None
-            and node.api.url is None
-            and self.enabled
-            and self._port() != "vault"
-            and not self._state.node.introduced
-        ):
-            self._tasks.start("node id", partial(self._identify, node.raft))
 
     def check_tls(self) -> None:
         """Read the files of ``probe.tls`` again if they have changed. StartError if they can't be used."""
@@ -101,11 +90,11 @@ class ProbeSource:
         """Start and stop probers, so that there is one for each member at its present address."""
         targets: dict[str, _Target] = {}
         if self.enabled:
+            self._identify()
             port = self._port()
-            protocol = None if port == "vault" else self._protocols.get()[port]
+            protocol = self._protocols.get().get(port)
             for peer in self._state.members:
-                address = self._address_of(peer)
-                if address is not None and address != self._identified_at:
+                if (address := self._address_of(peer)) is not None:
                     targets[peer] = _Target(address, port, protocol)
         self._probers.assign(targets)
         timing = self._timing()
@@ -118,13 +107,14 @@ class ProbeSource:
 
     def stop(self) -> set[asyncio.Task[None]]:
         """Stop all probers. Return their tasks: they end when no answer is left unread at a node."""
-        return self._probers.stop() | self._tasks.cancel()
+        return self._probers.stop()
 
     @property
     def enabled(self) -> bool:
         """Whether members are probed. This needs the node's system, because it determines the protocol."""
-        probe, url = self._config.probe, self._config.node.api.url
-        return probe.enabled and (url is None or probe.port is not None or self._kind() is not None)
+        probe, api = self._config.probe, self._config.node.api
+        has_api = api.url is not None or api.kind in SYSTEMS
+        return probe.enabled and (not has_api or probe.port is not None or self._kind() is not None)
 
     def _is_witnessed(self, peer: str, now: float) -> bool:
         """Return whether the API of a member has just answered its own sidecar, so that its process runs."""
@@ -132,26 +122,28 @@ class ProbeSource:
         return member is not None and now - member.witnessed_log_at < _WITNESSED * self._state.thresholds.unit
 
     def _prober(self, peer: str, target: _Target) -> RaftProber | TlsProber:
+        if target.port == "tcp":
+            return TcpProber(peer, target.address, self._timing(), self._take)
         if target.protocol is None:
             return TlsProber(peer, target.address, self._timing(), self._take)
         return RaftProber(peer, target.address, self._timing(), self._take, protocol=target.protocol)
 
     def _port(self) -> Port:
         """Return the protocol of the Raft ports: the configured one, else the one of the node's system."""
-        kind = self._kind()
-        return self._config.probe.port or (kind if kind is not None and kind != "json" else "plain")
+        system = next((each for each in SYSTEMS if each == self._kind()), None)
+        return self._config.probe.port or system or "plain"
 
-    async def _identify(self, address: str) -> None:
-        """Ask this node for its id through its Raft port."""
-        port = self._port()
-        assert port != "vault"  # noqa: S101 - start() checks it
-        self._identified_at = parse_address(address)
-        answer = await identify(self._identified_at, self._timing(), self._protocols.get()[port])
-        self._identified_at = None  # this node is probed like the others from now on
-        if not answer.id:
+    def _identify(self) -> None:
+        """Take the id of this node from the answer to a probe, unless another source reports it."""
+        node, address = self._state.node, self._config.node.raft
+        own = self._state.members.get(node.id or node.address)
+        if own is None or address is None or node.introduced or self._kind() in SYSTEMS:
+            return
+        if answered := own.answered_id or own.other_id:
+            self._take(NodeIdentity(id=answered, address=address))
+        elif node.id is None and own.answered_at > NEVER and not self._id_is_missed:
+            self._id_is_missed = True
             event(_log, logging.WARNING, "the node does not report its id: set node.id", address=address)
-        elif not self._state.node.introduced:
-            self._take(NodeIdentity(id=answer.id, address=address))
 
     def _timing(self) -> Timing:
         probe, unit = self._config.probe, self._state.thresholds.unit

@@ -7,13 +7,14 @@ docs/development/hashicorp-raft.md.
 
 from __future__ import annotations
 
+import re
 from collections import deque
 from typing import Final
 
 import msgpack
 from msgspec import Struct
 
-from raft_exporter.runtime.errors import WireError
+from raft_exporter.runtime.errors import GrpcError, WireError
 
 PROBE: Final = b"\x00\x82\xafProtocolVersion\x03\xacPrevLogEntry\xcf\x7f\xff\xff\xff\xff\xff\xff\xff"
 """An AppendEntries request without a term, which counts as 0, after an entry that no log has.
@@ -28,6 +29,8 @@ PING: Final = b"\x00\x81\xafProtocolVersion\x7f"
 MAX_ANSWER: Final = 4096
 """The maximum size of an answer in bytes. A real one has 86, plus the lengths of its id and address."""
 
+_HTTP2_SETTINGS: Final = re.compile(rb"\0\0.\x04\0{5}", re.DOTALL)
+"""The frame that a gRPC server sends first: length, type, flags and stream (RFC 9113, 3.4)."""
 _MAX_UINT64: Final = 2**64 - 1
 _MAX_TEXT: Final = 1024
 
@@ -62,6 +65,8 @@ class AnswerReader:
 
     def feed(self, data: bytes) -> list[Answer]:
         """Add received bytes. Return the answers that are complete now."""
+        if _HTTP2_SETTINGS.match(data):
+            raise GrpcError("the port speaks gRPC")
         try:
             self._unpacker.feed(data)
             self._objects.extend(self._unpacker)

@@ -67,6 +67,7 @@ class _Node(Struct):
     installing_snapshot: bool = False
     heartbeat_timeout_seconds: Annotated[float, Meta(gt=0, le=600)] | None = None
     leads: bool = False
+    follows: bool = False
     has_leader: bool = False
     sealed: bool = False
     api_down: bool = False
@@ -178,6 +179,7 @@ def encode(
             has_leader=report.has_leader,
             sealed=report.sealed,
             api_down=report.api_down,
+            follows=report.follows,
             log=None if report.log is None else _Log(*astuple(report.log)),
             cluster_id=report.cluster_id,
             leader=report.leader,
@@ -227,6 +229,7 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
             has_leader=node.has_leader,
             sealed=node.sealed,
             api_down=node.api_down,
+            follows=node.follows,
             log=None if node.log is None else ReportedLog(*astuple(node.log)),
             muted=tuple((each.id, each.seconds) for each in document.muted),
             causes=tuple((each.check, each.peer, each.cause) for each in document.checks if each.cause),

@@ -22,6 +22,8 @@ MAX_LINES: Final = 4096
 REASONS: Final = ("malformed", "too_many")
 """The reasons to reject a line."""
 
+CONTENT_TYPES: Final = ("text/plain", "application/openmetrics-text")
+
 _MAX_LINE: Final = 1024
 _MAX_BYTES: Final = 256 * 1024
 """The maximum size of all lines to read: twice what 256 peers need. Reading them takes less than 20 ms."""
@@ -29,7 +31,11 @@ _MAX_PEER: Final = 256
 _MAX_COUNT: Final = 2.0**53
 """Above this number, floats can't represent all integers."""
 
-_RAFT: Final = re.compile(rb"raft_")
+_RAFT: Final = re.compile(
+    rb"raft_(?:appl|barrier|boltdb|candidate|commit|fsm|last_index|leader_(?:dispatch|last|oldest)|net_|peers"
+    rb"|replication|rpc_|snapshot|state_|storage|thread|transition|verify|wal)"
+)
+"""The metrics of hashicorp/raft and its stores. A program can have its own ones with ``raft_``."""
 _NEEDED: Final = re.compile(rb"raft_(?:replication_heartbeat|rpc_processHeartbeat|state_)")
 _LABEL: Final = rb"[ \t]*+[A-Za-z_][A-Za-z0-9_]*+[ \t]*+=[ \t]*+\"(?:[^\"\\]|\\.)*+\"[ \t]*+"
 # Name, labels, value, timestamp, OpenMetrics exemplar. The possessive quantifiers prevent backtracking.

@@ -14,7 +14,7 @@ from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.http import Answer
 from raft_exporter.sources.node_api.client import REASONS, Api
-from raft_exporter.sources.node_api.json_api import JsonAdapter
+from raft_exporter.sources.node_api.described import JsonAdapter
 from raft_exporter.sources.node_api.throttle import PATIENT
 
 PATIENCE = 3600.0

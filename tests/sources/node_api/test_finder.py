@@ -6,7 +6,9 @@ from contextlib import AsyncExitStack
 import aiohttp
 import pytest
 import trustme
+from msgspec.structs import replace
 
+from raft_exporter.config.programs import PROGRAMS
 from raft_exporter.config.schema import ApiConfig, NodeConfig, TlsConfig
 from raft_exporter.demo.cluster import free_ports
 from raft_exporter.sources.node_api.consul import ConsulAdapter
@@ -32,6 +34,16 @@ def closed_ports(monkeypatch):
             monkeypatch.delenv(each.address, raising=False)
             monkeypatch.delenv(each.token, raising=False)
     monkeypatch.setattr(ConsulAdapter, "https_port", *free_ports(1))
+    for name, port in zip(PROGRAMS, free_ports(len(PROGRAMS)), strict=True):
+        move(monkeypatch, name, f"http://127.0.0.1:{port}")
+
+
+def move(monkeypatch, name, url):
+    """Give a described program another usual URL."""
+    node = PROGRAMS[name].node
+    monkeypatch.setitem(
+        PROGRAMS, name, replace(PROGRAMS[name], node=replace(node, api=replace(node.api, url=url)))
+    )
 
 
 @pytest.fixture
@@ -183,3 +195,30 @@ async def test_consul_is_found_at_its_port_for_tls(monkeypatch, tmp_path, at_its
         assert (await search())[0].api.url == url
         plain = await at_its_port(ConsulAdapter, CONSUL)
         assert (await search())[0].api.url == plain, "a server with both ports is one server"
+
+
+ORCHESTRATOR = {"RaftAdvertise": "a:1", "State": "Leader", "Leader": "a:1", "Peers": ["a:1", "b:1"]}
+
+
+@pytest.mark.parametrize(
+    ("answer", "stored_id", "system"),
+    [
+        (ORCHESTRATOR, None, "orchestrator"),
+        (ORCHESTRATOR, "b:1", None),
+        ({"RaftAdvertise": "a:1"}, None, None),
+    ],
+    ids=["all fields", "the state is of another node", "another program"],
+)
+async def test_a_described_program_is_found_by_all_its_fields(answer, stored_id, system, monkeypatch):
+    async with served(Node({"/": returns(answer)})) as url:
+        move(monkeypatch, "orchestrator", url)
+        found, _ = await search(stored_id)
+    assert (found and found.system) == system
+
+
+async def test_a_named_system_is_found_beside_another_one(at_its_port):
+    await at_its_port(ConsulAdapter, CONSUL)
+    url = await at_its_port(RqliteAdapter, RQLITE)
+    async with aiohttp.ClientSession() as session:
+        found = await find(Finder(lambda _: session), NodeConfig(api=ApiConfig(kind="rqlite")), None)
+    assert found.api.url == url

@@ -12,7 +12,7 @@ from raft_exporter.cluster.evidence import (
     Suffrage,
 )
 from raft_exporter.config.schema import JsonFieldsConfig
-from raft_exporter.sources.node_api.json_api import find
+from raft_exporter.sources.node_api.json_fields import find
 from tests.sources.node_api.fake import (
     Node,
     ask_once,
@@ -139,7 +139,7 @@ async def test_a_role_is_read_in_any_case(word, role):
 
 
 async def test_an_unknown_role_is_a_hint():
-    found = await changed(state="primary")
+    found = await changed(state="primary", leader="")
     assert found.status.role is Role.UNKNOWN
     assert "follower" in found.hints["node.api.fields.role"]
 

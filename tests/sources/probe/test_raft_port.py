@@ -17,7 +17,7 @@ from raft_exporter.demo.cluster import Cluster, raftnode
 from raft_exporter.runtime.errors import TlsError, WireError
 from raft_exporter.sources.probe import raft_probe
 from raft_exporter.sources.probe.raft_port import RAFT_PORTS, PortProtocol
-from raft_exporter.sources.probe.raft_probe import RaftConnection, identify
+from raft_exporter.sources.probe.raft_probe import RaftConnection
 from raft_exporter.sources.probe.wire import PROBE
 from raft_exporter.sources.tls import TlsLayer
 from tests.serving import serving
@@ -87,8 +87,6 @@ async def test_a_real_node_answers_on_every_kind_of_port(need, tmp_path, tls):
             async with serving(front) as number:
                 reply = await ask_once("127.0.0.1", number, 5.0, protocol)
                 assert (reply.answer.id, reply.answer.address) == (node.id, node.address)
-                assert await identify(("127.0.0.1", number), FAST, protocol) == reply.answer
-                assert front.connections == 2
     finally:
         cluster.stop()
 
@@ -121,14 +119,6 @@ async def test_an_invalid_certificate_is_a_bad_answer_and_logged_once(
     logged = await failing(front, PortProtocol.of("consul", replace(tls, server_name=server_name)), caplog)
     assert logged.startswith(f"the certificate is not trusted: {reason}")
     assert front.faults[:3] == [alert] * 3, "the server gets an alert with the reason"
-
-
-async def test_the_id_of_a_node_with_an_invalid_certificate_is_not_read(tls, caplog):
-    front = Front(always(answer()), context=server_context(certificate("n2.example")))
-    async with serving(front) as number:
-        async with in_background(identify(("127.0.0.1", number), FAST, PortProtocol.of("plain", tls))):
-            await until(lambda: front.connections >= 4)
-    assert caplog.messages == ["reading the node's id from its Raft port failed"]
 
 
 async def test_the_expected_name_in_the_certificate_can_be_configured(tls):

@@ -8,7 +8,7 @@ from unittest.mock import Mock
 import msgpack
 import pytest
 
-from raft_exporter.cluster.evidence import Outcome
+from raft_exporter.cluster.evidence import Outcome, ProbeKind
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.demo.cluster import free_ports
 from raft_exporter.runtime.errors import WireError
@@ -17,12 +17,12 @@ from raft_exporter.sources.probe import connection as connections
 from raft_exporter.sources.probe import raft_probe
 from raft_exporter.sources.probe.connection import host_silence, outcome_of
 from raft_exporter.sources.probe.raft_port import PortProtocol
-from raft_exporter.sources.probe.raft_probe import RaftConnection, RaftProber, identify
+from raft_exporter.sources.probe.raft_probe import RaftConnection, RaftProber, TcpProber
 from raft_exporter.sources.probe.timing import Timing
 from raft_exporter.sources.probe.tls_probe import HelloConnection, TlsProber
 from raft_exporter.sources.probe.wire import PING, PROBE
 from tests.serving import serving
-from tests.sources.fakes import Script, advance, always, in_background, once
+from tests.sources.fakes import advance, always, in_background, once
 from tests.sources.probe.probing import (
     FAST,
     UNRECOGNIZED_NAME,
@@ -355,6 +355,46 @@ async def test_a_single_probe():
             await ask_once("127.0.0.1", port, 0.01)
 
 
-async def test_identify_repeats_until_there_is_an_answer():
-    async with serving(Script(b"", b"", answer("n1"), close=True)) as port, asyncio.timeout(10):
-        assert (await identify(("127.0.0.1", port), FAST)).id == "n1"
+class Greeting:
+    """A server that sends its first bytes without a request, and closes the connection with the client."""
+
+    def __init__(self, data):
+        self.data, self.received = data, b""
+
+    async def __call__(self, reader, writer):
+        writer.write(self.data)
+        self.received += await reader.read(100)
+
+
+GRPC = b"\x00\x00\x06\x04\x00\x00\x00\x00\x00\x00\x05\x00\x00\x40\x00"
+"""The first bytes of the Raft port of SeaweedFS."""
+
+
+async def test_the_greeting_of_grpc_shows_the_process_until_a_proxy_has_no_server_behind_it():
+    server = Greeting(GRPC)
+    async with serving(server) as port, probing(port) as results:
+        await until(lambda: len(results) >= 5)
+        assert {(each.kind, each.outcome, each.term) for each in results} == {
+            (ProbeKind.TCP, Outcome.OK, None)
+        }
+        assert server.received in {b"", PROBE}, "only the first connection has a request"
+        server.data = b""
+        await until(lambda: results[-1].outcome is Outcome.BAD_ANSWER)
+
+
+@pytest.mark.parametrize("data", [b"", b"\x13/multistream/1.0.0\n", b"\x15\x03\x01\x00\x02\x02\x46"])
+async def test_with_the_protocol_tcp_any_process_counts_and_gets_no_request(data):
+    server = Greeting(data)
+    results = await probe(server, 3, prober=TcpProber)
+    assert ({(each.kind, each.outcome) for each in results}, server.received) == (
+        {(ProbeKind.TCP, Outcome.OK)},
+        b"",
+    )
+
+
+async def test_with_the_protocol_tcp_a_frozen_process_does_not_count():
+    with socket.create_server(("127.0.0.1", 0)) as frozen:
+        timing = Timing(interval=0.01, timeout=0.5, retry=0.005)
+        async with probing(frozen.getsockname()[1], timing, prober=TcpProber) as results:
+            await until(lambda: results)
+    assert outcomes(results) == {Outcome.TIMEOUT}

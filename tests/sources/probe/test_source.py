@@ -7,9 +7,13 @@ import pytest
 from raft_exporter.cluster.evidence import Configuration, NodeIdentity, NodeStatus, Outcome, Role, Server
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
-from raft_exporter.config import Config
+from raft_exporter.config import Config, NodeConfig
 from raft_exporter.sources.probe.prober import Prober
 from raft_exporter.sources.probe.source import ProbeSource
+from tests.serving import serving
+from tests.sources.fakes import always
+from tests.sources.probe.probing import answer
+from tests.waiting import until
 
 
 def members(size):
@@ -86,3 +90,21 @@ async def test_a_port_with_tls_gets_only_what_its_server_does_not_log(kind, requ
     (prober,) = source._probers.workers()
     await asyncio.wait(source.stop())
     assert (prober.lacks_tls, prober.only_touches) == expected
+
+
+@pytest.mark.parametrize(("stored", "answered"), [(None, "n1"), ("old", "n1"), (None, "")])
+async def test_the_own_node_counts_with_the_id_in_its_answer_or_with_its_address(stored, answered, caplog):
+    state = ClusterState(Thresholds.of(1.0), (), 0.0)
+    state.node.id = stored
+    source = ProbeSource(state, lambda evidence: state.take(evidence, 0.0), lambda: None)
+    async with serving(always(answer(answered))) as port:
+        address = f"127.0.0.1:{port}"
+        await source.start(Config(node=NodeConfig(raft=address)))
+        source.update(0.0)
+        await until(lambda: state.members[stored or address].is_probed)
+        source.update(0.0)
+        await asyncio.wait(source.stop())
+    assert [(each.server.id, each.server.address) for each in state.members.voters] == [
+        (answered or address, address)
+    ]
+    assert ("the node does not report its id: set node.id" in caplog.messages) is (not answered)

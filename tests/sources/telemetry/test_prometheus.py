@@ -470,3 +470,7 @@ def test_a_frozen_follower_becomes_suspect_and_stays_suspect():
     assert {seen[second] for second in range(1, 11)} == {State.ONLINE}
     assert seen[13] is State.SUSPECT
     assert {seen[second] for second in range(13, 90)} == {State.SUSPECT}
+
+
+def test_a_gauge_of_the_program_itself_is_no_metric_of_raft():
+    assert not parse(b"dapr_placement_raft_leader_status 1\n").raft

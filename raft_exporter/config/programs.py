@@ -1,0 +1,74 @@
+"""The programs that ``programs.yml`` describes, and the defaults that ``node.system`` sets."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Final, TypeVar, get_args
+from urllib.parse import urlsplit
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from raft_exporter.config.schema import Name, NodeConfig, System
+from raft_exporter.config.strict_yaml import Faults, read_tree, to_struct
+
+_S = TypeVar("_S", bound=Struct)
+
+
+class Program(Struct, frozen=True):
+    """The description of a program. ``telemetry`` is how to add that source, or empty if it has none."""
+
+    name: Name
+    title: Name
+    node: NodeConfig
+    telemetry: Name = ""
+
+    @property
+    def names_members(self) -> bool:
+        """Whether its API reports the members. Otherwise, the configuration must name them."""
+        return self.node.api.fields.servers is not None
+
+
+class _File(Struct, frozen=True):
+    programs: tuple[Program, ...]
+
+
+def _read() -> dict[str, Program]:
+    path = Path(__file__).with_suffix(".yml")
+    faults = Faults(path.name)
+    file = to_struct(read_tree(path.read_text(), faults), _File, "", faults)
+    faults.raise_any()
+    return {each.name: each for each in file.programs}
+
+
+PROGRAMS: Final = _read()
+_ADAPTERS: Final[dict[str, System]] = {each: each for each in get_args(System)} | {"openbao": "vault"}
+SYSTEM_NAMES: Final = tuple(sorted((*_ADAPTERS, *PROGRAMS)))
+"""The values of ``node.system``."""
+
+
+def with_defaults(node: NodeConfig) -> NodeConfig:
+    """Return the configuration of a node with the defaults of its system.
+
+    A URL without a path gets that of the description.
+    """
+    if node.system in _ADAPTERS:
+        return replace(node, system=None, api=replace(node.api, kind=node.api.kind or _ADAPTERS[node.system]))
+    if node.system not in PROGRAMS:
+        return node
+    described, url = PROGRAMS[node.system].node, node.api.url
+    if url is not None and not urlsplit(url).path:
+        node = replace(node, api=replace(node.api, url=url + urlsplit(described.api.url or "").path))
+    return _merged(node, described)
+
+
+def _merged(given: _S, defaults: _S) -> _S:
+    """Return a section with the values of ``defaults`` for the keys that are not set."""
+    unset, changes = type(given)(), dict[str, object]()
+    for name in given.__struct_fields__:
+        value = getattr(given, name)
+        if isinstance(value, Struct):
+            changes[name] = _merged(value, getattr(defaults, name))
+        elif value == getattr(unset, name):
+            changes[name] = getattr(defaults, name)
+    return replace(given, **changes)

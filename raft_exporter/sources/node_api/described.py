@@ -1,0 +1,183 @@
+"""The adapters for programs that the configuration describes: by JSON fields, or by a gauge."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Sequence
+from typing import Final
+
+from msgspec.json import Decoder
+
+from raft_exporter.cluster.evidence import Configuration, Evidence, NodeIdentity, NodeStatus, Role, Server
+from raft_exporter.config.programs import PROGRAMS
+from raft_exporter.config.types import parse_gauge
+from raft_exporter.health.checks import needs
+from raft_exporter.runtime.errors import NodeError
+from raft_exporter.runtime.secret import Secret
+from raft_exporter.sources.node_api.adapter import (
+    NO_SETTING,
+    Adapter,
+    Condition,
+    address_of,
+    checked,
+    configuration,
+    decode,
+    id_at,
+)
+from raft_exporter.sources.node_api.client import Api
+from raft_exporter.sources.node_api.json_fields import Fields
+from raft_exporter.sources.raft_stats import Address, Id
+from raft_exporter.sources.telemetry.prometheus_parser import CONTENT_TYPES, samples
+
+_ANSWER: Final = "the answer"
+_JSON_TYPES: Final = ("application/json", "text/plain")
+"""Go's net/http sends JSON as text/plain if the service does not set the content type."""
+_ANY: Final[Decoder[object]] = Decoder()
+_FIELD_FOR: Final = {
+    needs.LOGS: "last_log_index",
+    needs.COMMITS: "commit_index",
+    needs.TERMS: "term",
+    needs.SNAPSHOTS: "snapshot_index",
+}
+_CHECK_SOURCES: Final = "check that the API of each node answers, and that the sidecars reach each other"
+
+
+class DescribedAdapter(Adapter):
+    """What both kinds of descriptions have in common."""
+
+    @classmethod
+    def headers(cls, token: Secret | None) -> dict[str, str]:
+        """Return the header with the token."""
+        return {} if token is None else {"Authorization": f"Bearer {token.reveal()}"}
+
+    def advice(self) -> dict[str, str]:
+        """Return how to meet each need, with the fields and the telemetry that this program has."""
+        program, fields = PROGRAMS.get(self._node.system or ""), self._node.api.fields
+        telemetry = needs.ADD_TELEMETRY if program is None else program.telemetry
+        advice = {
+            needs.LEADER: _CHECK_SOURCES,
+            needs.REQUESTS: _CHECK_SOURCES,
+            needs.COMMIT_TIMES: telemetry or NO_SETTING,
+            needs.MAIN_LOOPS: telemetry or needs.MAIN_LOOPS.without_api,
+        }
+        if self.kind == "json" and not (fields.role or fields.leader_id or fields.leader_address):
+            advice[needs.LEADER] = "set node.api.fields.role or node.api.fields.leader_id"
+        for need, name in _FIELD_FOR.items():
+            can_add = program is None and self.kind == "json"
+            missing = f"set node.api.fields.{name}, if the answer has it" if can_add else NO_SETTING
+            advice[need] = _CHECK_SOURCES if getattr(fields, name) else missing
+        return {need.name: text for need, text in advice.items()} | super().advice()
+
+
+class GaugeAdapter(DescribedAdapter):
+    """Reads from a Prometheus endpoint whether the node leads."""
+
+    kind = "prometheus"
+    delivers = Adapter.delivers | {needs.REQUESTS: Condition.NEVER}
+
+    async def ask(self, api: Api) -> Sequence[Evidence]:
+        """Request the role of the node. NodeError if the response lacks the gauge."""
+        gauge = self._node.api.leader_gauge or ""
+        name, label = parse_gauge(gauge)
+        body = checked(_ANSWER, await api.get(""), CONTENT_TYPES).body
+        lines = samples(body, re.compile(re.escape(name.encode())), Counter())
+        series = [(labels, value) for each, labels, value in lines if each == name.encode()]
+        if not series:
+            raise NodeError("malformed", f"{_ANSWER}: expected the gauge {name}, found none")
+        pair = label and (label[0].encode(), label[1].encode())
+        leads = any(value == 1 and (pair is None or pair in labels) for labels, value in series)
+        role = Role.LEADER if leads else Role.FOLLOWER
+        self.readings = {"role": f"{gauge}: {role}"}
+        return [NodeStatus(role=role, heartbeats=False)]
+
+
+class JsonAdapter(DescribedAdapter):
+    """Reads any JSON endpoint. ``node.api.fields`` configures the names of the fields."""
+
+    kind = "json"
+
+    async def ask(self, api: Api) -> Sequence[Evidence]:
+        """Request the state of the node. NodeError if the response has none of the fields."""
+        self._turns.begin()
+        answer = await api.get("")
+        if answer.status == self._node.api.no_leader_status:
+            self.readings = {"leader_id": f"status {answer.status}: no leader"}
+            return [NodeStatus(role=Role.UNKNOWN, leader_id="", heartbeats=False)]
+        fields = Fields(decode(_ANSWER, checked(_ANSWER, answer, _JSON_TYPES), _ANY), self._node.api.fields)
+        self.hints = {}
+        own_id, own_address = fields.get("id", Id), fields.get("address", Address)
+        leader_id, leader_address = fields.leader("leader_id"), fields.leader("leader_address")
+        members = _members(fields.servers(), own_address, leader_id, leader_address)
+        servers = self.situation.servers if members is None else members.servers
+        if own_id is not None or own_address:
+            own_id = _member_id(own_id, own_address, servers)
+        elif members is not None and (own := self._find_own(servers, self._node.id, api.host)):
+            own_id = own.id
+        if leader_id or leader_address is not None:
+            leader_id = _member_id(leader_id, leader_address, servers) if leader_id != "" else ""
+        if leader_address is None:
+            leader_address = address_of(leader_id or "", servers)
+        status = _status(fields, own_id or self.situation.own_id, leader_id, leader_address)
+        if not fields.readings:
+            raise NodeError("malformed", f"{_ANSWER}: expected the fields of node.api.fields, found none")
+        self.hints |= {f"node.api.fields.{name}": hint for name, hint in fields.missing.items()}
+        self.readings = fields.readings
+        identity = None
+        if own_id is not None:
+            address = address_of(own_id, servers) if own_address is None else own_address
+            identity = NodeIdentity(
+                own_id, address, self._node.heartbeat_timeout if self._node.system else None
+            )
+        return [*self._turns.news(identity, members), status]
+
+
+def _members(
+    listed: Sequence[Server] | None,
+    own_address: str | None,
+    leader_id: str | None,
+    leader_address: str | None,
+) -> Configuration | None:
+    """Return the configuration. A list of followers lacks the leader, a list of peers this node."""
+    if listed is None:
+        return None
+    servers = list(listed)
+    others = [Server(leader_id, leader_address)] if leader_id and leader_address else []
+    if own_address and all(each.id == each.address for each in servers):
+        others.append(Server(own_address, own_address))
+    for other in others if servers else ():
+        if all(other.id != each.id and other.address != each.address for each in servers):
+            servers.append(other)
+    return configuration("servers", servers)
+
+
+def _member_id(reported: str | None, address: str | None, servers: Sequence[Server]) -> str:
+    """Return the reported id. If only the address is that of a member, return the id of this member.
+
+    A service can report a name that is not the server id. Its node would look like a removed one.
+    """
+    if reported is None:
+        return id_at(address or "", servers)
+    if address and all(each.id != reported for each in servers):
+        return next((each.id for each in servers if each.address == address), reported)
+    return reported
+
+
+def _status(fields: Fields, own_id: str | None, leader_id: str | None, leader_address: str) -> NodeStatus:
+    role = fields.role()
+    if role is Role.UNKNOWN and own_id and leader_id:
+        role = Role.LEADER if leader_id == own_id else Role.FOLLOWER
+    last_contact = fields.last_contact()
+    return NodeStatus(
+        role=role,
+        term=fields.count("term"),
+        last_log_index=fields.count("last_log_index"),
+        commit_index=fields.count("commit_index"),
+        applied_index=fields.count("applied_index"),
+        snapshot_index=fields.count("snapshot_index"),
+        fsm_pending=fields.count("fsm_pending"),
+        leader_id=leader_id,
+        leader_address=leader_address,
+        last_contact=None if role is Role.LEADER else last_contact,
+        heartbeats=False,
+    )

@@ -1,0 +1,155 @@
+"""Reads the fields of a JSON answer that ``node.api.fields`` names."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from typing import Annotated, Any, Final, TypeAlias
+
+import msgspec
+from msgspec import UNSET, Meta
+
+from raft_exporter.cluster.evidence import Role, Server, Suffrage
+from raft_exporter.config.schema import JsonFieldsConfig
+from raft_exporter.config.types import one_line
+from raft_exporter.runtime.errors import NodeError
+from raft_exporter.sources.node_api.adapter import OptionalHint
+from raft_exporter.sources.raft_stats import (
+    MAX_SERVERS,
+    Address,
+    Count,
+    Id,
+    duration,
+    has_contact,
+    number,
+    parse_servers,
+)
+
+_Word: TypeAlias = Annotated[str, Meta(max_length=64)]
+_Number: TypeAlias = Annotated[int, Meta(ge=0, le=2)]
+_Seconds: TypeAlias = Annotated[float, Meta(ge=0, le=1e12)]
+_Servers: TypeAlias = Annotated[list[Any], Meta(max_length=MAX_SERVERS)]
+_MAX_SHOWN: Final = 256
+_PLAIN: Final = re.compile(r"[0-9]+(?:\.[0-9]+)?")
+_ROLES: Final = {role.value: role for role in Role}
+_SUFFRAGES: Final = {suffrage.value: suffrage for suffrage in Suffrage}
+_NUMBERS: Final = (Suffrage.VOTER, Suffrage.NONVOTER, Suffrage.STAGING)
+"""The suffrages by their number in hashicorp/raft. Go's encoding/json writes ``raft.Server`` with numbers."""
+
+
+def find(value: object, parts: Sequence[str]) -> object:
+    """Return the value at a path, or UNSET. A key can contain dots: the longest key that matches applies."""
+    if not parts:
+        return value
+    if isinstance(value, dict):
+        for end in range(len(parts), 0, -1):
+            inner = value.get(".".join(parts[:end]), UNSET)
+            found = UNSET if inner is UNSET else find(inner, parts[end:])
+            if found is not UNSET:
+                return found
+    elif isinstance(value, list) and parts[0].isdecimal() and int(parts[0]) < len(value):
+        return find(value[int(parts[0])], parts[1:])
+    return UNSET
+
+
+class Fields:
+    """The configured fields of a JSON value.
+
+    The methods return None if a field is missing, and raise NodeError if it has the wrong type.
+    """
+
+    def __init__(self, value: object, paths: JsonFieldsConfig) -> None:
+        self._value = value
+        self._paths = paths
+        self.missing: dict[str, str] = {}
+        """A hint for each field that is not there."""
+        self.readings: dict[str, str] = {}
+        """The path and the value of each field that is there."""
+
+    def get(self, name: str, kind: object) -> Any:
+        """Return a field of the type ``kind``."""
+        path: str | None = getattr(self._paths, name)
+        found = UNSET if path is None else find(self._value, path.split("."))
+        if found is UNSET:
+            if path is not None:
+                self.missing[name] = f"there is no field {path!r}"
+            return None
+        value = None if found is None else _converted(name, found, kind)
+        self._show(name, value)
+        return value
+
+    def leader(self, name: str) -> str | None:
+        """Return the id or address of the leader. It is empty if the field is null."""
+        text: str = self.get(name, Address) or ""
+        return text if name in self.readings else None
+
+    def count(self, name: str) -> int | None:
+        """Return a number. The field can also be a string of digits."""
+        return number(self.get(name, Count))
+
+    def role(self) -> Role:
+        """Return the role. It is unknown if the field has another word."""
+        word: bool | str | None = self.get("role", bool | _Word)
+        if isinstance(word, bool):
+            return Role.LEADER if word else Role.FOLLOWER
+        word = (word or Role.UNKNOWN).lower()
+        if word not in _ROLES:
+            self.missing["role"] = f"expected one of {', '.join(_ROLES)}, got another word"
+            self._show("role", Role.UNKNOWN)  # the word can be a secret at a wrong path
+        return _ROLES.get(word, Role.UNKNOWN)
+
+    def last_contact(self) -> float | None:
+        """Return seconds. The field can also be a Go duration."""
+        found: float | str | None = self.get("last_contact", _Seconds | _Word)
+        if not isinstance(found, str):
+            return found
+        if not has_contact(found):
+            return None
+        seconds = duration(f"{found}s" if _PLAIN.fullmatch(found) else found)
+        if seconds is None:
+            raise NodeError("malformed", "last_contact: expected seconds or a Go duration")
+        return seconds
+
+    def servers(self) -> Sequence[Server] | None:
+        """Return the members, or None if one has no id or address."""
+        listed: list[object] | str | None = self.get("servers", _Servers | str)
+        if listed is None:
+            return None
+        found = parse_servers(listed) if isinstance(listed, str) else [self._server(each) for each in listed]
+        if found is None:
+            raise NodeError("malformed", "servers: expected a list, or the text of latest_configuration")
+        servers = [each for each in found if each is not None]
+        self._show("servers", ", ".join(each.id for each in servers))
+        return servers if len(servers) == len(found) else None
+
+    def _server(self, value: object) -> Server | None:
+        if isinstance(value, str):
+            return Server(_converted("servers", value, Id), value)
+        entry = Fields(value, self._paths)
+        server_id, address = entry.get("server_id", Id), entry.get("server_address", Address)
+        suffrage: bool | int | str | None = entry.get("server_suffrage", bool | _Number | _Word)
+        self.missing |= entry.missing
+        if server_id is None or address is None:
+            return None
+        if isinstance(suffrage, str):
+            if suffrage.lower() not in _SUFFRAGES:
+                raise NodeError("malformed", f"server_suffrage: expected one of {', '.join(_SUFFRAGES)}")
+            return Server(server_id, address, _SUFFRAGES[suffrage.lower()])
+        if isinstance(suffrage, int) and not isinstance(suffrage, bool):
+            return Server(server_id, address, _NUMBERS[suffrage])
+        if suffrage is None:
+            hint = f"there is no field {self._paths.server_suffrage!r}: these servers count as voters"
+            is_default = self._paths.server_suffrage == JsonFieldsConfig().server_suffrage
+            self.missing["server_suffrage"] = OptionalHint(hint) if is_default else hint
+        return Server(server_id, address, Suffrage.NONVOTER if suffrage is False else Suffrage.VOTER)
+
+    def _show(self, name: str, value: object) -> None:
+        text = "empty" if value is None or value == "" else str(value)[:_MAX_SHOWN]
+        self.readings[name] = one_line(f"{getattr(self._paths, name)}: {text}")
+
+
+def _converted(name: str, found: object, kind: object) -> Any:
+    try:
+        return msgspec.convert(found, kind)
+    except msgspec.ValidationError as error:
+        raise NodeError("malformed", f"{name}: {error}") from None

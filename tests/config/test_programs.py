@@ -1,0 +1,56 @@
+"""``node.system`` and ``--system`` set the defaults of a program."""
+
+import pytest
+
+from raft_exporter.cli.flags import with_flags
+from raft_exporter.config import Config, parse
+from raft_exporter.runtime.errors import ConfigError
+
+
+def node(text="", **flags):
+    return with_flags(parse(text, "file"), flags).node
+
+
+@pytest.mark.parametrize(
+    ("given", "url"),
+    [
+        (None, "http://127.0.0.1:7947/nodes/statistics"),
+        ("http://10.0.0.1:7101/", "http://10.0.0.1:7101/nodes/statistics"),
+        ("https://proxy/weaviate/statistics", "https://proxy/weaviate/statistics"),
+    ],
+)
+def test_a_url_without_a_path_gets_that_of_the_program(given, url):
+    assert node(system="weaviate", node=given).api.url == url
+
+
+def test_the_configuration_overrides_single_keys_of_a_description():
+    found = node("node: {system: weaviate, heartbeat_timeout: 1s, api: {fields: {id: host}}}")
+    assert (found.heartbeat_timeout, found.api.fields.id, found.api.fields.role) == (1, "host", "raft.state")
+
+
+def test_the_flag_replaces_the_whole_description_of_the_file():
+    assert node("node: {system: weaviate}", system="seaweedfs") == node(system="seaweedfs")
+
+
+def test_a_system_with_an_adapter_is_the_kind_of_the_api():
+    assert node(system="openbao").api.kind == "vault"
+
+
+@pytest.mark.parametrize("flags", [{}, {"peer": ("n2=b:1", "n3=c:1")}, {"raft": "a:1"}])
+def test_a_program_that_does_not_report_its_members_needs_all_of_them(flags):
+    with pytest.raises(ConfigError, match="Dkron does not report its members: add --raft"):
+        with_flags(Config(), {"system": "dkron"} | flags)
+    assert node(system="dkron", id="n1", peer=("n1=a:1,n2=b:1",)).raft == "a:1"
+
+
+@pytest.mark.parametrize(
+    ("text", "fault"),
+    [
+        ("node: {system: etcd}", "node.system: expected one of consul, dapr, dkron"),
+        ("node: {api: {kind: prometheus}}", "node.api.leader_gauge: expected this key"),
+        ("node: {api: {leader_gauge: 'a{b=c}'}}", "node.api.leader_gauge: expected the name of a gauge"),
+    ],
+)
+def test_a_wrong_description_names_its_key(text, fault):
+    with pytest.raises(ConfigError, match=fault):
+        parse(text, "file")
