@@ -11,6 +11,9 @@ VENV := .venv
 PYTHON_BIN := $(VENV)/bin/python
 # What is passed on, as in: make demo ARGS="--for 30s --check"
 ARGS ?=
+# In the module of raftnode, the observer is built with hashicorp/raft 1.7.3. In its own, it is built with 1.7.0.
+RAFTNODE := observer/cmd/raftnode
+OBSERVER := github.com/raft-exporter/raft-exporter/observer
 
 .PHONY: help
 help: ## Show this list
@@ -33,14 +36,16 @@ ALONE := tests/systems/test_openbao.py
 
 .PHONY: test
 test: setup build/raftnode ## Run the tests (five minutes)
-	cd observer && go test ./...
+	cd $(RAFTNODE) && go test . $(OBSERVER)
 	$(PYTEST) -m "not slow" $(ARGS)
 
 .PHONY: test-long
 test-long: setup build/raftnode build/promtool ## Run the long tests: faults of real clusters, alerts up to the notification, data races
 	$(PYTEST) -m slow --ignore=$(ALONE) $(ARGS)
 	$(PYTHON_BIN) -m pytest $(ALONE)
-	cd observer && go test -race ./...
+	cd $(RAFTNODE) && go test -race . $(OBSERVER)
+	cd $(RAFTNODE) && go test -tags hashicorpmetrics $(OBSERVER)
+	cd observer && go test ./...
 
 .PHONY: chaos
 chaos: setup build/raftnode ## Run random faults on a real cluster and check all reports: SECONDS=600 SEED=1
@@ -69,8 +74,10 @@ lint: setup ## Run all linters
 	$(VENV)/bin/mypy
 	$(VENV)/bin/bandit --quiet --configfile pyproject.toml --recursive raft_exporter
 	$(VENV)/bin/hadolint Dockerfile observer/Dockerfile
-	cd observer && unformatted=$$("$$(go env GOROOT)/bin/gofmt" -l . ../bench/go) && if [ -n "$$unformatted" ]; then echo "not gofmt'ed: $$unformatted" >&2; exit 1; fi
+	cd observer && unformatted=$$("$$(go env GOROOT)/bin/gofmt" -l . ../bench/go ../tests/observer) && if [ -n "$$unformatted" ]; then echo "not gofmt'ed: $$unformatted" >&2; exit 1; fi
 	cd observer && go vet ./...
+	cd $(RAFTNODE) && go vet ./...
+	cd tests/observer/service && go vet ./...
 	cd bench/go && go vet ./...
 	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
@@ -87,7 +94,7 @@ bench: setup build/raftnode ## Run every benchmark: a table and a JSON line each
 fmt: setup ## Format the code and fix lint errors
 	$(VENV)/bin/ruff check --fix-only
 	$(VENV)/bin/ruff format
-	cd observer && "$$(go env GOROOT)/bin/gofmt" -w . ../bench/go
+	cd observer && "$$(go env GOROOT)/bin/gofmt" -w . ../bench/go ../tests/observer
 
 # The development lock holds the build's needs too, for the package itself is built without a network;
 # hatchling asks for editables where a package is installed with -e. Versions move only with ARGS=--upgrade.
@@ -146,7 +153,7 @@ clean: ## Remove what was built and cached, but for .venv
 .PHONY: build/raftnode
 build/raftnode: setup
 	@mkdir -p build
-	cd observer && go build -o ../build/raftnode ./cmd/raftnode
+	cd $(RAFTNODE) && go build -o "$(CURDIR)/$@" .
 
 build/nomad:
 	micromamba create --yes --quiet --prefix "$(CURDIR)/build/nomad" --channel conda-forge nomad

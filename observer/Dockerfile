@@ -2,10 +2,11 @@
 FROM golang:1.24-bookworm AS build
 
 WORKDIR /src
-COPY go.mod go.sum ./
-RUN go mod download
+COPY go.mod ./
+COPY cmd/raftnode/go.mod cmd/raftnode/go.sum cmd/raftnode/
+RUN go -C cmd/raftnode mod download
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -ldflags="-s -w" -o /raftnode ./cmd/raftnode
+RUN CGO_ENABLED=0 go -C cmd/raftnode build -trimpath -ldflags="-s -w" -o /raftnode .
 
 # busybox has wget for the health check.
 FROM busybox:1.37.0-musl

@@ -1,3 +1,5 @@
+//go:build go1.24
+
 package observer
 
 import (
@@ -14,18 +16,23 @@ import (
 	"testing"
 	"time"
 
+	armon "github.com/armon/go-metrics"
 	"github.com/hashicorp/go-hclog"
-	metrics "github.com/hashicorp/go-metrics/compat"
+	hashicorp "github.com/hashicorp/go-metrics"
 	"github.com/hashicorp/raft"
 )
 
 // deadline is the timeout of eventually and await.
 const deadline = 15 * time.Second
 
+// TestMain adds the sink to each go-metrics. The version of raft and the build tags select the one that raft reports to.
 func TestMain(m *testing.M) {
-	conf := metrics.DefaultConfig("service")
-	conf.EnableHostname, conf.EnableRuntimeMetrics = false, false
-	if _, err := metrics.NewGlobal(conf, metrics.FanoutSink{&metrics.BlackholeSink{}, Sink()}); err != nil {
+	if _, err := armon.NewGlobal(&armon.Config{ServiceName: "service", TimerGranularity: time.Millisecond, FilterDefault: true},
+		SinkFor[armon.Label]()); err != nil {
+		panic(err)
+	}
+	if _, err := hashicorp.NewGlobal(&hashicorp.Config{ServiceName: "service", TimerGranularity: time.Millisecond, FilterDefault: true},
+		SinkFor[hashicorp.Label]()); err != nil {
 		panic(err)
 	}
 	os.Exit(m.Run())

@@ -3,7 +3,7 @@ package observer
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
+	"math/rand"
 	"net"
 	"net/netip"
 	"strconv"
@@ -79,7 +79,7 @@ type backoff struct {
 func (b *backoff) wait(ctx context.Context) bool {
 	b.next = min(max(2*b.next, b.first), b.last)
 	// Half of the delay is fixed, the other half is random.
-	timer := time.NewTimer(b.next/2 + rand.N(b.next/2+1))
+	timer := time.NewTimer(b.next/2 + time.Duration(rand.Int63n(int64(b.next/2)+1)))
 	defer timer.Stop()
 	select {
 	case <-timer.C:

@@ -1,9 +1,11 @@
+//go:build !hashicorpmetrics
+
 package observer_test
 
 import (
 	"log"
 
-	metrics "github.com/hashicorp/go-metrics/compat"
+	metrics "github.com/armon/go-metrics"
 	"github.com/hashicorp/raft"
 
 	"github.com/raft-exporter/raft-exporter/observer"

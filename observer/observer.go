@@ -6,6 +6,7 @@ package observer
 import (
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"sync"
 	"time"
@@ -100,7 +101,7 @@ func newObserver(r *raft.Raft, c Config, s settings) (*Observer, error) {
 	}
 	o := &Observer{settings: s, raft: r, config: c, dial: dial, log: c.Logger, events: newQueue(s.queue)}
 	if o.log == nil {
-		o.log = slog.New(slog.DiscardHandler)
+		o.log = slog.New(slog.NewTextHandler(io.Discard, nil))
 	}
 	return o, nil
 }

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	metrics "github.com/hashicorp/go-metrics/compat"
+	"github.com/raft-exporter/raft-exporter/observer/internal/metrics"
 )
 
 // maxPeers is the maximum number of peers in a tally.
@@ -17,7 +17,8 @@ var bucketBounds = [14]float64{0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 
 var processSink HeartbeatSink
 
 // Sink returns the go-metrics sink of this process. Combine it with the service's own sink in a
-// metrics.FanoutSink.
+// metrics.FanoutSink. It is a sink of armon/go-metrics or, with the build tag hashicorpmetrics, of
+// hashicorp/go-metrics. SinkFor does not depend on the tag.
 func Sink() *HeartbeatSink { return &processSink }
 
 // HeartbeatSink collects what raft only reports through go-metrics: successful heartbeats, the
@@ -28,8 +29,6 @@ type HeartbeatSink struct {
 	readers    map[*tally]struct{}
 	installing int
 }
-
-var _ metrics.MetricSink = (*HeartbeatSink)(nil)
 
 // tally has the heartbeats that one Observer has not sent yet. Each Observer in a process has
 // its own.
@@ -126,6 +125,10 @@ func (s *HeartbeatSink) installingSnapshot() bool {
 
 // AddSampleWithLabels implements metrics.MetricSink. The value of a timer is in milliseconds.
 func (s *HeartbeatSink) AddSampleWithLabels(key []string, val float32, labels []metrics.Label) {
+	addSample(s, key, val, labels)
+}
+
+func addSample[L anyLabel](s *HeartbeatSink, key []string, val float32, labels []L) {
 	if name := timerName(key); name != "" {
 		s.timer(name, float64(val))
 		return
@@ -187,9 +190,9 @@ func (s *HeartbeatSink) install(delta int) {
 	s.installing = max(0, s.installing+delta)
 }
 
-func label(labels []metrics.Label, name string) string {
-	for _, l := range labels {
-		if l.Name == name {
+func label[L anyLabel](labels []L, name string) string {
+	for _, each := range labels {
+		if l := struct{ Name, Value string }(each); l.Name == name {
 			return l.Value
 		}
 	}

@@ -1,3 +1,5 @@
+//go:build go1.24
+
 package observer
 
 import (
@@ -6,7 +8,10 @@ import (
 	"sync"
 	"testing"
 
-	metrics "github.com/hashicorp/go-metrics/compat"
+	armon "github.com/armon/go-metrics"
+	hashicorp "github.com/hashicorp/go-metrics"
+
+	"github.com/raft-exporter/raft-exporter/observer/internal/metrics"
 )
 
 func peerLabel(id string) []metrics.Label {
@@ -46,19 +51,23 @@ func TestSinkCountsOnlyLabelledHeartbeats(t *testing.T) {
 	}
 }
 
-func TestSinkWithinGoMetrics(t *testing.T) {
+func TestSinkWithinEachGoMetrics(t *testing.T) {
 	s := new(HeartbeatSink)
 	reader := s.attach()
-	conf := metrics.DefaultConfig("service")
-	conf.EnableTypePrefix, conf.EnableRuntimeMetrics = true, false
-	m, err := metrics.New(conf, metrics.FanoutSink{&metrics.BlackholeSink{}, s})
+	key := []string{"raft", "replication", "heartbeat"}
+	a, err := armon.New(&armon.Config{ServiceName: "service", EnableTypePrefix: true, FilterDefault: true}, LabelSink[armon.Label]{s})
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.AddSampleWithLabels([]string{"raft", "replication", "heartbeat"}, 7, peerLabel("n2"))
-	m.AddSample([]string{"raft", "replication", "heartbeat", "n2"}, 7)
-	if h := s.take(reader)["n2"]; h == nil || h.count != 1 || h.max != 7 {
-		t.Errorf("%+v", h)
+	h, err := hashicorp.New(&hashicorp.Config{FilterDefault: true}, LabelSink[hashicorp.Label]{s})
+	if err != nil {
+		t.Fatal(err)
+	}
+	a.AddSampleWithLabels(key, 7, []armon.Label{{Name: "peer_id", Value: "n2"}})
+	a.AddSample(append(key, "n2"), 7)
+	h.AddSampleWithLabels(key, 2, []hashicorp.Label{{Name: "peer_id", Value: "n2"}})
+	if got := s.take(reader)["n2"]; got == nil || got.count != 2 || got.sum != 9 {
+		t.Errorf("%+v", got)
 	}
 }
 

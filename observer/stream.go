@@ -233,7 +233,8 @@ func (s *stream) heartbeats() error {
 			SumMS: h.sum, MaxMS: h.max, Buckets: h.buckets[:],
 		})
 	}
-	for chunk := range slices.Chunk(entries, heartbeatsPerLine) {
+	for first := 0; first < len(entries); first += heartbeatsPerLine {
+		chunk := entries[first:min(first+heartbeatsPerLine, len(entries))]
 		if err := s.writeOptional(heartbeatsMessage{header{Type: "heartbeats"}, chunk}); err != nil {
 			return err
 		}
@@ -256,7 +257,7 @@ func (s *stream) dropped() error {
 // events sends the queued events, oldest first. An event that fails goes back to the queue.
 func (s *stream) events() error {
 	changed := false
-	for range eventBurst {
+	for i := 0; i < eventBurst; i++ {
 		e, ok := s.o.events.take()
 		if !ok {
 			break

@@ -34,7 +34,7 @@ class Checkout:
             "requirements.lock",
             "requirements-dev.lock",
             "pyproject.toml",
-            "observer/go.mod",
+            "observer/cmd/raftnode/go.mod",
         ):
             (self.root / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / name, self.root / name)

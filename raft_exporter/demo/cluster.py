@@ -83,12 +83,12 @@ def raftnode() -> Path:
     built = _REPOSITORY / "build" / "raftnode"
     if built.is_file():
         return built
-    source = _REPOSITORY / "observer"
+    source = _REPOSITORY / "observer" / "cmd" / "raftnode"
     go = find_go()
     if go is None or not source.is_dir():
         raise DemoError("raftnode requires Go and a checkout of the repository")
     built.parent.mkdir(exist_ok=True)
-    command = [go, "build", "-o", str(built), "./cmd/raftnode"]
+    command = [go, "build", "-o", str(built), "."]
     result = subprocess.run(command, cwd=source, capture_output=True, text=True, check=False)
     if result.returncode:
         raise DemoError(f"can't build raftnode: {' '.join(result.stderr.split())}")
