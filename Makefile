@@ -88,7 +88,7 @@ audit: setup ## Ask PyPI for known vulnerabilities of what is installed with the
 
 .PHONY: bench
 bench: setup build/raftnode ## Run every benchmark: a table and a JSON line each; ARGS goes to each
-	@for file in bench/[!_]*.py; do module=bench.$$(basename "$$file" .py); echo "== $$module"; $(PYTHON_BIN) -m "$$module" $(ARGS); done
+	@for file in bench/*/__main__.py; do module=$$(dirname "$$file" | tr / .); echo "== $$module"; $(PYTHON_BIN) -m "$$module" $(ARGS); done
 
 .PHONY: fmt
 fmt: setup ## Format the code and fix lint errors
@@ -128,8 +128,8 @@ docs: setup ## Generate the reference pages, the table of rules and the OpenAPI 
 	$(PYTHON_BIN) -m reference.openapi > build/openapi.json
 	mv build/metrics.md build/configuration.md build/cli.md docs/
 	mv build/openapi.json raft_exporter/web/static/
-	$(PYTHON_BIN) -m tests.cluster.rules_table
-	$(PYTHON_BIN) -m tests.systems.checks_table
+	$(PYTHON_BIN) -m reference.rules_table
+	$(PYTHON_BIN) -m reference.checks_table
 
 .PHONY: rules
 rules: setup ## Generate the rule files, and the PrometheusRule for Kubernetes

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import re
 import sys
 from functools import cache
 from pathlib import Path
@@ -10,7 +11,8 @@ from typing import Final
 
 import pytest
 
-PACKAGE = Path(__file__).parents[1] / "raft_exporter"
+ROOT = Path(__file__).parents[1]
+PACKAGE = ROOT / "raft_exporter"
 LAYERS: Final = (
     *("__main__", "cli", "demo", "sidecar", "web", "views", "storage", "sources", "config"),
     *("health", "cluster", "runtime", "__init__"),
@@ -125,3 +127,16 @@ def test_all_imported_packages_are_dependencies_or_in_the_standard_library() -> 
     }
     found = {module.split(".")[0] for path in modules() for module in imports(path)}
     assert found - set(sys.stdlib_module_names) - {"raft_exporter"} == declared
+
+
+def test_make_docs_imports_no_tests():
+    recipe = re.search(r"^docs:.*\n((?:\t.*\n)+)", (ROOT / "Makefile").read_text(), re.MULTILINE)[1]
+    assert set(re.findall(r" -m (\w+)", recipe)) == {"reference"}
+    found = {module.split(".")[0] for path in (ROOT / "reference").rglob("*.py") for module in imports(path)}
+    assert {name for name in found if (ROOT / name).is_dir()} <= {"raft_exporter", "reference"}
+
+
+@pytest.mark.parametrize("name", sorted(path.parent.name for path in ROOT.glob("bench/*/__init__.py")))
+def test_a_benchmark_imports_no_other_benchmark(name):
+    found = {module for path in (ROOT / "bench" / name).rglob("*.py") for module in imports(path)}
+    assert {module.split(".")[1] for module in found if module.startswith("bench.")} <= {name, "shared"}

@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
-from bench import detection
-from bench._faults import FAULTS
-from bench._real_detectors import StateChange, state_changes
-from bench._summary import Spread, percentile, ratio, spread, table
+from bench.detection import command as detection
+from bench.detection.faults import FAULTS
+from bench.shared.real_detectors import StateChange, state_changes
+from bench.shared.summary import Spread, percentile, ratio, spread, table
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.cluster import raftnode
 

@@ -9,10 +9,10 @@ import pytest
 import yaml
 from prometheus_client.parser import text_string_to_metric_families
 
-from bench import fleet
-from bench._fleet_cluster import NODES, VICTIM, SyntheticCluster, only, read_by, series
-from bench._fleet_prometheus import Evaluations, intervals, paced
-from bench._fleet_server import Fleet, configuration
+from bench.fleet import command as fleet
+from bench.fleet.cluster import NODES, VICTIM, SyntheticCluster, only, read_by, series
+from bench.fleet.prometheus import Evaluations, intervals, paced
+from bench.fleet.server import Fleet, configuration
 from raft_exporter.views.metrics import METRICS
 from tests.conftest import Need
 

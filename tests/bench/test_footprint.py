@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from bench import _server_cost
-from bench._footprint_programs import baseline_source
-from bench.footprint import Figure, compare, lay_out, series
+from bench.footprint import server_cost
+from bench.footprint.command import Figure, compare, lay_out, series
+from bench.shared.checkout import baseline_source
 from raft_exporter.runtime.errors import DemoError
 from tests.bench.test_bench import last_line
 from tests.conftest import Need
@@ -57,6 +57,6 @@ def test_footprint_ends_with_one_json_object(need: Need) -> None:
 
 
 def test_the_cost_for_a_server_shows_the_spread_and_leaves_out_what_was_not_measured() -> None:
-    cost = _server_cost.Cost("vault", _server_cost.Watcher.SIDECARS, cpu=2.184, writes=[250.0, 180.4, 214.0])
-    cells = [each.strip() for each in _server_cost.lay_out([cost]).splitlines()[2].split("|")[1:-1]]
+    cost = server_cost.Cost("vault", server_cost.Watcher.SIDECARS, cpu=2.184, writes=[250.0, 180.4, 214.0])
+    cells = [each.strip() for each in server_cost.lay_out([cost]).splitlines()[2].split("|")[1:-1]]
     assert cells == ["vault", "sidecars", "", "", "2.18", "", "", "214 (180 to 250)", ""]

@@ -6,7 +6,7 @@ import time
 
 import aiohttp
 
-from bench._footprint_members import OWN, Members
+from bench.footprint.members import OWN, Members
 from raft_exporter import config
 from raft_exporter.config.types import parse_address
 from raft_exporter.sources.sidecars.report import decode

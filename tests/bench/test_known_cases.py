@@ -5,9 +5,9 @@ Each runs with several seeds, because the result depends on when packets arrive.
 
 import pytest
 
-from bench._random_faults import Fault, FaultKind, end_of
-from bench._script import NODES
-from bench.simulation import check, run
+from bench.shared.simulator.script import NODES
+from bench.simulation.command import check, run
+from bench.simulation.random_faults import Fault, FaultKind, end_of
 from raft_exporter.cluster.states import State
 
 SEEDS = range(1, 4)

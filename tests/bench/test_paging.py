@@ -3,10 +3,10 @@
 import pytest
 import yaml
 
-from bench._incidents import INCIDENTS
-from bench._pages import FAULTS, PHASES, Moments, split, verdict_of_most
-from bench._real_detectors import StateChange
-from bench.comparison import BASELINES, LATE, Verdict, classified, routed
+from bench.comparison.command import BASELINES, LATE, Verdict, classified, routed
+from bench.comparison.incidents import INCIDENTS
+from bench.shared.pages import FAULTS, PHASES, Moments, split, verdict_of_most
+from bench.shared.real_detectors import StateChange
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.monitoring import alertmanager_example
 from raft_exporter.health.checks import CHECKS

@@ -8,17 +8,17 @@ from collections.abc import Callable
 import msgspec
 import pytest
 
-from bench import quality
-from bench._connections import Call, SimulatedProber, Task
-from bench._invariants import States
-from bench._measures import GRACE, Interval, Measures, Tally, median_interval, poisson_interval
-from bench._raft import Cluster
-from bench._scenarios import SCENARIOS, write
-from bench._script import NODES, PAIRS, Kind, Script, Service
-from bench._sidecars import Reported, StateHistory, simulate
-from bench._spans import Span, Spans
-from bench._state_delays import state_delays
-from bench._world import World
+from bench.quality import command as quality
+from bench.quality.measures import GRACE, Interval, Measures, Tally, median_interval, poisson_interval
+from bench.quality.scenarios import SCENARIOS, write
+from bench.quality.state_delays import state_delays
+from bench.shared.simulator.connections import Call, SimulatedProber, Task
+from bench.shared.simulator.invariants import States
+from bench.shared.simulator.raft import Cluster
+from bench.shared.simulator.script import NODES, PAIRS, Kind, Script, Service
+from bench.shared.simulator.sidecars import Reported, StateHistory, simulate
+from bench.shared.simulator.spans import Span, Spans
+from bench.shared.simulator.world import World
 from raft_exporter.cluster.evidence import Outcome, ProbeResult, Role
 from raft_exporter.cluster.states import Reason, State
 from tests.bench.test_bench import last_line

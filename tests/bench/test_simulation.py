@@ -2,13 +2,13 @@
 
 import pytest
 
-from bench._invariants import changes, common_to, false_offline, repeated, state_at
-from bench._random_faults import Fault, FaultKind, end_of, random_faults, script_of
-from bench._script import NODES
-from bench._spans import Span, Spans
-from bench._truth import Truth
-from bench._world import World
-from bench.simulation import Result, check, describe, examine, run
+from bench.shared.simulator.invariants import changes, common_to, false_offline, repeated, state_at
+from bench.shared.simulator.script import NODES
+from bench.shared.simulator.spans import Span, Spans
+from bench.shared.simulator.world import World
+from bench.simulation.command import Result, check, describe, examine, run
+from bench.simulation.random_faults import Fault, FaultKind, end_of, random_faults, script_of
+from bench.simulation.truth import Truth
 from raft_exporter.cluster.states import State
 
 ONLINE, SUSPECT, STALLED, OFFLINE = State.ONLINE, State.SUSPECT, State.STALLED, State.OFFLINE

@@ -5,8 +5,8 @@ import pytest
 from raft_exporter.cluster.facts import Contact, Facts, Port
 from raft_exporter.cluster.rules import RULES
 from raft_exporter.cluster.states import State
+from reference.rules_table import PAGE, TABLE, table
 from tests.cluster.moment import NOW, detected, known
-from tests.cluster.rules_table import PAGE, TABLE, table
 from tests.cluster.story import POLICY
 
 

@@ -86,7 +86,7 @@ def test_the_example_compiles_and_changes_no_version_of_the_service(raft, added,
         ("v1.7.0", "v0.7.0", TAG, ARMON, SINK_FOR),
     ],
 )
-def test_heartbeats_arrive(raft, own_metrics, tags, metrics, sink, tmp_path):
+def test_heartbeats_arrive(raft, own_metrics, tags, metrics, sink, *, tmp_path):
     create(tmp_path, raft, own_metrics)
     add_observer(tmp_path, program_with(metrics, sink))
     assert heartbeats(tmp_path, tags) > 0

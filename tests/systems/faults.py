@@ -13,10 +13,10 @@ from raft_exporter.health.checks.check import Check
 from raft_exporter.health.checks.node import TOKEN_REFUSED
 from raft_exporter.sources.node_api.adapter import Condition
 from raft_exporter.sources.node_api.registry import class_of
+from reference.checks_table import condition_of
 from tests.harness.faults import Kind
 from tests.systems.bounds import AGREED_WITHIN, MEMBERS_WITHIN, PATIENCE, REFUSED_WITHIN
 from tests.systems.check_faults import CHECK_FAULTS, endless_statement
-from tests.systems.checks_table import condition_of
 from tests.systems.disk import why_no_disks
 from tests.systems.disk_faults import AUDIT_FAULTS, DISK_FAULTS
 from tests.systems.firewall import why_no_firewall

@@ -4,11 +4,17 @@ import pytest
 
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.sources.node_api.registry import SYSTEMS
-from tests.systems.checks_table import PAGE, PROVED, TABLE, table
+from reference.checks_table import PAGE, PROVED, TABLE, table
+from tests.systems.check_faults import CHECK_FAULTS
 
 
 def test_the_page_has_the_table():
     assert TABLE.findall(PAGE.read_text()) == [table()]
+
+
+def test_the_table_marks_the_checks_that_a_fault_raises():
+    of_disk_faults_and_examination = {"leader_stalled", "leader_deposed", "peer_stalled", "disk_full"}
+    assert PROVED == {check.name for check, _ in CHECK_FAULTS.values()} | of_disk_faults_and_examination
 
 
 @pytest.mark.parametrize("system", SYSTEMS)

@@ -7,7 +7,7 @@ import subprocess
 import pytest
 import yaml
 
-from bench._fleet_cluster import NODES, SyntheticCluster
+from bench.fleet.cluster import NODES, SyntheticCluster
 from raft_exporter.runtime.packaged_files import EARLIER_RULE_FILE, RULE_FILES, rule_texts
 from tests.cli.commands import printed
 

@@ -6,7 +6,7 @@ from collections import Counter
 import pytest
 from msgspec.structs import replace
 
-from bench._fleet_cluster import SyntheticCluster
+from bench.fleet.cluster import SyntheticCluster
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.sources.http import Answer

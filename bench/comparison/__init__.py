@@ -1,0 +1,1 @@
+"""The alerts of raft-exporter beside other published alert rules."""

@@ -1,0 +1,5 @@
+"""``python -m bench.comparison``."""
+
+from bench.comparison.command import main
+
+main()

@@ -1,0 +1,1 @@
+"""How fast faults of real nodes are detected."""

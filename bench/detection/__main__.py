@@ -1,0 +1,5 @@
+"""``python -m bench.detection``."""
+
+from bench.detection.command import main
+
+main()

@@ -1,0 +1,1 @@
+"""What the alert rules cost Prometheus."""

@@ -1,0 +1,5 @@
+"""``python -m bench.fleet``."""
+
+from bench.fleet.command import main
+
+main()

@@ -1,0 +1,1 @@
+"""What a sidecar uses, and what it costs the servers."""

@@ -1,0 +1,5 @@
+"""``python -m bench.footprint``."""
+
+from bench.footprint.command import main
+
+main()

@@ -1,0 +1,1 @@
+"""The time from a fault until its notification."""

@@ -1,0 +1,5 @@
+"""``python -m bench.paging``."""
+
+from bench.paging.command import main
+
+main()

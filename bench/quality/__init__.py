@@ -1,0 +1,1 @@
+"""Speed and mistakes of the failure detector in a simulation."""

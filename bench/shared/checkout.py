@@ -1,0 +1,39 @@
+"""The checkout of the repository, and the files of its other commits."""
+
+from __future__ import annotations
+
+import compileall
+import io
+import subprocess
+import tarfile
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Final
+
+from raft_exporter.runtime.errors import DemoError
+
+ROOT: Final = Path(__file__).resolve().parents[2]
+
+
+def baseline_source(commit: str, home: Path) -> Path:
+    """Extract package, benchmarks, rules and dashboards of a commit, and compile them. Return their directory."""
+    source = home / "baseline"
+    if not source.exists():
+        archive = output_of(
+            ["git", "archive", "--format=tar", commit, "raft_exporter", "bench", "rules", "grafana"], ROOT
+        )
+        with tarfile.open(fileobj=io.BytesIO(archive)) as files:
+            files.extractall(source, filter="data")
+        compileall.compile_dir(source, quiet=1)
+    return source
+
+
+def output_of(command: Sequence[str], directory: Path) -> bytes:
+    """Return the output of a command; DemoError if it fails."""
+    try:
+        return subprocess.run(command, cwd=directory, captureoutput_of=True, check=True).stdout
+    except OSError as error:
+        raise DemoError(f"can't run {command[0]}: {error.strerror}") from error
+    except subprocess.CalledProcessError as error:
+        reason = " ".join(error.stderr.decode(errors="replace").split())
+        raise DemoError(f"{' '.join(command[:2])} failed: {reason}") from error

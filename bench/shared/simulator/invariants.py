@@ -1,0 +1,74 @@
+"""The invariants of the simulation: rules for the reports of the sidecars that no fault may break."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Sequence
+from enum import StrEnum
+
+from bench.shared.simulator.spans import Span, Spans
+from raft_exporter.cluster.states import State
+
+States = Sequence[tuple[float, State]]
+"""The states that one sidecar reported about one member, and from which second on."""
+
+
+class Invariant(StrEnum):
+    """The invariants, by what happens if one is broken."""
+
+    MAJORITY_ACCUSES = "a majority reports a live member as offline"
+    FALSE_OFFLINE = "a sidecar reports a live member as offline"
+    WRONG_STATE = "a sidecar keeps a wrong state"
+    FLAPPING = "a state changes although nothing else does"
+    REPEATED = "a sidecar reports a problem twice"
+
+
+def false_offline(states: States, allowed: Spans, until: float) -> Spans:
+    """Return when a sidecar reported a live member as offline.
+
+    ``allowed`` is when it may start to report that. A report that started then can be late, but not false.
+    """
+    return Spans(span for span in times_in(states, State.OFFLINE, until) if span[0] not in allowed)
+
+
+def common_to(spans: Sequence[Spans], majority: int) -> Spans:
+    """Return when at least ``majority`` of these sets of time spans overlap."""
+    edges = sorted({edge for each in spans for span in each for edge in span})
+    return Spans(
+        span for span in itertools.pairwise(edges) if sum(span[0] in each for each in spans) >= majority
+    )
+
+
+def state_at(states: States, at: float) -> State:
+    """Return the state that was reported at a time."""
+    return next((state for since, state in reversed(states) if since <= at), State.UNKNOWN)
+
+
+def changes(states: States, span: Span) -> int:
+    """Return how often the reported state changed within a time span."""
+    return sum(
+        before is not after and span[0] < at < span[1]
+        for (_, before), (at, after) in itertools.pairwise(states)
+    )
+
+
+def repeated(states: States, problem: State, periods: Sequence[Span], late: float) -> list[float]:
+    """Return when a problem was reported again in the same period, although nothing else had changed.
+
+    A report can be up to ``late`` seconds late. If the member is only suspect or recovering in between, it is
+    the same problem.
+    """
+    named = [(at, state) for at, state in states if state not in {State.SUSPECT, State.RECOVERING}]
+    reports = [at for (_, before), (at, after) in itertools.pairwise(named) if after is problem is not before]
+    next_starts = [*(start for start, _ in periods[1:]), float("inf")]
+    return [
+        at
+        for (start, end), next_start in zip(periods, next_starts, strict=False)
+        for at in [at for at in reports if start <= at < min(end + late, next_start)][1:]
+    ]
+
+
+def times_in(states: States, state: State, until: float) -> Spans:
+    """Return when a state was reported."""
+    ends = [at for at, _ in states[1:]] + [until]
+    return Spans((at, end) for (at, each), end in zip(states, ends, strict=False) if each is state)

@@ -1,0 +1,253 @@
+"""A simulation of the Raft cluster: leaders, elections and heartbeats.
+
+It follows hashicorp/raft v1.7: heartbeats every H/10 to H/5 with a timeout of 10 s, backoff after failures,
+elections with pre-vote after H to 2 H without contact, and a leader that steps down after H/2 without a
+majority. There is no log replication.
+"""
+
+from __future__ import annotations
+
+import heapq
+import random
+from bisect import bisect_right
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import Final, NamedTuple
+
+from bench.shared.simulator.script import MAJORITY, NEVER, NODES, PAIRS, H, Kind, Service
+from bench.shared.simulator.world import World
+from raft_exporter.cluster.evidence import Role
+
+_IO_TIMEOUT: Final = 10.0
+"""The timeout of ``raft.NetworkTransport`` in seconds."""
+_LEASE: Final = H / 2
+"""LeaderLeaseTimeout."""
+_BACKOFF: Final = 0.01
+"""The delay after the second failure in a row, in seconds. It doubles up to H/2 (replication.go,
+``failureWait``)."""
+
+
+class RaftState(NamedTuple):
+    """The role, term and leader of a node since ``at``. ``leader`` is empty if the node knows none."""
+
+    at: float
+    role: Role
+    term: int
+    leader: str
+
+
+@dataclass(slots=True)
+class History:
+    """The history of the cluster. Times are in seconds."""
+
+    states: dict[str, list[RaftState]] = field(
+        default_factory=lambda: {n: [RaftState(0.0, Role.FOLLOWER, 1, "")] for n in NODES}
+    )
+    contacts: dict[str, list[float]] = field(default_factory=lambda: {n: [0.0] for n in NODES})
+    """By follower: when it received a heartbeat from its leader."""
+    answered: dict[tuple[str, str], list[float]] = field(default_factory=lambda: {way: [] for way in PAIRS})
+    """By leader and follower: when a heartbeat was answered."""
+
+    def state(self, node: str, at: float) -> RaftState:
+        """Return the role, term and leader of a node at a time."""
+        known = self.states[node]
+        return known[max(bisect_right(known, at, key=lambda each: each.at) - 1, 0)]
+
+    def contact(self, node: str, at: float) -> float:
+        """Return the last heartbeat that a node received before a time."""
+        known = self.contacts[node]
+        return known[max(bisect_right(known, at) - 1, 0)]
+
+
+class Cluster:
+    """The Raft cluster of one simulation."""
+
+    def __init__(self, world: World) -> None:
+        self.world = world
+        self.history = History()
+        self._rng = random.Random(f"raft {world.script.seed}")
+        self._heap: list[tuple[float, int, Callable[..., None], tuple[object, ...]]] = []
+        self._pushed = 0
+        self._now = 0.0
+        self._election_timeout = {node: self._rng.uniform(H, 2 * H) for node in NODES}
+        self._contact = dict.fromkeys(NODES, 0.0)
+        self._replied: dict[tuple[str, str], float] = {}
+        self._epochs: dict[tuple[str, str], int] = {}
+
+    def play(self, until: float) -> History:
+        """Run the simulation until a time in seconds, with n1 as first leader, and return the history."""
+        down = self.world.down[Service.RAFT]
+        for node in NODES:
+            for dies, returns in down[node]:
+                self._push(dies, self._die, node)
+                self._push(returns, self._start, node)
+            self._push(0.0, self._check, node, 0)
+        self._push(0.0, self._lead, NODES[0])
+        while self._heap and self._heap[0][0] <= until:
+            self._now, _, call, arguments = heapq.heappop(self._heap)
+            call(*arguments)
+        return self.history
+
+    def _push(self, at: float, call: Callable[..., None], *arguments: object) -> None:
+        if at < NEVER:
+            self._pushed += 1
+            heapq.heappush(self._heap, (at, self._pushed, call, arguments))
+
+    def _state(self, node: str) -> RaftState:
+        return self.history.states[node][-1]
+
+    def _set(self, node: str, role: Role, term: int, leader: str) -> None:
+        state = self._state(node)
+        if (role, term, leader) != state[1:]:
+            self.history.states[node].append(RaftState(self._now, role, term, leader))
+
+    def _epoch(self, node: str) -> int:
+        return self.world.epoch(node, Service.RAFT, self._now)
+
+    def _die(self, node: str) -> None:
+        self._set(node, Role.SHUTDOWN, self._state(node).term, "")
+
+    def _start(self, node: str) -> None:
+        self._contact[node] = self._now
+        self._set(node, Role.FOLLOWER, self._state(node).term, "")
+        self._push(self._now + self._election_timeout[node], self._check, node, self._epoch(node))
+
+    def _deferred(self, call: Callable[..., None], node: str, epoch: int) -> bool:
+        """Return whether a call must not happen now, because its process ended or is frozen."""
+        if epoch != self._epoch(node):
+            return True
+        runs = self.world.running(node, Service.MAIN_LOOP, self._now)
+        if runs > self._now:
+            self._push(runs, call, node, epoch)
+        return runs > self._now
+
+    def _check(self, node: str, epoch: int) -> None:
+        """Start an election if a follower or candidate has had no contact with a leader for too long."""
+        if self._deferred(self._check, node, epoch) or self._state(node).role is Role.LEADER:
+            return
+        due = self._contact[node] + self._election_timeout[node]
+        if due > self._now:
+            self._push(due, self._check, node, epoch)
+            return
+        self._election_timeout[node] = self._rng.uniform(H, 2 * H)
+        self._set(node, Role.CANDIDATE, self._state(node).term, "")
+        if sum(self._votes(voter, node) for voter in NODES) >= MAJORITY:
+            self._push(self._now + self._rng.uniform(0.01, 0.03), self._elect, node, epoch)
+        else:
+            self._push(self._now + self._election_timeout[node], self._check, node, epoch)
+
+    def _elect(self, node: str, epoch: int) -> None:
+        if self._deferred(self._elect, node, epoch):
+            return
+        if self._state(node).role is Role.CANDIDATE and not any(
+            self._state(other).leader and self._votes(other, node, asked=False) for other in NODES
+        ):
+            self._lead(node)
+        else:
+            self._push(self._now + self._election_timeout[node], self._check, node, epoch)
+
+    def _votes(self, voter: str, candidate: str, *, asked: bool = True) -> bool:
+        """Return whether ``voter`` is reachable and votes for the candidate.
+
+        It does if it knows no leader.
+        """
+        world = self.world
+        if voter == candidate:
+            return asked
+        if (
+            self._now in world.down[Service.RAFT][voter]
+            or self._now in world.paused[Service.MAIN_LOOP][voter]
+        ):
+            return False
+        cut = world.script.cut
+        reached = not any(
+            start <= self._now < end
+            for way in ((voter, candidate), (candidate, voter))
+            for start, end in cut[way]
+        )
+        return reached and (not asked or not self._state(voter).leader)
+
+    def _lead(self, node: str) -> None:
+        term = max(self._state(each).term for each in NODES) + 1
+        self._set(node, Role.LEADER, term, node)
+        for peer in NODES:
+            if peer != node:
+                self._replied[node, peer] = self._now
+                self._epochs.pop((node, peer), None)
+                self._push(self._now, self._beat, node, term, peer, 0)
+        self._push(self._now + _LEASE, self._hold_lease, node, term)
+
+    def _leads(self, node: str, term: int) -> bool:
+        state = self._state(node)
+        return state.role is Role.LEADER and state.term == term
+
+    def _step_down(self, node: str, term: int) -> None:
+        self._set(node, Role.FOLLOWER, term, "")
+        self._contact[node] = self._now
+        self._push(self._now + self._election_timeout[node], self._check, node, self._epoch(node))
+
+    def _hold_lease(self, node: str, term: int) -> None:
+        if not self._leads(node, term):
+            return
+        runs = self.world.running(node, Service.MAIN_LOOP, self._now)
+        if runs > self._now:
+            self._push(runs + _LEASE / 5, self._hold_lease, node, term)
+            return
+        reached = sum(self._now - self._replied[node, peer] <= _LEASE for peer in NODES if peer != node)
+        if reached + 1 < MAJORITY:
+            self._step_down(node, term)
+        else:
+            self._push(self._now + _LEASE / 2, self._hold_lease, node, term)
+
+    def _beat(self, node: str, term: int, peer: str, failed: int) -> None:
+        if not self._leads(node, term):
+            return
+        world, now = self.world, self._now
+        runs = world.running(node, Service.RAFT, now)
+        if runs > now:
+            self._push(runs, self._beat, node, term, peer, failed)
+            return
+        began = now
+        if (node, peer) not in self._epochs:
+            opened = world.connect(node, peer, Service.RAFT, now, _IO_TIMEOUT)
+            if not opened.open:
+                self._push(opened.at, self._failed, node, term, peer, failed)
+                return
+            now = opened.at
+            self._epochs[node, peer] = world.epoch(peer, Service.RAFT, now)
+        epoch, until = self._epochs[node, peer], began + _IO_TIMEOUT
+        reply = world.request(node, peer, Service.RAFT, now, Kind.HEARTBEAT, epoch=epoch, until=until)
+        self._push(reply.handled, self._received, peer, term, node)
+        ends = min(reply.reset, until)
+        if reply.answered < ends:
+            self._push(reply.answered, self._passed, node, term, peer)
+        else:
+            self._push(ends, self._failed, node, term, peer, failed)
+
+    def _received(self, peer: str, term: int, leader: str) -> None:
+        state = self._state(peer)
+        if term < state.term or state.role is Role.SHUTDOWN:
+            return
+        self._contact[peer] = self._now
+        self._set(peer, Role.FOLLOWER, term, leader)
+        self.history.contacts[peer].append(self._now)
+        if state.role is Role.LEADER:
+            self._push(self._now + self._election_timeout[peer], self._check, peer, self._epoch(peer))
+
+    def _passed(self, node: str, term: int, peer: str) -> None:
+        if not self._leads(node, term):
+            return
+        if self._state(peer).term > term:
+            self._step_down(node, self._state(peer).term)
+            return
+        self._replied[node, peer] = self._now
+        self.history.answered[node, peer].append(self._now)
+        self._push(self._now + self._rng.uniform(H / 10, H / 5), self._beat, node, term, peer, 0)
+
+    def _failed(self, node: str, term: int, peer: str, failed: int) -> None:
+        if not self._leads(node, term):
+            return
+        failed += 1
+        self._epochs.pop((node, peer), None)
+        wait = 0.0 if failed < 2 else min(_BACKOFF * 2 ** min(failed - 2, 10), H / 2)
+        self._push(self._now + wait + 1e-3, self._beat, node, term, peer, failed)

@@ -1,0 +1,97 @@
+"""The script of a simulation: the faults of five nodes, their hosts and their links."""
+
+from __future__ import annotations
+
+import itertools
+import math
+import os
+from dataclasses import dataclass, field
+from enum import IntEnum, StrEnum
+from typing import Final
+
+from bench.shared.simulator.spans import Span
+
+NODES: Final = ("n1", "n2", "n3", "n4", "n5")
+PAIRS: Final = tuple(itertools.permutations(NODES, 2))
+"""Each node with each other one, in both orders."""
+MAJORITY: Final = 3
+H: Final = float(os.environ.get("HEARTBEAT_TIMEOUT", "1"))
+"""HeartbeatTimeout in seconds. An environment variable can change it."""
+T: Final = min(H, 1.0)
+"""The unit of the thresholds in seconds (raft_exporter/cluster/thresholds.py)."""
+NEVER: Final = math.inf
+BOOT: Final = 1.0
+"""Seconds from power-on until the node and the sidecar run."""
+
+
+class Kind(IntEnum):
+    """The kind of a packet or event. Each kind has its own random numbers."""
+
+    PROBE = 1
+    REPORT = 2
+    HEARTBEAT = 3
+    CONNECT = 6
+    KEEPALIVE = 7
+    WORK = 8
+    TICK = 9
+
+
+class Service(StrEnum):
+    """A service that runs on a node."""
+
+    RAFT = "raft"
+    MAIN_LOOP = "main_loop"
+    """The main loop of the Raft process. It answers probes and votes, but no heartbeats."""
+    SIDECAR = "sidecar"
+
+
+def _by_node() -> dict[str, list[Span]]:
+    return {node: [] for node in NODES}
+
+
+@dataclass(slots=True)
+class Script:
+    """All faults of a simulation. Times and delays are in seconds."""
+
+    until: float
+    seed: int = 0
+    """It determines the delay and the loss of each packet."""
+    restarts: list[tuple[str, float]] = field(default_factory=list)
+    """The restarts of sidecars, in scenarios with restarts."""
+    process_down: dict[str, list[Span]] = field(default_factory=_by_node)
+    process_frozen: dict[str, list[Span]] = field(default_factory=_by_node)
+    main_loop_hung: dict[str, list[Span]] = field(default_factory=_by_node)
+    """By node: when its main loop waits for the log store."""
+    host_down: dict[str, list[Span]] = field(default_factory=_by_node)
+    host_paused: dict[str, list[Span]] = field(default_factory=_by_node)
+    sidecar_down: dict[str, list[Span]] = field(default_factory=_by_node)
+    sidecar_frozen: dict[str, list[Span]] = field(default_factory=_by_node)
+    clock_steps: dict[str, list[tuple[float, float]]] = field(default_factory=_by_node)
+    """By node: when its clock changes, and by how many seconds."""
+    cut: dict[tuple[str, str], list[Span]] = field(default_factory=lambda: {way: [] for way in PAIRS})
+    """By direction: when the link loses all packets."""
+    bursts: dict[tuple[str, str], list[Span]] = field(default_factory=lambda: {way: [] for way in PAIRS})
+    """By direction: when the link loses packets at the rate ``burst_loss``."""
+    loss: float = 0.0
+    burst_loss: float = 0.0
+    jitter: float = 0.0
+    """The mean of an additional, exponentially distributed delay of each packet."""
+    slow: float = 0.0
+    """The mean of an additional, exponentially distributed time to process each request."""
+
+    def power_off(self, node: str, span: Span) -> None:
+        """Switch a host off. Its node and its sidecar start shortly after the host."""
+        self.host_down[node].append(span)
+        self.process_down[node].append((span[0], span[1] + BOOT))
+        self.sidecar_down[node].append((span[0], span[1] + BOOT))
+
+    def cut_link(self, node: str, other: str, span: Span) -> None:
+        """Cut the link between two nodes in both directions."""
+        self.cut[node, other].append(span)
+        self.cut[other, node].append(span)
+
+    def split(self, group: tuple[str, ...], span: Span) -> None:
+        """Cut a group of nodes from all others in both directions."""
+        for a, b in self.cut:
+            if (a in group) is not (b in group):
+                self.cut[a, b].append(span)

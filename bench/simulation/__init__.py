@@ -1,0 +1,1 @@
+"""Invariants of simulated clusters with random faults."""

@@ -1,0 +1,211 @@
+"""Simulate clusters with random faults, and check invariants (docs/development/measurements.md)."""
+
+from __future__ import annotations
+
+import itertools
+import time
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from concurrent.futures import ProcessPoolExecutor
+from typing import Final
+
+import click
+from msgspec import Struct
+
+from bench.shared.simulator.invariants import (
+    Invariant,
+    States,
+    changes,
+    common_to,
+    false_offline,
+    repeated,
+    state_at,
+)
+from bench.shared.simulator.script import MAJORITY, NODES
+from bench.shared.simulator.sidecars import StateHistory, simulate
+from bench.shared.simulator.world import World
+from bench.shared.summary import finish, table
+from bench.simulation.random_faults import Fault, end_of, random_faults, script_of
+from bench.simulation.truth import Truth
+from raft_exporter.cluster.states import Reason, State
+from tests.harness.faults import SIDECAR_FAULTS
+
+SETTLED: Final = 8.0
+"""Seconds after the last change after which all sidecars must report the correct states."""
+SETTLED_LATE: Final = 18.0
+"""The same while packets are lost or late, after a restart or isolation of the sidecar, or if few others can
+confirm."""
+_MARGIN: Final = 1.0
+"""The end of a period that does not count, in seconds: the next change can already be visible."""
+_RESENT: Final = 3.0
+"""Seconds after which a lost packet has arrived."""
+_PROBLEMS: Final = (State.OFFLINE, State.STALLED, State.ASYMMETRIC)
+
+
+class Violation(Struct, frozen=True):
+    """A broken invariant, and what happened."""
+
+    invariant: Invariant
+    text: str
+
+
+class Result(Struct, frozen=True):
+    """The result of one simulation. ``faults`` are the numbers of the faults that are enough to repeat it."""
+
+    seed: int
+    seconds: float
+    cpu_seconds: float
+    violations: list[Violation]
+    faults: list[int]
+
+
+def run(seed: int, faults: Sequence[Fault], until: float) -> tuple[World, StateHistory]:
+    """Simulate a cluster with these faults."""
+    world = World(script_of(faults, until, seed))
+    return world, simulate(world)
+
+
+def check(world: World, history: StateHistory) -> list[Violation]:
+    """Return all broken invariants."""
+    truth = Truth(world)
+    # A restored state is marked as old until there is new evidence.
+    states = {
+        pair: [(at, State.UNKNOWN if reason is Reason.RESTORED else state) for at, state, reason in reported]
+        for pair, reported in history.states.items()
+    }
+    return [
+        *_false_offline(truth, states, world.until),
+        *itertools.chain.from_iterable(_at_rest(truth, pair, of) for pair, of in states.items()),
+    ]
+
+
+def examine(seed: int) -> Result:
+    """Run the simulation of a seed. If it breaks an invariant, find the fewest faults that do so too."""
+    faults, began = random_faults(seed), time.process_time()
+    until = end_of(faults)
+    violations = check(*run(seed, faults, until))
+    cpu_seconds = time.process_time() - began
+    needed = list(range(len(faults)))
+    if violations:
+        for number in range(len(faults)):
+            fewer = [each for each in needed if each != number]
+            again = check(*run(seed, [faults[each] for each in fewer], until))
+            if violations[0].invariant in {each.invariant for each in again}:
+                needed = fewer
+    return Result(seed, until, cpu_seconds, violations, [number + 1 for number in needed])
+
+
+def _false_offline(
+    truth: Truth, states: Mapping[tuple[str, str], States], until: float
+) -> Iterator[Violation]:
+    false = {
+        (observer, target): false_offline(
+            of, truth.offline(target).joined(truth.outdated(observer, target)), until
+        )
+        for (observer, target), of in states.items()
+    }
+    for target in NODES:
+        by_all = [spans for (_, about), spans in false.items() if about == target]
+        for start, end in common_to(by_all, MAJORITY):
+            yield Violation(Invariant.MAJORITY_ACCUSES, f"{target}, {start:.2f} to {end:.2f} s")
+    for (observer, target), spans in false.items():
+        for start, end in spans:
+            yield Violation(Invariant.FALSE_OFFLINE, f"{observer} about {target}, {start:.2f} to {end:.2f} s")
+
+
+def _at_rest(truth: Truth, pair: tuple[str, str], states: States) -> Iterator[Violation]:
+    """Yield what is wrong after the last change."""
+    observer, target = pair
+    for period in truth.periods:
+        start, end = period
+        lossy = truth.lossy(observer, start) or truth.lossy(target, start)
+        alone = len(truth.at(start).others(observer, target)) < 2
+        returned = truth.returned(observer, start)
+        settled = start + (SETTLED_LATE if lossy or alone or returned else SETTLED)
+        end -= _MARGIN
+        if settled >= end or truth.at(start).has(observer, *SIDECAR_FAULTS):
+            continue
+        expected, state = truth.expected(observer, target, period), state_at(states, end)
+        about = f"{observer} about {target}, {start:.2f} to {end:.2f} s"
+        # With packet loss, a member can be suspect now and then.
+        lasting = [each for each in states if not (lossy and each[1] is State.SUSPECT)]
+        if state not in expected and not (lossy and state is State.SUSPECT):
+            yield Violation(Invariant.WRONG_STATE, f"{about}: {state}, not {' or '.join(sorted(expected))}")
+        elif changes(lasting, (settled, end)):
+            yield Violation(Invariant.FLAPPING, f"{about}: {state}")
+    for problem in _PROBLEMS:
+        incidents = truth.incidents(observer, target, problem)
+        periods = [period for period in truth.periods if period[0] in incidents]
+        for at in repeated(states, problem, periods, SETTLED):
+            lossy = any(truth.lossy(node, each) for node in pair for each in (at, at - _RESENT))
+            if lossy or truth.returned(observer, at):  # a sidecar that returns starts to observe anew
+                continue
+            yield Violation(Invariant.REPEATED, f"{observer} about {target}, {at:.2f} s: {problem}")
+
+
+def describe(result: Result) -> str:
+    """Return the text about a simulation that broke an invariant."""
+    faults = random_faults(result.seed)
+    options = " ".join(f"--fault {number}" for number in result.faults)
+    return "\n".join(
+        [
+            f"seed {result.seed}:",
+            *(f"  {violation.invariant}: {violation.text}" for violation in result.violations),
+            *(f"  fault {number}: {faults[number - 1]}" for number in result.faults),
+            f"  python -m bench.simulation --replay {result.seed} {options}",
+            "",
+        ]
+    )
+
+
+def replay(seed: int, numbers: Sequence[int]) -> None:
+    """Run one simulation again, and print all states that its sidecars reported."""
+    faults = random_faults(seed)
+    until = end_of(faults)
+    chosen = [fault for number, fault in enumerate(faults, 1) if not numbers or number in numbers]
+    world, history = run(seed, chosen, until)
+    for fault in chosen:
+        print(fault)
+    lines = [
+        (at, f"{at:6.2f} s  {observer} reports {target} as {state} ({reason})")
+        for (observer, target), states in history.states.items()
+        for at, state, reason in states
+    ]
+    lines += [
+        (at, f"{at:6.2f} s  {node} is {'isolated' if isolated else 'not isolated'}")
+        for node, states in history.isolated.items()
+        for at, isolated in states
+    ]
+    print(*(line for at, line in sorted(lines) if at > 3), sep="\n")
+    for violation in check(world, history):
+        print(f"{violation.invariant}: {violation.text}")
+
+
+@click.command(help=__doc__)
+@click.option("--seed", default=1, show_default=True, type=int, help="The seed of the first simulation.")
+@click.option("--runs", default=300, show_default=True, type=int, help="Number of simulations.")
+@click.option("--jobs", default=1, show_default=True, type=int, help="Number of processes.")
+@click.option("--replay", "again", type=int, help="Run only this seed, and print all states.")
+@click.option("--fault", "numbers", multiple=True, type=int, help="Only this fault of --replay. Repeatable.")
+def main(seed: int, runs: int, jobs: int, again: int | None, numbers: tuple[int, ...]) -> None:
+    """Run simulations and print what breaks an invariant."""
+    if again is not None:
+        replay(again, numbers)
+        return
+    broken: Counter[Invariant] = Counter()
+    seconds = cpu_seconds = 0.0
+    seeds = range(seed, seed + runs)
+    with ProcessPoolExecutor(jobs) as pool:
+        for result in pool.map(examine, seeds, chunksize=4) if jobs > 1 else map(examine, seeds):
+            seconds += result.seconds
+            cpu_seconds += result.cpu_seconds
+            broken.update({violation.invariant for violation in result.violations})
+            if result.violations:
+                print(describe(result), flush=True)
+    hours, speed = seconds / 3600, seconds / cpu_seconds
+    print(f"{runs} simulations, {hours:.1f} cluster hours, {speed:.0f} simulated seconds per CPU second\n")
+    rows = [[invariant, str(broken[invariant])] for invariant in Invariant]
+    finish(
+        table(["broken invariant", "simulations"], rows),
+        {"runs": runs, "hours": round(hours, 2), "speed": round(speed), "broken": broken},
+    )

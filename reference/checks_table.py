@@ -1,0 +1,57 @@
+"""``python -m reference.checks_table``: write the table of checks and systems into docs/systems.md."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from typing import Final
+
+from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.checks.check import Check
+from raft_exporter.sources.node_api.adapter import Adapter, Condition
+from raft_exporter.sources.node_api.registry import SYSTEMS
+
+PAGE: Final = Path(__file__).resolve().parents[1] / "docs" / "systems.md"
+TABLE: Final = re.compile(r"^\| check \|.*\n(?:\|.*\n)+", re.MULTILINE)
+
+PROVED: Final = {
+    "commit_slow",
+    "commit_stalled",
+    "disk_full",
+    "disk_full_soon",
+    "follower_lagging",
+    "leader_deposed",
+    "leader_stalled",
+    "leader_unresponsive",
+    "log_growing",
+    "no_leader",
+    "peer_stalled",
+    "replication_stalled",
+    "voters_missing",
+}
+"""The checks that a fault raises on real servers. tests/systems/test_checks_table.py compares the two."""
+
+_ORDER: Final = tuple(Condition)
+
+
+def condition_of(check: Check, adapter: type[Adapter]) -> Condition:
+    """Return when the check works: the condition that is the hardest to meet."""
+    found = [adapter.delivers[need] for need in check.needs]
+    return adapter.exceptions.get(check.name) or max(found, key=_ORDER.index, default=Condition.ALWAYS)
+
+
+def table() -> str:
+    """Return the table in Markdown. It has the checks that do not always work on each system."""
+    names = (" and ".join(adapter.names) for adapter in SYSTEMS.values())
+    lines = [f"| check | {' | '.join(names)} |", "|---" * (1 + len(SYSTEMS)) + "|"]
+    for check in CHECKS:
+        conditions = {system: condition_of(check, adapter) for system, adapter in SYSTEMS.items()}
+        if set(conditions.values()) != {Condition.ALWAYS}:
+            mark = " ✓" if check.name in PROVED else ""
+            cells = (each if each is Condition.NEVER else f"{each}{mark}" for each in conditions.values())
+            lines.append(f"| [{check.name}](alerts.md#{check.alert.lower()}) | {' | '.join(cells)} |")
+    return "\n".join(lines) + "\n"
+
+
+if __name__ == "__main__":
+    PAGE.write_text(TABLE.sub(lambda _: table(), PAGE.read_text()))
