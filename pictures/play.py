@@ -8,12 +8,14 @@ from pathlib import Path
 from typing import Final
 
 from pictures.incident import STEP, AlertRow, Event, Incident, Notice, Row, alert_rows, notices_of, row
-from raft_exporter.demo.cluster import Cluster, Settings, SidecarProcess, until
-from raft_exporter.demo.monitoring import WHOLE, Monitoring, Watch, alertmanager_example, shipped_rules
+from raft_exporter.demo.cluster import SidecarProcess, until
+from raft_exporter.demo.monitoring import Watch, alertmanager_example, shipped_rules
 from raft_exporter.demo.receiver import Receiver
 from raft_exporter.demo.writer import Writer
 from raft_exporter.runtime.errors import DemoError
 from raft_exporter.runtime.packaged_files import rule_texts
+from tests.harness.cluster import Cluster, Settings
+from tests.harness.monitoring import WHOLE, Monitoring
 
 _CLUSTER: Final = "orders"
 _SIZE: Final = 3

@@ -22,7 +22,8 @@ from msgspec import Struct
 from bench.comparison.incidents import INCIDENTS
 from bench.shared.observer import Observer
 from bench.shared.summary import finish, table
-from raft_exporter.demo.cluster import Cluster, Settings, until
+from raft_exporter.demo.cluster import until
+from tests.harness.cluster import Cluster, Settings
 
 BASELINES: Final = Path(__file__).with_name("baselines.rules.yml")
 OURS: Final = "raft-exporter"

@@ -10,7 +10,9 @@ from typing import Final
 from msgspec import Struct
 
 from bench.shared.cluster_faults import freeze_leader, kill_follower, lose_quorum, stall_leader
-from raft_exporter.demo.cluster import Cluster, Node, until
+from raft_exporter.demo.cluster import Node, until
+from tests.harness.answers import member_states
+from tests.harness.cluster import Cluster
 
 _PATIENCE: Final = 120.0
 
@@ -106,4 +108,4 @@ INCIDENTS: Final = {
 
 
 def _online(cluster: Cluster, node: Node) -> bool:
-    return all(sidecar.states().get(node.id) == "online" for sidecar in cluster.sidecars.values())
+    return all(member_states(sidecar).get(node.id) == "online" for sidecar in cluster.sidecars.values())

@@ -24,8 +24,9 @@ from bench.shared.cluster_faults import all_online
 from bench.shared.real_detectors import BareProbe, RaftObservations, SidecarLog, StateChange, bare_probe
 from bench.shared.summary import Spread, finish, ratio, spread, table
 from raft_exporter.cluster.states import State
-from raft_exporter.demo.cluster import Cluster, Node, Settings, until
+from raft_exporter.demo.cluster import Node, until
 from raft_exporter.runtime.errors import RaftExporterError
+from tests.harness.cluster import Cluster, Settings
 
 DETECTORS: Final[dict[str, str]] = {
     "sidecar_first": "first other sidecar, confirmed",

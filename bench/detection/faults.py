@@ -15,7 +15,8 @@ from typing import Final
 from msgspec import Struct
 
 from raft_exporter.cluster.states import State
-from raft_exporter.demo.cluster import Cluster, Node
+from raft_exporter.demo.cluster import Node
+from tests.harness.cluster import Cluster
 
 _WRITE_EVERY: Final = 0.05
 

@@ -26,7 +26,8 @@ from bench.shared.pages import FAULTS, PHASES, Moments, Page, split, verdict_of_
 from bench.shared.real_detectors import state_changes
 from bench.shared.summary import finish, table
 from raft_exporter.cluster.thresholds import Thresholds
-from raft_exporter.demo.cluster import Cluster, Node, Settings, until
+from raft_exporter.demo.cluster import Node, until
+from tests.harness.cluster import Cluster, Settings
 
 INTERVALS: Final = ("5s", "15s")
 """Scrape intervals."""

@@ -16,7 +16,7 @@ ROOT: Final = Path(__file__).resolve().parents[2]
 
 
 def baseline_source(commit: str, home: Path) -> Path:
-    """Extract package, benchmarks, rules and dashboards of a commit, and compile them. Return their directory."""
+    """Extract and compile what the benchmarks of a commit need. Return its directory."""
     source = home / "baseline"
     if not source.exists():
         archive = output_of(
@@ -31,7 +31,7 @@ def baseline_source(commit: str, home: Path) -> Path:
 def output_of(command: Sequence[str], directory: Path) -> bytes:
     """Return the output of a command; DemoError if it fails."""
     try:
-        return subprocess.run(command, cwd=directory, captureoutput_of=True, check=True).stdout
+        return subprocess.run(command, cwd=directory, capture_output=True, check=True).stdout
     except OSError as error:
         raise DemoError(f"can't run {command[0]}: {error.strerror}") from error
     except subprocess.CalledProcessError as error:

@@ -6,7 +6,9 @@ import threading
 from typing import TypeVar
 
 from raft_exporter.cluster.states import State
-from raft_exporter.demo.cluster import Cluster, Node, RaftCluster, RaftNode
+from raft_exporter.demo.cluster import Node, RaftCluster, RaftNode
+from tests.harness.answers import member_states
+from tests.harness.cluster import Cluster
 
 _N = TypeVar("_N", bound=RaftNode)
 
@@ -58,4 +60,4 @@ def stall_leader(cluster: Cluster) -> list[Node]:
 def all_online(cluster: Cluster) -> bool:
     """Return whether every sidecar reports every member as online."""
     online = dict.fromkeys(cluster.nodes, str(State.ONLINE))
-    return all(sidecar.states() == online for sidecar in cluster.sidecars.values())
+    return all(member_states(sidecar) == online for sidecar in cluster.sidecars.values())

@@ -12,9 +12,10 @@ from typing import Final, Self
 import click
 
 from bench.shared.pages import Page
-from raft_exporter.demo.cluster import Cluster
-from raft_exporter.demo.monitoring import WHOLE, Monitoring, Watch, alertmanager_example, shipped_rules
+from raft_exporter.demo.monitoring import Watch, alertmanager_example, shipped_rules
 from raft_exporter.demo.receiver import Notification, Receiver
+from tests.harness.cluster import Cluster
+from tests.harness.monitoring import WHOLE, Monitoring
 
 _STEP: Final = 0.1
 

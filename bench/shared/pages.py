@@ -10,7 +10,8 @@ from msgspec import Struct
 from bench.shared.cluster_faults import freeze_leader, kill_follower, lose_quorum, stall_leader
 from bench.shared.real_detectors import StateChange
 from raft_exporter.cluster.states import State
-from raft_exporter.demo.cluster import Cluster, Node
+from raft_exporter.demo.cluster import Node
+from tests.harness.cluster import Cluster
 
 PHASES: Final = ("detection", "hold", "scrape", "evaluation", "for", "routing", "total")
 """The phases, in order: most sidecars report the state (detection); they have reported it for join_grace

@@ -1,4 +1,4 @@
-"""Raft nodes and their sidecars as processes on loopback, for the demo, the tests and the benchmarks."""
+"""Raft nodes and their sidecars as processes on loopback."""
 
 from __future__ import annotations
 
@@ -12,14 +12,13 @@ import subprocess
 import sys
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from pathlib import Path
 from types import TracebackType
 from typing import Any, Final, Generic, Self, TypeVar
 
 import requests
 import yaml
-from msgspec import Struct
 
 from raft_exporter.runtime.errors import ClientError, DemoError
 from raft_exporter.runtime.secret import Secret
@@ -33,7 +32,6 @@ _LONGEST_PAUSE: Final = 0.1
 _REPOSITORY: Final = Path(__file__).resolve().parents[2]
 PORTS = range(20000, 32768)
 """Above the default ports of a sidecar, and below those from which the kernel takes outgoing connections."""
-_PORTS_PER_NODE: Final = 5
 _used_ports: Final[set[int]] = set()
 
 SUCCESS: Final = range(200, 300)
@@ -41,36 +39,6 @@ SUCCESS: Final = range(200, 300)
 
 TOKEN: Final = "token-of-the-demo"  # noqa: S105 - not a secret
 """The token for changes on these sidecars."""
-
-
-class Settings(Struct, frozen=True):
-    """Settings of the raftnodes. Times are Go durations.
-
-    With ``snapshot_threshold`` 0, hashicorp/raft uses its default. With ``telemetry``, the sidecars receive
-    statsd packets from the nodes instead of the observer's events. ``alertmanager`` is the URL of an
-    Alertmanager that the sidecars notify, and ``name`` the label ``cluster`` of these alerts.
-    """
-
-    heartbeat_timeout: str = "1s"
-    election_timeout: str = "1s"
-    leader_lease_timeout: str = "500ms"
-    transport_timeout: str = "10s"
-    store: str = "memory"
-    snapshot_threshold: int = 0
-    node_log_level: str = "INFO"
-    telemetry: bool = False
-    alertmanager: str = ""
-    name: str = ""
-
-    def node_flags(self, data: Path) -> list[str]:
-        """Return the flags of a raftnode. A store on disk is in ``data``."""
-        return [
-            *("-heartbeat-timeout", self.heartbeat_timeout, "-election-timeout", self.election_timeout),
-            *("-leader-lease-timeout", self.leader_lease_timeout),
-            *("-transport-timeout", self.transport_timeout, "-log-level", self.node_log_level),
-            *("-store", self.store, "-snapshot-threshold", str(self.snapshot_threshold)),
-            *(("-data", str(data)) if self.store == "bolt" else ()),
-        ]
 
 
 def find_go() -> str | None:
@@ -321,17 +289,6 @@ class SidecarProcess(Process):
         except ClientError:
             return None
 
-    def states(self) -> dict[str, str]:
-        """Return the state of each member by id, empty if the sidecar does not answer."""
-        view = self.view()
-        return {member.id: str(member.state) for member in view.members} if view else {}
-
-    def metrics(self) -> str:
-        """Return the text of one scrape."""
-        response = requests.get(f"{self.url}/metrics", timeout=5)
-        response.raise_for_status()
-        return response.text
-
 
 _N = TypeVar("_N", bound=RaftNode)
 
@@ -427,14 +384,14 @@ class Node(RaftNode):
         host: str = _HOST,
         before: Sequence[str] = (),
     ) -> None:
-        self._http, self._faults = (f"{_HOST}:{port}" for port in ports[1:])
+        self._http, self.fault_address = (f"{_HOST}:{port}" for port in ports[1:])
         self._flags = flags
         self.observer_socket = home / f"{node_id}.sock"
         super().__init__(node_id, f"{host}:{ports[0]}", f"http://{self._http}", home, before)
 
     def command(self) -> list[str]:
         """Return the command line of the node."""
-        addresses = "-raft", self.address, "-http", self._http, "-fault", self._faults
+        addresses = "-raft", self.address, "-http", self._http, "-fault", self.fault_address
         return [str(raftnode()), "-id", self.id, *addresses, *self._flags]
 
     def leads(self, timeout: float = 2.0) -> bool | None:
@@ -446,83 +403,30 @@ class Node(RaftNode):
         """Write a key. Return False if the write was not committed in time."""
         return self.status("PUT", f"/kv/{key}", timeout, data=value) in SUCCESS
 
-    def post(self, path: str, body: dict[str, object], timeout: float = 5.0) -> None:
-        """POST a JSON document; DemoError if the request fails."""
-        self.call("POST", path, body, timeout)
-
     def fault(self, target: str, mode: str, ms: int = 0) -> None:
         """Change the ``log`` or ``fsm``: ``stall`` or ``release`` it, or delay it (``slow``) by ``ms``."""
-        self._call("POST", f"http://{self._faults}/fault", {"target": target, "mode": mode, "ms": ms}, 5.0)
-
-    def blocked_at(self, target: str) -> float | None:
-        """Return the Unix time at which the last stall of ``target`` blocked a call. None if it has not."""
-        state = self._call("GET", f"http://{self._faults}/fault", None, 5.0)[target]
-        return state["blocked_unix_ms"] / 1000 if "blocked_unix_ms" in state else None
-
-    def observations(self) -> list[dict[str, Any]]:
-        """Return all observations of hashicorp/raft on this node, each with ``unix_ms`` and ``kind``."""
-        answer = self.ask("/observations")
-        return list(answer["events"]) if answer else []
+        self._call(
+            "POST", f"http://{self.fault_address}/fault", {"target": target, "mode": mode, "ms": ms}, 5.0
+        )
 
 
-class Cluster(RaftCluster[Node]):
-    """``size`` raftnodes that bootstrap together, and a sidecar for each."""
+class DemoCluster(RaftCluster[Node]):
+    """Three raftnodes that bootstrap together, and a sidecar for each."""
 
-    def __init__(self, home: Path, size: int = 3, settings: Settings | None = None) -> None:
+    def __init__(self, home: Path) -> None:
         super().__init__(home)
-        self.settings = settings or Settings()
-        # One more than ``size``, because the sidecars need the URL of the sidecar of a node that joins later.
-        ports = {f"n{number}": free_ports(_PORTS_PER_NODE) for number in range(1, size + 2)}
-        self._sidecar_urls = {each: f"http://{_HOST}:{place[3]}" for each, place in ports.items()}
-        self._joining = ports.popitem()
-        self._peers = [f"{each}={_HOST}:{place[0]}" for each, place in ports.items()]
+        ports = {each: free_ports(3) for each in ("n1", "n2", "n3")}
+        urls = {each: f"http://{_HOST}:{free_ports(1)[0]}" for each in ports}
+        peers = [f"-peer={each}={_HOST}:{place[0]}" for each, place in ports.items()]
         for each, place in ports.items():
-            self._add(
-                each, place, ["-bootstrap", *(part for peer in self._peers for part in ("-peer", peer))]
-            )
+            stream = f"unix:{home / each}.sock"
+            # A node that lost its log could vote for a candidate without the committed entries.
+            store = ["-store", "bolt", "-data", str(home / each)]
+            flags = ["-bootstrap", *peers, *store, "-observer", stream, "-cut", str(self.cut_file(each))]
+            self.nodes[each] = Node(each, place, flags, home)
+            self._add_sidecar(each, urls, ["--observer", stream], {})
 
     def start(self) -> None:
         """Start all processes, and wait for a leader."""
         super().start()
         self.leader()
-
-    def join(self, *, voter: bool = True) -> Node:
-        """Start one more node and its sidecar, and add it to the cluster."""
-        flags = ["-join", self.leader().url, *([] if voter else ["-nonvoter"])]
-        node_id, ports = self._joining
-        node = self._add(node_id, ports, flags)
-        self.sidecars[node_id].start()
-        node.start()
-        return node
-
-    def others(self, node: Node) -> Iterator[tuple[str, SidecarProcess]]:
-        """Return the sidecars of all other nodes, with the ids of these nodes."""
-        return ((each, sidecar) for each, sidecar in self.sidecars.items() if each != node.id)
-
-    def _add(self, node_id: str, ports: Sequence[int], flags: Sequence[str]) -> Node:
-        s = self.settings
-        statsd = f"{_HOST}:{ports[4]}"
-        stream = f"unix:{self.home / node_id}.sock"
-        flags = [
-            *(("-statsd", statsd) if s.telemetry else ("-observer", stream)),
-            *s.node_flags(self.home / node_id),
-            *("-cut", str(self.cut_file(node_id))),
-            *flags,
-        ]
-        node = self.nodes[node_id] = Node(node_id, ports[:3], flags, self.home)
-        source = self._telemetry_flags(node, statsd) if s.telemetry else ["--observer", stream]
-        self._add_sidecar(node_id, self._sidecar_urls, source, self._sidecar_config())
-        return node
-
-    def _sidecar_config(self) -> dict[str, Any]:
-        """Return the settings for which there is no flag."""
-        s = self.settings
-        notify = {"alertmanager": {"urls": [s.alertmanager]}, "cluster": {"name": s.name}}
-        return ({"observer": {"listen": []}} if s.telemetry else {}) | (notify if s.alertmanager else {})
-
-    def _telemetry_flags(self, node: Node, statsd: str) -> list[str]:
-        peers = [
-            part for peer in self._peers if peer != f"{node.id}={node.address}" for part in ("--peer", peer)
-        ]
-        own = ["--id", node.id, "--raft", node.address]
-        return [*own, *peers, "--telemetry", f"udp:{statsd}"]

@@ -1,4 +1,4 @@
-"""Prometheus and Alertmanager on loopback, for the demo, the tests and the benchmarks."""
+"""Prometheus and Alertmanager on loopback."""
 
 from __future__ import annotations
 
@@ -12,20 +12,13 @@ import requests
 import yaml
 from msgspec import Struct
 
-from raft_exporter.demo.cluster import Process, ProcessGroup, free_ports, until
+from raft_exporter.demo.cluster import Process, ProcessGroup, free_ports
 from raft_exporter.runtime.packaged_files import alertmanager_text, rule_texts
 
 _HOST: Final = "127.0.0.1"
 _TIMEOUT: Final = 5.0
 
 _NO_NOTIFICATIONS: Final = "route:\n  receiver: none\nreceivers:\n  - name: none\n"
-
-WHOLE: Final = (
-    "min by (cluster) (raft_cluster_voters_online)"
-    ' == max by (cluster) (raft_cluster_members{suffrage="voter"})'
-    " and on (cluster) cluster:raft_voting_sidecar:count > 0"
-)
-"""Selects the clusters with all voters online for which the shipped rules can fire alerts."""
 
 _EXAMPLE_RECEIVER: Final = "http://127.0.0.1:9099"
 """The webhook URL in the shipped example configuration of Alertmanager."""
@@ -46,14 +39,7 @@ class Watch(Struct, frozen=True):
     alertmanager: str = _NO_NOTIFICATIONS
 
 
-class Sample(Struct, frozen=True):
-    """One element of an instant vector."""
-
-    labels: dict[str, str]
-    value: float
-
-
-class Monitoring(ProcessGroup):
+class DemoMonitoring(ProcessGroup):
     """Prometheus and Alertmanager; each is None if it is not installed.
 
     ``wrap`` can change the command of each program, for example to run it in a network namespace.
@@ -74,19 +60,6 @@ class Monitoring(ProcessGroup):
     def processes(self) -> list[Process]:
         """The installed programs."""
         return [process for process in (self.alertmanager, self.prometheus) if process is not None]
-
-    def restart_prometheus(self) -> None:
-        """Restart Prometheus and wait until it answers."""
-        if self.prometheus is not None:
-            self.prometheus.stop()
-            self.prometheus.start()
-            until("Prometheus answers", self.ready)
-
-    def ready(self) -> bool:
-        """Return whether Prometheus answers queries."""
-        with contextlib.suppress(requests.RequestException):
-            return requests.get(f"{self.url}/-/ready", timeout=_TIMEOUT).ok
-        return False
 
     def targets(self) -> list[dict[str, Any]]:
         """Return the active targets, none if Prometheus does not answer."""
@@ -114,29 +87,6 @@ class Monitoring(ProcessGroup):
             f"Receiver: {alert['receivers'][0]['name']}."
             for alert in answer.json()
         )
-
-    def query(self, expression: str) -> list[Sample]:
-        """Evaluate an instant query; RequestException if it fails."""
-        rows = self._ask("query", query=expression)["result"]
-        return [Sample(labels=row["metric"], value=float(row["value"][1])) for row in rows]
-
-    def query_range(
-        self, expression: str, start: float, end: float, step: float
-    ) -> list[tuple[dict[str, str], list[float]]]:
-        """Evaluate a range query; return the labels of each series, and the Unix times of its samples."""
-        span = {"start": f"{start:.3f}", "end": f"{end:.3f}", "step": f"{step:.3f}"}
-        rows = self._ask("query_range", query=expression, **span)["result"]
-        return [(row["metric"], [float(at) for at, _ in row["values"]]) for row in rows]
-
-    def failing_rules(self) -> list[str]:
-        """Return the rules whose last evaluation failed, with the error."""
-        groups = self._ask("rules")["groups"]
-        return [
-            f"{rule['name']}: {rule['lastError']}"
-            for group in groups
-            for rule in group["rules"]
-            if rule.get("lastError")
-        ]
 
     def _ask(self, path: str, **query: str) -> Any:
         answer = requests.get(f"{self.url}/api/v1/{path}", params=query, timeout=_TIMEOUT)

@@ -1,4 +1,4 @@
-"""An OpenBao cluster on loopback, for the demo and the tests."""
+"""An OpenBao cluster on loopback."""
 
 from __future__ import annotations
 
@@ -89,14 +89,6 @@ class OpenBaoNode(RaftNode):
 
         until(f"{self.id} is unsealed", unsealed)
 
-    def seal(self) -> None:
-        """Seal the server. It stops Raft, but its process continues."""
-        self.call("PUT", "/v1/sys/seal")
-
-    def wipe(self) -> None:
-        """Delete the data of the stopped server."""
-        shutil.rmtree(self.data)
-
     def leads(self, timeout: float = 2.0) -> bool | None:
         """Return whether the node is leader, None if it does not answer."""
         status = self.status("GET", "/v1/sys/health", timeout)
@@ -110,10 +102,6 @@ class OpenBaoNode(RaftNode):
         """Return the members of the Raft configuration, empty if the request fails."""
         answer = self.ask("/v1/sys/storage/raft/configuration")
         return list(answer["data"]["config"]["servers"]) if answer else []
-
-    def remove_peer(self, node: RaftNode) -> None:
-        """Remove a node from the Raft configuration."""
-        self.call("POST", "/v1/sys/storage/raft/remove-peer", {"server_id": node.id})
 
     def token(self, policy: str, **settings: object) -> str:
         """Create a token with only this policy (HCL). ``settings`` set its lifetime."""

@@ -14,11 +14,11 @@ from typing import Any, Final, Literal, TypeAlias
 import click
 from msgspec.structs import replace
 
-from raft_exporter.demo.cluster import TOKEN, Cluster, RaftCluster, RaftNode, Settings, raftnode
+from raft_exporter.demo.cluster import TOKEN, DemoCluster, RaftCluster, RaftNode, raftnode
 from raft_exporter.demo.faults import ACTIONS, ANSWER, HELP, Faults, Typed
 from raft_exporter.demo.health import Views, describe, facts, find_problems
 from raft_exporter.demo.lifetime import stop_signals, temporary_home
-from raft_exporter.demo.monitoring import Monitoring, Watch, alertmanager_example, shipped_rules
+from raft_exporter.demo.monitoring import DemoMonitoring, Watch, alertmanager_example, shipped_rules
 from raft_exporter.demo.openbao import OpenBaoWithSidecars, bao
 from raft_exporter.demo.playground import Detection, Latest, Playground, Status, node_rows, problems
 from raft_exporter.demo.receiver import Receiver
@@ -64,13 +64,12 @@ def run_demo(
             click.echo("starting three OpenBao servers; this takes about 15 s")
             cluster = OpenBaoWithSidecars(home)
         else:
-            # A node that lost its log could vote for a candidate without the committed entries.
-            cluster = Cluster(home, settings=Settings(store="bolt"))
+            cluster = DemoCluster(home)
         receiver = Receiver()
         watch = Watch(
             {"demo": cluster.targets}, shipped_rules(home), "1s", alertmanager_example(receiver.url)
         )
-        monitoring, writer = Monitoring(home, watch), Writer(cluster.nodes.values())
+        monitoring, writer = DemoMonitoring(home, watch), Writer(cluster.nodes.values())
         with cluster, receiver, monitoring, writer:
             demo = _Demo(cluster, monitoring, receiver, writer, received)
             if check:
@@ -136,7 +135,7 @@ class _Demo:
     def __init__(
         self,
         cluster: RaftCluster[Any],
-        monitoring: Monitoring,
+        monitoring: DemoMonitoring,
         receiver: Receiver,
         writer: Writer,
         received: Collection[int],

@@ -8,7 +8,7 @@ from raft_exporter import config
 from raft_exporter.demo import cluster, openbao
 
 
-@pytest.mark.parametrize("system", [cluster.Cluster, openbao.OpenBaoWithSidecars])
+@pytest.mark.parametrize("system", [cluster.DemoCluster, openbao.OpenBaoWithSidecars])
 def test_commands_without_a_url_never_reach_the_demo(system, tmp_path, monkeypatch):
     monkeypatch.setattr(cluster, "raftnode", lambda: Path("raftnode"))
     monkeypatch.setattr(openbao, "bao", lambda: Path("bao"))

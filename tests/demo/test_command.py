@@ -4,7 +4,7 @@ from click.testing import CliRunner
 
 from raft_exporter.cli import demo as command
 from raft_exporter.cli import main
-from raft_exporter.demo.monitoring import Monitoring, Watch, prometheus_config
+from raft_exporter.demo.monitoring import DemoMonitoring, Watch, prometheus_config
 
 
 @pytest.mark.parametrize(
@@ -61,7 +61,7 @@ def test_prometheus_is_configured_for_alertmanager_if_it_is_installed():
 
 def test_missing_programs_are_left_out(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
-    with Monitoring(tmp_path, Watch({"": ["127.0.0.1:1"]})) as monitoring:
+    with DemoMonitoring(tmp_path, Watch({"": ["127.0.0.1:1"]})) as monitoring:
         assert monitoring.processes == []
         assert monitoring.targets_up() == 0
         assert monitoring.alerts() is None

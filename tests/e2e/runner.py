@@ -10,14 +10,17 @@ from typing import Final
 
 from msgspec import Struct
 
-from raft_exporter.demo.cluster import Cluster, Node, Settings, until
-from raft_exporter.demo.monitoring import WHOLE, Monitoring, Watch
+from raft_exporter.demo.cluster import Node, until
+from raft_exporter.demo.monitoring import Watch
 from raft_exporter.demo.receiver import Receiver
 from raft_exporter.runtime.errors import DemoError
 from tests.e2e import accelerated_sidecar
 from tests.e2e.accelerated_sidecar import SPEED
 from tests.e2e.acceleration import accelerated_rules, alertmanager_config
 from tests.e2e.alert_log import AlertLog, ReceivedAlert
+from tests.harness.answers import member_states
+from tests.harness.cluster import Cluster, Settings
+from tests.harness.monitoring import WHOLE, Monitoring
 
 _SOURCES: Final = 'raft_exporter_source_up{source="observer"} == 1'
 
@@ -64,7 +67,7 @@ class ScenarioRun:
         sidecars = [self.cluster.sidecars[each] for each in (by or self.cluster.nodes)]
         self._until(
             f"{state}: {', '.join(expected)}",
-            lambda: all(expected.items() <= sidecar.states().items() for sidecar in sidecars),
+            lambda: all(expected.items() <= member_states(sidecar).items() for sidecar in sidecars),
         )
 
     def until_firing(self, *alerts: str) -> None:

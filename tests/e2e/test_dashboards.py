@@ -8,9 +8,10 @@ import requests
 from msgspec import Struct
 
 from raft_exporter.demo.cluster import until
-from raft_exporter.demo.monitoring import Monitoring, Watch
+from raft_exporter.demo.monitoring import Watch
 from tests.e2e.runner import TIMEOUT
 from tests.grafana.queries import load, names, queries
+from tests.harness.monitoring import Monitoring
 from tests.harness.namespace_cluster import NamespaceCluster
 
 pytestmark = pytest.mark.slow

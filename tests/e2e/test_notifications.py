@@ -4,14 +4,16 @@ import pytest
 import requests
 from msgspec.structs import replace
 
-from raft_exporter.demo.cluster import Cluster, free_ports, until
-from raft_exporter.demo.monitoring import Monitoring, Watch
+from raft_exporter.demo.cluster import free_ports, until
+from raft_exporter.demo.monitoring import Watch
 from raft_exporter.demo.receiver import Receiver
 from tests.e2e.accelerated_sidecar import SPEED
 from tests.e2e.acceleration import accelerated_rules, alertmanager_config
 from tests.e2e.alert_log import AlertLog, ReceivedAlert
 from tests.e2e.runner import TIMEOUT
+from tests.harness.cluster import Cluster
 from tests.harness.home import QUICK
+from tests.harness.monitoring import Monitoring
 from tests.integration.scrape import until_healthy
 
 pytestmark = pytest.mark.slow

@@ -2,8 +2,8 @@
 
 import pytest
 
-from raft_exporter.demo.cluster import Settings
 from tests.e2e.runner import AT_RISK, Scenario, offline, run_scenarios
+from tests.harness.cluster import Settings
 
 pytestmark = pytest.mark.slow
 

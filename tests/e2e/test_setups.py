@@ -12,10 +12,13 @@ import pytest
 import requests
 import yaml
 
-from raft_exporter.demo.cluster import Cluster, Settings, until
-from raft_exporter.demo.monitoring import Monitoring, Watch, shipped_rules
+from raft_exporter.demo.cluster import until
+from raft_exporter.demo.monitoring import Watch, shipped_rules
 from raft_exporter.demo.receiver import Receiver
 from tests.e2e.runner import TIMEOUT
+from tests.harness.answers import member_states, metrics_text
+from tests.harness.cluster import Cluster, Settings
+from tests.harness.monitoring import Monitoring
 
 pytestmark = pytest.mark.slow
 
@@ -74,7 +77,7 @@ class Site:
 
     def until_online(self):
         def all_online():
-            states = [each.states() for each in self.cluster.sidecars.values()]
+            states = [member_states(each) for each in self.cluster.sidecars.values()]
             return all([*each.values()] == ["online"] * 3 for each in states)
 
         until("all members are online", all_online, TIMEOUT)
@@ -94,7 +97,9 @@ class Site:
         self.targets[key] = []
         for node in nodes:
             path = f"/{key}/{node}"
-            self.replay.texts[path] = re.sub(r'"n(\d)"', rf'"{ids}\1"', self.cluster.sidecars[node].metrics())
+            self.replay.texts[path] = re.sub(
+                r'"n(\d)"', rf'"{ids}\1"', metrics_text(self.cluster.sidecars[node])
+            )
             own = {"__metrics_path__": path, "instance": f"{key}-{node}"}
             self.targets[key].append(
                 {"targets": [f"127.0.0.1:{self.replay.server_port}"], "labels": labels | own}
@@ -217,7 +222,7 @@ def test_the_sidecar_of_a_removed_node_loses_its_vote_and_has_no_alert_after_it_
     site.until_online()
     removed = site.cluster.followers()[0]
     removed.kill()
-    site.cluster.leader().post("/remove", {"id": removed.id}, TIMEOUT)
+    site.cluster.leader().call("POST", "/remove", {"id": removed.id}, TIMEOUT)
     site.until_found('cluster:raft_voting_sidecar:count{namespace="secrets"} == 2')
     site.cluster.sidecars[removed.id].stop()
     site.until_found('instance:raft_target_down:group{namespace="secrets"}')

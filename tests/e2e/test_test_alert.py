@@ -6,13 +6,14 @@ import pytest
 import requests
 import yaml
 
-from raft_exporter.demo.cluster import TOKEN, Cluster, Process, free_ports, until
+from raft_exporter.demo.cluster import TOKEN, Process, free_ports, until
 from raft_exporter.demo.monitoring import Watch, prometheus_config
 from raft_exporter.demo.receiver import Receiver
 from tests.cli.commands import run
 from tests.e2e.accelerated_sidecar import SPEED
 from tests.e2e.acceleration import accelerated_rules
 from tests.e2e.runner import TIMEOUT
+from tests.harness.cluster import Cluster
 from tests.harness.home import QUICK
 from tests.integration.scrape import until_healthy
 

@@ -17,6 +17,7 @@ from tests.exam.history import Rule, Span
 from tests.exam.routine import replace_hosts
 from tests.exam.waiting import require, within
 from tests.harness.hosts import SIDECAR_PORT
+from tests.harness.openbao import seal_server
 from tests.systems.firewall import FROM_SERVERS, RESET, WITH_ENTRIES
 
 _NOTIFIED_WITHIN = 150.0
@@ -174,7 +175,7 @@ def fill_audit_log(exam, server):
 
 
 def seal(exam, server):
-    fault = _between(lambda each: each.seal(), lambda _: None, server)
+    fault = _between(seal_server, lambda _: None, server)
     suffer(exam, f"seal {server.name}", fault, [server], "unseal")
 
 

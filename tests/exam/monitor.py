@@ -13,12 +13,13 @@ from math import inf
 import requests
 import yaml
 
-from raft_exporter.demo.monitoring import Monitoring, Watch, alertmanager_example
+from raft_exporter.demo.monitoring import Watch, alertmanager_example
 from raft_exporter.demo.receiver import Receiver
 from raft_exporter.runtime.errors import DemoError
 from tests.exam.cluster import ENDS_WITH_PARENT
 from tests.exam.history import Alert
 from tests.exam.waiting import require
+from tests.harness.monitoring import Monitoring
 from tests.systems.variants import EXAMPLES
 
 _INTERVAL = 2.0

@@ -7,7 +7,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Final, Protocol, TypeVar
 
-from raft_exporter.demo.cluster import Cluster, Settings
+from tests.harness.cluster import Cluster, Settings
 
 QUICK: Final = Settings(heartbeat_timeout="500ms", election_timeout="500ms", leader_lease_timeout="250ms")
 """Half the default timeouts, to make the tests faster. Five heartbeats still fit into a timeout."""

@@ -12,8 +12,9 @@ from typing import Any, Final
 
 import requests
 
-from raft_exporter.demo.cluster import TOKEN, Node, Process, Settings, SidecarProcess
+from raft_exporter.demo.cluster import TOKEN, Node, Process, SidecarProcess
 from tests.harness import stepped_clock
+from tests.harness.cluster import Settings
 from tests.harness.faults import NODES, Kind
 from tests.harness.network import NamespaceThread, Network
 

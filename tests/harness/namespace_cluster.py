@@ -11,15 +11,17 @@ from pathlib import Path
 from typing import Final, ParamSpec, TypeVar
 
 from raft_exporter.demo.cluster import Node, RaftCluster, until
-from raft_exporter.demo.monitoring import WHOLE, Monitoring, Watch
+from raft_exporter.demo.monitoring import Watch
 from raft_exporter.demo.receiver import Notification, Receiver
 from raft_exporter.runtime.errors import DemoError
 from tests.e2e.acceleration import accelerated_rules, alertmanager_config
 from tests.e2e.alert_log import AlertLog
 from tests.e2e.runner import TIMEOUT
+from tests.harness.answers import blocked_at
 from tests.harness.expected_states import World
 from tests.harness.faults import NODES, Fault, Kind
 from tests.harness.hosts import RAFT_PORT, Host
+from tests.harness.monitoring import WHOLE, Monitoring
 from tests.harness.network import NamespaceThread, Network
 from tests.harness.switch import Delay, Loss
 
@@ -103,7 +105,7 @@ class NamespaceCluster(RaftCluster[Node]):
         self._update_network()
         if fault.kind is Kind.HUNG_STORE:
             # The node hangs from its next write on. After a broken link, the leader can need 10 s for it.
-            blocked = host.node.blocked_at("log")
+            blocked = blocked_at(host.node, "log")
             fault.began = fault.ended if blocked is None else blocked - time.time() + time.monotonic()
         if fault.kind in host.actions:
             host.actions[fault.kind][1]()
@@ -168,7 +170,7 @@ class NamespaceCluster(RaftCluster[Node]):
         for node in self.nodes.values():
             if node.leads(1.0) and node.id != body.get("id"):
                 with suppress(DemoError):
-                    node.post(path, body, timeout=2.0)
+                    node.call("POST", path, body, timeout=2.0)
                     return True
         return False
 

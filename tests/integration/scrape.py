@@ -11,9 +11,11 @@ import requests
 from prometheus_client.parser import text_string_to_metric_families
 from prometheus_client.samples import Sample
 
-from raft_exporter.demo.cluster import Cluster, SidecarProcess, until
+from raft_exporter.demo.cluster import SidecarProcess, until
 from raft_exporter.runtime.errors import DemoError
 from raft_exporter.views.cluster_view import ClusterView, MemberView
+from tests.harness.answers import metrics_text
+from tests.harness.cluster import Cluster
 
 _K = TypeVar("_K")
 _T = TypeVar("_T")
@@ -104,7 +106,7 @@ class Scrape:
 
 def scrape(sidecar: SidecarProcess) -> Scrape:
     """Scrape one sidecar."""
-    return Scrape(sidecar.metrics())
+    return Scrape(metrics_text(sidecar))
 
 
 def try_scrape(sidecar: SidecarProcess) -> Scrape | None:

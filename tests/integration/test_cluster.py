@@ -2,7 +2,8 @@
 
 import pytest
 
-from raft_exporter.demo.cluster import Settings, until
+from raft_exporter.demo.cluster import until
+from tests.harness.cluster import Settings
 from tests.integration.scrape import PATIENCE, scrape, until_healthy, until_probed
 
 

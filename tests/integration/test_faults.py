@@ -1,5 +1,6 @@
 """How all sidecars report a frozen node, and a node with a stalled disk."""
 
+from tests.harness.answers import observations_of
 from tests.integration.scrape import scrape, until_healthy, until_probed, until_reason, until_state
 
 
@@ -59,7 +60,7 @@ def test_a_follower_with_a_stalled_disk_is_stalled_while_it_answers_heartbeats(c
     victim.fault("log", "release")
     for metrics in until_healthy(cluster).values():
         assert set(metrics.failure_transitions(set(cluster.nodes) - {victim.id}).values()) == {0}
-    assert not [o for o in leader.observations() if o["kind"] == "failed_heartbeat"]
+    assert not [o for o in observations_of(leader) if o["kind"] == "failed_heartbeat"]
 
 
 def test_a_leader_with_a_stalled_disk_is_stalled_while_it_stays_leader(cluster):

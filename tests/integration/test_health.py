@@ -4,7 +4,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from raft_exporter.demo.cluster import Settings
+from tests.harness.answers import member_states
+from tests.harness.cluster import Settings
 from tests.integration.scrape import problems, until_each, until_healthy
 
 
@@ -22,7 +23,7 @@ def test_all_sidecars_report_a_follower_that_receives_no_log_entries(home, raftn
     assert leader.put("key", "value")
     # It counts as a lost voter, although it is online.
     until_problems(cluster, replication_stalled=victim.id, quorum_at_risk=None)
-    assert set(cluster.sidecars[leader.id].states().values()) == {"online"}
+    assert set(member_states(cluster.sidecars[leader.id]).values()) == {"online"}
     for node in (leader, other):
         node.fault(victim.id, "release")
     until_problems(cluster)

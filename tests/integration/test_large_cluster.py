@@ -3,7 +3,7 @@
 import pytest
 
 from raft_exporter.cluster.reports import MAX_REPORTERS
-from raft_exporter.demo.cluster import Settings
+from tests.harness.cluster import Settings
 from tests.integration.scrape import until_healthy, until_reason, until_state
 
 _SIZE = MAX_REPORTERS + 2

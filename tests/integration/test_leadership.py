@@ -5,7 +5,8 @@ import socket
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.demo.cluster import Settings, until
+from raft_exporter.demo.cluster import until
+from tests.harness.cluster import Settings
 from tests.harness.home import QUICK
 from tests.integration.kernel import connections, connections_of
 from tests.integration.observer_lines import hello, observation

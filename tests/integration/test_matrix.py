@@ -16,9 +16,11 @@ import pytest
 from click.testing import CliRunner
 
 from raft_exporter.cli import main
-from raft_exporter.demo.cluster import TOKEN, Settings, SidecarProcess, free_ports, until
+from raft_exporter.demo.cluster import TOKEN, SidecarProcess, free_ports, until
 from raft_exporter.demo.openbao import OpenBaoWithSidecars
 from raft_exporter.runtime.errors import ClientError, DemoError
+from tests.harness.cluster import Settings
+from tests.harness.openbao import seal_server
 from tests.integration.scrape import PATIENCE, until_state
 
 pytestmark = pytest.mark.slow
@@ -221,7 +223,7 @@ def flapping(cluster):
 @contextmanager
 def removed(cluster):
     leader, victim = cluster.leader(), cluster.followers()[0]
-    leader.post("/remove", {"id": victim.id})
+    leader.call("POST", "/remove", {"id": victim.id})
     yield victim
 
 
@@ -252,7 +254,7 @@ def test_a_sealed_openbao_server(home, openbao, alerts):
     cluster = home.run(OpenBaoWithSidecars(home.path, notify))
     until("no problem", lambda: no_problem(cluster), PATIENCE)
     leader = cluster.leader()
-    cluster.followers()[0].seal()
+    seal_server(cluster.followers()[0])
     check_all_places(cluster.sidecars[leader.id], "peer_offline", alerts)
 
 

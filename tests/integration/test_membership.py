@@ -18,7 +18,7 @@ PEER_METRICS = {metric.name for metric in METRICS if metric.name.startswith("raf
 def remove(cluster, node):
     """Remove a node from the configuration. Wait until it is in no metric of the other sidecars."""
     others = dict(cluster.others(cluster.nodes[node]))
-    cluster.leader().post("/remove", {"id": node})
+    cluster.leader().call("POST", "/remove", {"id": node})
     until(
         f"{node} is in no metric of {', '.join(others)}",
         lambda: all(node not in scrape(sidecar).text for sidecar in others.values()),

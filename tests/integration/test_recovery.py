@@ -7,8 +7,10 @@ import sys
 
 import pytest
 
-from raft_exporter.demo.cluster import Settings, until
+from raft_exporter.demo.cluster import until
 from raft_exporter.demo.openbao import OpenBaoWithSidecars
+from tests.harness.answers import member_states
+from tests.harness.cluster import Settings
 from tests.integration.scrape import until_healthy
 
 
@@ -64,11 +66,11 @@ def test_the_remaining_openbao_server_keeps_all_writes(tmp_path, openbao):
             assert leader.put(f"key-{number}", str(number), 10.0)
         survivor = cluster.followers()[0]
         sidecar = cluster.sidecars[survivor.id]
-        until("the sidecar knows all members", lambda: set(sidecar.states().values()) == {"online"})
+        until("the sidecar knows all members", lambda: set(member_states(sidecar).values()) == {"online"})
         for node in cluster.nodes.values():
             if node is not survivor:
                 node.kill()
-                node.wipe()
+                shutil.rmtree(node.data)
         until("the quorum is lost", lambda: "lost its quorum" in plan(sidecar), 60)
         text = plan(sidecar)
         assert "raft/peers.json in the path of its Raft storage" in text

@@ -9,6 +9,7 @@ import msgspec
 import pytest
 
 from raft_exporter.demo.cluster import until
+from tests.harness.answers import member_states
 from tests.integration.scrape import PATIENCE, member, scrape, until_healthy, until_state
 
 pytestmark = pytest.mark.slow
@@ -80,7 +81,7 @@ def test_restarted_sidecars_know_all_members_and_that_one_is_offline(cluster):
     assert member(sidecar.cluster(), victim.id).since_seconds > since
     kill_and_start(own)
     expected = dict.fromkeys(cluster.nodes, "online") | {victim.id: "offline"}
-    until("the sidecar without a node reports all members", lambda: own.states() == expected, PATIENCE)
+    until("the sidecar without a node reports all members", lambda: member_states(own) == expected, PATIENCE)
     victim.start()
     until_healthy(cluster)
 

@@ -10,8 +10,9 @@ from pathlib import Path
 import pytest
 
 from raft_exporter.cli.safe_to_restart import next_advice, wait_until_safe
-from raft_exporter.demo.cluster import Settings, until
+from raft_exporter.demo.cluster import until
 from raft_exporter.demo.writer import Writer
+from tests.harness.cluster import Settings
 from tests.integration.scrape import PATIENCE, until_healthy, until_state
 
 

@@ -11,11 +11,13 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Outcome
-from raft_exporter.demo.cluster import Settings, until
+from raft_exporter.demo.cluster import until
 from raft_exporter.sources.probe.raft_probe import RaftConnection, RaftProber
 from raft_exporter.sources.probe.timing import Timing
 from raft_exporter.sources.probe.wire import PROBE
 from tests import waiting
+from tests.harness.answers import observations_of
+from tests.harness.cluster import Settings
 from tests.harness.home import QUICK
 from tests.integration.scrape import PATIENCE, scrape, until_healthy
 from tests.integration.standalone_sidecar import StandaloneSidecar
@@ -122,7 +124,7 @@ async def test_two_thousand_probes_do_not_affect_the_nodes(home, raftnodes):
     nodes = list(start_nodes(home, replace(Settings(), node_log_level="DEBUG")).nodes.values())
     used = [settled_usage(node) for node in nodes]
     warnings = [warnings_and_errors(node) for node in nodes]
-    observations = [node.observations() for node in nodes]
+    observations = [observations_of(node) for node in nodes]
     connected = [accepted_connections(node) for node in nodes]
     states = [state(node) for node in nodes]
 
@@ -136,7 +138,7 @@ async def test_two_thousand_probes_do_not_affect_the_nodes(home, raftnodes):
     for node, before in zip(nodes, used, strict=True):
         until_usage(node, before)
     assert [state(node) for node in nodes] == states
-    assert [node.observations() for node in nodes] == observations
+    assert [observations_of(node) for node in nodes] == observations
     assert [warnings_and_errors(node) for node in nodes] == warnings
     assert [accepted_connections(node) for node in nodes] == [count + 1 for count in connected]
 

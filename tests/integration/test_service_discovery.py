@@ -8,7 +8,8 @@ import requests
 import yaml
 
 from raft_exporter.demo.cluster import SidecarProcess, until
-from raft_exporter.demo.monitoring import Monitoring, Watch
+from raft_exporter.demo.monitoring import Watch
+from tests.harness.monitoring import Monitoring
 from tests.integration.scrape import PATIENCE, Scrape
 
 pytestmark = pytest.mark.slow
@@ -90,7 +91,7 @@ def test_targets_follow_the_members_and_are_kept_while_a_sidecar_knows_no_member
     until(f"{without_members} returns no list", lambda: failed_discoveries(prometheus) > failures, PATIENCE)
     cluster.join()
     until("n4 is in the list", lambda: cluster.sidecars["n4"].url in listed(other), PATIENCE)
-    cluster.leader().post("/remove", {"id": removed})
+    cluster.leader().call("POST", "/remove", {"id": removed})
     expected = urls(cluster.sidecars)
     del expected[removed]
     until(f"n4 replaces {removed} in the targets", partial(has, prometheus, "other", expected), PATIENCE)

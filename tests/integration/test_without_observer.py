@@ -4,7 +4,8 @@ import math
 
 import pytest
 
-from raft_exporter.demo.cluster import Cluster, SidecarProcess, free_ports
+from raft_exporter.demo.cluster import SidecarProcess, free_ports
+from tests.harness.cluster import Cluster
 from tests.harness.home import QUICK
 from tests.integration.scrape import try_scrape, until_each, until_state
 

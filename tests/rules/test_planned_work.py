@@ -5,10 +5,12 @@ from contextlib import ExitStack
 
 import pytest
 
-from raft_exporter.demo.cluster import Cluster, raftnode, until
-from raft_exporter.demo.monitoring import WHOLE, Monitoring, Watch, shipped_rules
+from raft_exporter.demo.cluster import raftnode, until
+from raft_exporter.demo.monitoring import Watch, shipped_rules
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.web.client import Credentials, SidecarClient
+from tests.harness.cluster import Cluster
+from tests.harness.monitoring import WHOLE, Monitoring
 
 pytestmark = pytest.mark.slow
 

@@ -14,8 +14,9 @@ import requests
 import yaml
 
 from raft_exporter.demo.cluster import until
-from raft_exporter.demo.monitoring import Monitoring, Watch
+from raft_exporter.demo.monitoring import Watch
 from raft_exporter.runtime.packaged_files import alertmanager_text
+from tests.harness.monitoring import Monitoring
 
 PATIENCE = 120.0
 RUNBOOK = "http://10.0.0.1:19641/page/runbook.html#raftpeeroffline"

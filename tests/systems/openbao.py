@@ -8,6 +8,7 @@ from typing import Any, ClassVar, Final, Self
 
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.openbao import OpenBaoNode, start_together
+from tests.harness.openbao import remove_peer
 from tests.systems.server import SNAPSHOT_INTERVAL, SNAPSHOT_THRESHOLD, TRAILING_LOGS, Server, host_of
 from tests.systems.variants import ACL_WITH_TOKEN, EXAMPLE, Variant
 
@@ -76,7 +77,7 @@ class OpenBaoServer(Server, OpenBaoNode):
         return self.status("GET", "/v1/sys/health") == 530
 
     def forget(self, server: Self) -> None:
-        self.remove_peer(server)
+        remove_peer(self, server)
 
     def command(self) -> list[str]:
         telemetry = [f"-config={file}" for file in self.telemetry()]
@@ -111,7 +112,7 @@ class OpenBaoServer(Server, OpenBaoNode):
         self.call("POST", "/v1/auth/token/revoke", {"token": token})
 
     def leave(self, leader: Self) -> None:
-        leader.remove_peer(self)
+        remove_peer(leader, self)
         self.stop()
         self.wipe()
 

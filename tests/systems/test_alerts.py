@@ -5,12 +5,13 @@ import shutil
 import pytest
 
 from raft_exporter.demo.cluster import until
-from raft_exporter.demo.monitoring import WHOLE, Monitoring, Watch
+from raft_exporter.demo.monitoring import Watch
 from raft_exporter.demo.receiver import Receiver
 from tests.e2e.accelerated_sidecar import SPEED
 from tests.e2e.acceleration import accelerated_rules, alertmanager_config
 from tests.e2e.alert_log import FIRED_ONCE, AlertLog, ReceivedAlert
 from tests.e2e.runner import TIMEOUT
+from tests.harness.monitoring import WHOLE, Monitoring
 from tests.systems.cluster import SYSTEMS, SystemCluster
 
 pytestmark = pytest.mark.slow

@@ -11,6 +11,7 @@ import pytest
 from msgspec import Struct
 
 from raft_exporter.demo.cluster import Process, SidecarProcess, until
+from tests.harness.answers import member_states
 from tests.harness.hosts import SIDECAR_PORT
 from tests.harness.network import Network, inside
 
@@ -112,7 +113,7 @@ def test_the_documented_flags_detect_a_killed_and_a_frozen_server(program, netwo
     def until_states(*states):
         until(
             f"all sidecars report {', '.join(states)}",
-            lambda: all(tuple(each.states().values()) == states for each in sidecars),
+            lambda: all(tuple(member_states(each).values()) == states for each in sidecars),
             PATIENCE,
         )
 

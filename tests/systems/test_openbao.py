@@ -3,6 +3,7 @@
 The tests share one cluster. Each test restores it.
 """
 
+import shutil
 import time
 from functools import partial
 
@@ -16,6 +17,8 @@ from raft_exporter.health.checks.node import TOKEN_REFUSED
 from raft_exporter.health.checks.quorum import NO_LEADER, QUORUM_LOST
 from raft_exporter.runtime.packaged_files import openbao_policy
 from raft_exporter.sources.node_api.registry import detect
+from tests.harness.answers import member_states
+from tests.harness.openbao import remove_peer, seal_server
 from tests.integration.scrape import PATIENCE, member, scrape, until_each, until_reason
 from tests.systems.openbao_readers import (
     H,
@@ -218,7 +221,7 @@ def test_a_killed_follower_is_offline_until_it_is_unsealed(cluster, sidecars, re
         readers[killed].until_error("sealed")
         until_sealed(sidecars_of(sidecars, killed))
         for key, sidecar in sidecars.items():  # the process runs again, but Raft does not
-            assert sidecar.states()[killed.id] == "offline", key
+            assert member_states(sidecar)[killed.id] == "offline", key
     finally:
         killed.unseal()
     until_healthy(cluster, sidecars)
@@ -228,7 +231,7 @@ def test_a_killed_follower_is_offline_until_it_is_unsealed(cluster, sidecars, re
 def test_a_sealed_node_is_offline_although_its_process_answers(cluster, sidecars, readers):
     leader, (other, sealed) = cluster.leader(), cluster.followers()
     before = fault_counts(sidecars, leader, other)
-    sealed.seal()
+    seal_server(sealed)
     try:
         readers[sealed].until_error("sealed")
         until_sealed(sidecars_of(sidecars, sealed))
@@ -316,7 +319,7 @@ def test_a_removed_node_is_no_member_until_it_joins_again(cluster, sidecars, rea
     leader, (removed, other) = cluster.leader(), cluster.followers()
     before, left = fault_counts(sidecars, leader, other), {leader.id, other.id}
     identity = NodeIdentity(removed.id, removed.address, 5.0)
-    leader.remove_peer(removed)
+    remove_peer(leader, removed)
     try:
         for node in (removed, other):
             readers[node].until_members(left)
@@ -331,10 +334,10 @@ def test_a_removed_node_is_no_member_until_it_joins_again(cluster, sidecars, rea
             assert scrape(sidecar).value("raft_node_in_configuration") == 0, key
         until_each("no leader", sidecars_of(sidecars, removed), lambda view: view.node.leader is None)
         for key, sidecar in sidecars.items():
-            assert set(sidecar.states().values()) == {"online"}, key
+            assert set(member_states(sidecar).values()) == {"online"}, key
     finally:
         removed.stop()
-        removed.wipe()
+        shutil.rmtree(removed.data)
         removed.restart()
     until_healthy(cluster, sidecars)
     assert fault_counts(sidecars, leader, other) == before

@@ -8,6 +8,7 @@ import shutil
 import pytest
 
 from raft_exporter.demo.cluster import until
+from tests.harness.answers import member_states
 from tests.systems.bounds import PATIENCE
 from tests.systems.cluster import SYSTEMS, SystemCluster
 from tests.systems.faults import FAULTS, why_impossible
@@ -51,7 +52,11 @@ def running(request, tmp_path_factory):
         with Recorder(cluster.sidecars.values()) as recorder:
             # The first event is not "healthy" if only some tests are selected.
             sidecars = cluster.sidecars.values()
-            until("the sidecars know the members", lambda: all(each.states() for each in sidecars), PATIENCE)
+            until(
+                "the sidecars know the members",
+                lambda: all(member_states(each) for each in sidecars),
+                PATIENCE,
+            )
             yield cluster, recorder, Outages()
 
 

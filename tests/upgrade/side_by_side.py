@@ -13,6 +13,7 @@ import requests
 from prometheus_client.parser import text_string_to_metric_families
 
 from raft_exporter.demo.cluster import TOKEN, SidecarProcess, free_ports
+from tests.harness.answers import metrics_text
 
 WATCHED = ("n1", "n2")
 """The nodes that have sidecars."""
@@ -102,7 +103,7 @@ class Version:
         """Return each series of all sidecars with its labels, and some also with their values."""
         found = set()
         for node, sidecar in self.sidecars.items():
-            for family in text_string_to_metric_families(sidecar.metrics()):
+            for family in text_string_to_metric_families(metrics_text(sidecar)):
                 for name, labels, value, *_ in family.samples:
                     pairs = (f"{key}={text}" for key, text in labels.items() if text and key != "version")
                     shown = ",".join(sorted(pairs))

@@ -13,13 +13,14 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import Outcome
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.config.types import parse_address
-from raft_exporter.demo.cluster import Cluster, raftnode
+from raft_exporter.demo.cluster import raftnode
 from raft_exporter.runtime.errors import TlsError, WireError
 from raft_exporter.sources.probe import raft_probe
 from raft_exporter.sources.probe.raft_port import RAFT_PORTS, PortProtocol
 from raft_exporter.sources.probe.raft_probe import RaftConnection, identify
 from raft_exporter.sources.probe.wire import PROBE
 from raft_exporter.sources.tls import TlsLayer
+from tests.harness.cluster import Cluster
 from tests.serving import serving
 from tests.sources.fake_tls import OTHER_CA, Front, certificate, client_config, server_context
 from tests.sources.fakes import Script, always, in_background, once

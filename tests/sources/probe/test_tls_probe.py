@@ -17,6 +17,7 @@ from raft_exporter.runtime.errors import DemoError, WireError
 from raft_exporter.sources.probe.connection import connect
 from raft_exporter.sources.probe.timing import Timing
 from raft_exporter.sources.probe.tls_probe import SERVES_RAFT, HelloConnection, TlsProber
+from tests.harness.openbao import seal_server
 from tests.serving import serving
 from tests.sources.fake_tls import Front, server_context
 from tests.sources.fakes import Script, always, once
@@ -159,7 +160,7 @@ def openbao(need, tmp_path):
 async def test_a_real_openbao_is_detected_as_running_frozen_and_sealed(openbao):
     def sealed():
         with suppress(DemoError):
-            openbao.seal()
+            seal_server(openbao)
             return True
         return False
 

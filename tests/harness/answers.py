@@ -1,0 +1,34 @@
+"""Reads the answers of a running sidecar or raftnode."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import requests
+
+from raft_exporter.demo.cluster import Node, SidecarProcess
+
+
+def member_states(sidecar: SidecarProcess) -> dict[str, str]:
+    """Return the state of each member by id, empty if the sidecar does not answer."""
+    view = sidecar.view()
+    return {member.id: str(member.state) for member in view.members} if view else {}
+
+
+def metrics_text(sidecar: SidecarProcess) -> str:
+    """Return the text of one scrape."""
+    response = requests.get(f"{sidecar.url}/metrics", timeout=5)
+    response.raise_for_status()
+    return response.text
+
+
+def blocked_at(node: Node, target: str) -> float | None:
+    """Return the Unix time at which the last stall of ``target`` blocked a call. None if it has not."""
+    state = node.request("GET", f"http://{node.fault_address}/fault", timeout=5).json()[target]
+    return state["blocked_unix_ms"] / 1000 if "blocked_unix_ms" in state else None
+
+
+def observations_of(node: Node) -> list[dict[str, Any]]:
+    """Return all observations of hashicorp/raft on a node, each with ``unix_ms`` and ``kind``."""
+    answer = node.ask("/observations")
+    return list(answer["events"]) if answer else []

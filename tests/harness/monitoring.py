@@ -1,0 +1,68 @@
+"""Prometheus and Alertmanager on loopback, with queries."""
+
+from __future__ import annotations
+
+import contextlib
+from typing import Final
+
+import requests
+from msgspec import Struct
+
+from raft_exporter.demo.cluster import until
+from raft_exporter.demo.monitoring import DemoMonitoring
+
+_TIMEOUT: Final = 5.0
+
+WHOLE: Final = (
+    "min by (cluster) (raft_cluster_voters_online)"
+    ' == max by (cluster) (raft_cluster_members{suffrage="voter"})'
+    " and on (cluster) cluster:raft_voting_sidecar:count > 0"
+)
+"""Selects the clusters with all voters online for which the shipped rules can fire alerts."""
+
+
+class Sample(Struct, frozen=True):
+    """One element of an instant vector."""
+
+    labels: dict[str, str]
+    value: float
+
+
+class Monitoring(DemoMonitoring):
+    """The programs of the demo. Their Prometheus can also be queried and restarted."""
+
+    def restart_prometheus(self) -> None:
+        """Restart Prometheus and wait until it answers."""
+        if self.prometheus is not None:
+            self.prometheus.stop()
+            self.prometheus.start()
+            until("Prometheus answers", self.ready)
+
+    def ready(self) -> bool:
+        """Return whether Prometheus answers queries."""
+        with contextlib.suppress(requests.RequestException):
+            return requests.get(f"{self.url}/-/ready", timeout=_TIMEOUT).ok
+        return False
+
+    def query(self, expression: str) -> list[Sample]:
+        """Evaluate an instant query; RequestException if it fails."""
+        rows = self._ask("query", query=expression)["result"]
+        return [Sample(labels=row["metric"], value=float(row["value"][1])) for row in rows]
+
+    def query_range(
+        self, expression: str, start: float, end: float, step: float
+    ) -> list[tuple[dict[str, str], list[float]]]:
+        """Evaluate a range query; return the labels of each series, and the Unix times of its samples."""
+        span = {"start": f"{start:.3f}", "end": f"{end:.3f}", "step": f"{step:.3f}"}
+        rows = self._ask("query_range", query=expression, **span)["result"]
+        return [(row["metric"], [float(at) for at, _ in row["values"]]) for row in rows]
+
+    def failing_rules(self) -> list[str]:
+        """Return the rules whose last evaluation failed, with the error."""
+        groups = self._ask("rules")["groups"]
+        return [
+            f"{rule['name']}: {rule['lastError']}"
+            for group in groups
+            for rule in group["rules"]
+            if rule.get("lastError")
+        ]
