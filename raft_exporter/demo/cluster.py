@@ -238,9 +238,10 @@ class RaftNode(Process, ABC):
 
     def call(self, method: str, path: str, body: object = None, timeout: float = 30.0) -> Any:
         """Send a request with JSON, and return the JSON of the response; DemoError if the request fails."""
-        return self._call(method, self.url + path, body, timeout)
+        return self.call_url(method, self.url + path, body, timeout)
 
-    def _call(self, method: str, url: str, body: object, timeout: float) -> Any:
+    def call_url(self, method: str, url: str, body: object, timeout: float) -> Any:
+        """Like :meth:`call`, for another port of the node."""
         response = self._send(method, url, timeout, json=body)
         if not response.ok:
             raise DemoError(f"{self.name}: {url}: {response.status_code} {response.text.strip()}")
@@ -405,7 +406,7 @@ class Node(RaftNode):
 
     def fault(self, target: str, mode: str, ms: int = 0) -> None:
         """Change the ``log`` or ``fsm``: ``stall`` or ``release`` it, or delay it (``slow``) by ``ms``."""
-        self._call(
+        self.call_url(
             "POST", f"http://{self.fault_address}/fault", {"target": target, "mode": mode, "ms": ms}, 5.0
         )
 

@@ -24,7 +24,7 @@ def metrics_text(sidecar: SidecarProcess) -> str:
 
 def blocked_at(node: Node, target: str) -> float | None:
     """Return the Unix time at which the last stall of ``target`` blocked a call. None if it has not."""
-    state = node.request("GET", f"http://{node.fault_address}/fault", timeout=5).json()[target]
+    state = node.call_url("GET", f"http://{node.fault_address}/fault", None, 5.0)[target]
     return state["blocked_unix_ms"] / 1000 if "blocked_unix_ms" in state else None
 
 
