@@ -39,6 +39,13 @@ class Watch(Struct, frozen=True):
     alertmanager: str = _NO_NOTIFICATIONS
 
 
+class ActiveAlert(Struct, frozen=True):
+    """An alert in Alertmanager. ``text`` has its name, its summary and its receiver."""
+
+    severity: str
+    text: str
+
+
 class DemoMonitoring(ProcessGroup):
     """Prometheus and Alertmanager; each is None if it is not installed.
 
@@ -72,7 +79,7 @@ class DemoMonitoring(ProcessGroup):
         wanted = {target for each in self._watch.targets.values() for target in each}
         return sum(each["health"] == "up" and each["labels"]["instance"] in wanted for each in self.targets())
 
-    def alerts(self) -> tuple[str, ...] | None:
+    def alerts(self) -> tuple[ActiveAlert, ...] | None:
         """Return the active alerts that have a receiver. None if Alertmanager does not answer."""
         if self.alertmanager is None:
             return None
@@ -83,8 +90,11 @@ class DemoMonitoring(ProcessGroup):
         except requests.RequestException:
             return None
         return tuple(
-            f"{alert['labels']['alertname']}: {alert['annotations'].get('summary', '')} "
-            f"Receiver: {alert['receivers'][0]['name']}."
+            ActiveAlert(
+                alert["labels"].get("severity", ""),
+                f"{alert['labels']['alertname']}: {alert['annotations'].get('summary', '')} "
+                f"Receiver: {alert['receivers'][0]['name']}.",
+            )
             for alert in answer.json()
         )
 

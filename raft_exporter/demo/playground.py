@@ -16,6 +16,7 @@ from msgspec import Struct
 
 from raft_exporter.demo.faults import Action
 from raft_exporter.demo.health import Views
+from raft_exporter.demo.monitoring import ActiveAlert
 from raft_exporter.views.cluster_view import CheckView
 from raft_exporter.web.page import POLICY
 
@@ -74,7 +75,7 @@ class Status(Struct, frozen=True):
     latest: Latest
     writes: bool | None
     problems: tuple[ReportedProblem, ...]
-    alerts: tuple[str, ...] | None
+    alerts: tuple[ActiveAlert, ...] | None
     links: Mapping[str, str]
     command: str
     log: tuple[str, ...]

@@ -8,6 +8,7 @@ from playwright.sync_api import expect
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.faults import ACTIONS
+from raft_exporter.demo.monitoring import ActiveAlert
 from raft_exporter.demo.playground import Detection, Latest, Playground, Status, node_rows, problems
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.views.cluster_view import CheckView, HealthView
@@ -35,7 +36,7 @@ STATUS = Status(
     latest=Latest("n2 is killed.", "Detected after 0.9 s.", "All sidecars report it as offline."),
     writes=True,
     problems=tuple(problems(VIEWS)),
-    alerts=("RaftPeerOffline: n2 is offline. Receiver: ticket.",),
+    alerts=(ActiveAlert("warning", "RaftPeerOffline: n2 is offline. Receiver: ticket."),),
     links={"Prometheus": "http://127.0.0.1:2"},
     command="raft-exporter status",
     log=("  1.0 s  n2 is killed",),
@@ -135,6 +136,10 @@ def test_the_buttons_cause_faults(
 
     until("both commands", both_sent)
     assert sorted(sent) == ["cut n1", "heal n2"]
+    playground.show(replace(STATUS, alerts=(ActiveAlert("critical", "RaftQuorumLost"), *STATUS.alerts)))
+    expect(page.locator("#alerts li")).to_have_count(2)
+    colours = "(items) => items.map((item) => getComputedStyle(item).borderLeftColor)"
+    assert len(set(page.locator("#alerts li").evaluate_all(colours))) == 2
     playground.show(replace(STATUS, alerts=None))
     expect(page.locator("#alerts li")).to_contain_text(["Unknown: Alertmanager is not installed"])
     assert appearance_faults(page) == []

@@ -39,8 +39,8 @@ function drawProblems(reported) {
 
 function drawAlerts(alerts) {
   const none = alerts ? "No alerts." : "Unknown: Alertmanager is not installed, or does not answer.";
-  updateChildren(byId("alerts"), alerts?.length ? alerts : [none], (text) => text, (text) => create("li", "", text),
-    (item) => setAttribute(item, "data-severity", alerts?.length ? "firing" : null));
+  updateChildren(byId("alerts"), alerts?.length ? alerts : [{ text: none, severity: null }], ({ text }) => text,
+    ({ text }) => create("li", "", text), (item, { severity }) => setAttribute(item, "data-severity", severity));
 }
 
 function newTitle() {
