@@ -175,6 +175,27 @@ def test_an_isolated_node_is_shown_with_the_ignored_reporters(show):
         expect(page.locator("#problems")).to_contain_text(sentence)
 
 
+def test_ignored_reports_do_not_have_the_colour_of_a_contact(show):
+    reporters = (THREE.reporters[0], replace(THREE.reporters[1], credible=False, age_seconds=90.0))
+    page = show(replace(THREE, reporters=reporters))[1].page
+    colour = "(cell) => getComputedStyle(cell).borderLeftColor"
+    fresh, stale = (page.locator(f'[data-contact="{each}"]').first for each in ("ok", "ok ignored"))
+    assert fresh.evaluate(colour) != stale.evaluate(colour)
+
+
+def test_each_announced_event_ends_with_one_full_stop(show):
+    page = show(THREE)[1].page
+    entries = [
+        {"id": n, "at": 1, "text": text} for n, text in enumerate(("n2 is offline.", "n3 joined", "a."))
+    ]
+    announce = """async (entries) => {
+        const { addEvents } = await import(new URL("events.js", document.querySelector("script[src]").src));
+        addEvents({ entries });
+        return document.getElementById("announcement").textContent;
+    }"""
+    assert page.evaluate(announce, entries) == "n2 is offline. n3 joined. a."
+
+
 def test_the_page_shows_the_state_of_the_leader(show):
     sidecar, status_page = show(THREE)
     for view, shown in (
@@ -297,7 +318,7 @@ def test_simultaneous_events_are_all_announced(show):
     for peer in ("n2", "n3"):
         sidecar.note(EntryKind.STATE, peer, State.OFFLINE)
     news = status_page.page.locator("#announcement[role=status]")
-    expect(news).to_have_text("n2 is offline. n3 is offline")
+    expect(news).to_have_text("n2 is offline. n3 is offline.")
     assert news.evaluate("(element) => element.offsetWidth") <= 1
 
 

@@ -17,8 +17,8 @@ export function resetEvents(events) {
 export function addEvents(events) {
   entries = [...entries, ...events.entries].slice(-MAX_SHOWN);
   draw();
-  const latest = events.entries.slice(-MAX_ANNOUNCED).map((entry) => entry.text);
-  if (latest.length) setText(byId("announcement"), latest.join(". "));
+  const latest = events.entries.slice(-MAX_ANNOUNCED).map((entry) => entry.text.replace(/\.?$/, "."));
+  if (latest.length) setText(byId("announcement"), latest.join(" "));
 }
 
 function draw() {
