@@ -24,6 +24,8 @@ from raft_exporter.views.cluster_view import ClusterView
 from raft_exporter.views.terminal.screen import ENTRIES, Screen, Watched, unanswered
 from raft_exporter.web.client import SidecarClient
 
+_PIPE_WIDTH: Final = 1000
+"""Columns in which each member and each sentence has one line."""
 _STOP_SIGNALS: Final = {signal.SIGINT, signal.SIGTERM}
 _BLOCKED_SIGNALS: Final = {signal.SIGWINCH, *_STOP_SIGNALS}
 """Signals that are blocked while rich draws, because rich can swallow a KeyboardInterrupt."""
@@ -47,9 +49,10 @@ def status(client: SidecarClient, *, details: bool, watch: bool, interval: float
     """
     if watch and as_json:
         raise click.UsageError("expected either --watch or --json")
+    console = Terminal()
     if watch:
         signal.signal(signal.SIGTERM, signal.default_int_handler)  # restore the terminal on SIGTERM too
-        console, watcher = Terminal(), Watcher(client, details=details)
+        watcher = Watcher(client, details=details)
         if console.is_terminal and not console.is_dumb_terminal:
             _watch_in_terminal(watcher, console, interval)
         else:
@@ -57,7 +60,9 @@ def status(client: SidecarClient, *, details: bool, watch: bool, interval: float
     elif as_json:
         show_json(client.cluster())
     else:
-        Terminal().print(Screen(client.cluster(), details=details))
+        if console.is_unlimited and not details:  # the bars of --details need a width
+            console.width = _PIPE_WIDTH
+        console.print(Screen(client.cluster(), details=details))
 
 
 class Watcher:

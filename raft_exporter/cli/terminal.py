@@ -22,13 +22,18 @@ class Terminal(Console):
     def __init__(self) -> None:
         super().__init__(markup=False, emoji=False, highlight=False)
 
+    @property
+    def is_unlimited(self) -> bool:
+        """Whether lines may have any length: in a pipe, unless COLUMNS sets a width."""
+        return not self.is_terminal and "COLUMNS" not in os.environ
+
     def show(self, *parts: RenderableType) -> None:
         """Print each part on lines of its own, wrapped at the width of the terminal.
 
         In a pipe, a text stays on one line, so that scripts find it. COLUMNS sets a width there, too.
         """
         for part in parts:
-            self.print(part, soft_wrap=not self.is_terminal and "COLUMNS" not in os.environ)
+            self.print(part, soft_wrap=self.is_unlimited)
 
     def render_str(self, text: str, **options: Any) -> Text:
         """Return the text with escaped control characters."""

@@ -61,6 +61,16 @@ def test_every_member_is_shown_without_colours_in_80_columns(requests_mock):
     assert max(map(len, output.splitlines())) <= 80
 
 
+@pytest.mark.parametrize("columns", [None, "80"])
+def test_long_addresses_are_not_cut(requests_mock, columns):
+    name, address = "consul-server-0", "consul-server-0.consul-server.production.svc.cluster.local:8300"
+    answer(requests_mock, "cluster", cluster(msgspec.structs.replace(member(name), address=address)))
+    rows = printed("status", COLUMNS=columns).partition("address")[2].strip().splitlines()
+    assert rows[0].split()[:2] == [name, "online"]
+    assert "".join(row.split()[-1] for row in rows) == address
+    assert (len(rows) == 1) == (columns is None)
+
+
 def test_the_json_output_is_the_response_of_the_sidecar(requests_mock):
     answer(requests_mock, "cluster", VIEW)
     assert msgspec.json.decode(printed("status", "--json"), type=ClusterView) == VIEW

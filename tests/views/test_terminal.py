@@ -295,7 +295,7 @@ def bars(*members, width=48, ascii_only=True):
 )
 def test_bar_reaches_a_mark_when_its_threshold_is_reached(silence, bar):
     title, line = bars(member("n2", silence), width=len(f"n2  {duration(silence)}  ") + 31 + len(">"))
-    assert title == "contact | suspect_after 2s | gone_after 5.5s | stall_after 10s | alone_after 15s"
+    assert title == "contact | suspect 2s | offline 5.5s | 10s if stalled | 15s if not confirmed"
     assert line.split("s  ", 1)[1] == bar
 
 
@@ -499,3 +499,20 @@ def test_stale_screen_starts_with_the_reason():
 def test_event_time_out_of_range_is_a_number():
     odd = Event(1, 1e18, EntryKind.JOINED, text="n2 joined the cluster")
     assert "1e+18  n2 joined the cluster" in watched(view(member()), None, (odd,))
+
+
+def test_an_isolated_node_shows_no_lag_and_no_role_of_the_members_that_it_does_not_reach():
+    lost = member("n2", state=State.UNKNOWN, judged_state=State.UNKNOWN, reason=Reason.ISOLATED)
+    cluster = view(member(role=Role.CANDIDATE), replace(lost, role=Role.LEADER))
+    cluster = replace(cluster, node=replace(cluster.node, isolated=True))
+    rows = [line.split() for line in drawn(Screen(cluster, details=False))[-2:]]
+    assert [(row[0], row[3], row[5]) for row in rows] == [("n2", "-", "-"), ("n1", "candidate", "-")]
+
+
+@pytest.mark.parametrize("credible", [True, False])
+def test_a_contact_is_only_green_in_a_report_that_counts(credible):
+    sees = {"n1": FRESH, "n2": FRESH}
+    reporters = reporter("n1", sees), reporter("n2", sees, credible=credible)
+    cluster = view(member("n1"), member("n2"), reporters=reporters)
+    table = connectivity_table(cluster, {"n1": "n1", "n2": "n2"}, 80)[1]
+    assert ("\x1b[32m" in drawn(table, colour=True)[-1]) == credible

@@ -30,6 +30,10 @@ def connectivity_table(view: ClusterView, names: Mapping[str, str], width: int) 
     cells = [
         [_contact(reporter.sees.get(member.id)) for member in view.members] for reporter in view.reporters
     ]
+    for reporter, contacts in zip(view.reporters, cells, strict=True):
+        if not reporter.credible:
+            for cell in contacts:
+                cell.style = "dim"
     heads = [names[member.id] for member in view.members]
     widest = max(cell_len(text) for text in (*heads, *(cell.plain for row in cells for cell in row)))
     gap = 2 if label + len(heads) * (max(widest, _MIN_COLUMN) + 2) <= width else 1

@@ -12,7 +12,13 @@ from rich.text import Text
 from raft_exporter.views.cluster_view import ClusterView
 from raft_exporter.views.wording import duration
 
-_MARKED: Final = ("suspect_after", "gone_after", "stall_after", "alone_after")
+_MARKED: Final = {
+    "suspect_after": "suspect {:g}s",
+    "gone_after": "offline {:g}s",
+    "stall_after": "{:g}s if stalled",
+    "alone_after": "{:g}s if not confirmed",
+}
+"""The thresholds that have a mark, each with its part of the legend."""
 _MIN_BAR: Final = 12
 """Below this number of cells, bars are not shown."""
 
@@ -50,8 +56,9 @@ def contact_bars(view: ClusterView, names: Mapping[str, str], width: int, *, asc
     glyphs = _ASCII if ascii_only else _UNICODE
     scale = _Scale(thresholds, bar_width, glyphs)
     marks = "".join(
-        f" {glyphs.mark} {name} {seconds:g}s"
-        for name, seconds in sorted(thresholds.items(), key=lambda threshold: threshold[1])
+        f" {glyphs.mark} {text.format(thresholds[name])}"
+        for name, text in _MARKED.items()
+        if name in thresholds
     )
     lines = [Text.assemble(("contact", "bold"), marks)]
     if any(scale.cells(row.any) < scale.cells(row.own) for row in rows):

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from rich.cells import cell_len
+from rich.console import JustifyMethod
 from rich.table import Table
 from rich.text import Text
 
@@ -21,6 +22,8 @@ _OPTIONAL: Final = ("index", "term", "main loop", "contact", "role")
 """Columns that a narrow terminal does not show, in the order in which they are dropped."""
 _REASON: Final = 16
 """A column is dropped only if the reason would get less space. A longer reason is wrapped."""
+_ADDRESS: Final = 21
+"""An address of up to this length is not wrapped. Every IPv4 address with its port fits."""
 _RIGHT: Final = {"for", "contact", "main loop", "lag"}
 _SHORT: Final = ("state", "for", "role", "voter", "lag", "address")
 """The columns of the short table, after the name."""
@@ -49,16 +52,23 @@ def member_table(view: ClusterView, names: Mapping[str, str], width: int) -> Tab
 
 
 def short_table(view: ClusterView, width: int) -> Table:
-    """Return a table with one line per member, failing ones first. Names get the space that is left."""
-    last = max((member.last_log_index or 0 for member in view.members), default=0)
+    """Return a table with one row per member, failing ones first.
+
+    Names get the space that is left. A long address is wrapped, but never cut.
+    """
+    # An isolated node does not know how far the log of the cluster is.
+    last = None if view.node.isolated else max((each.last_log_index or 0 for each in view.members), default=0)
     members = sorted(view.members, key=lambda member: member.state is State.ONLINE)
     rows = [_short_row(member, last) for member in members]
-    limit = max(12, width - sum(_width(title, rows) + 2 for title in _SHORT))
+    widths = {title: _width(title, rows) for title in _SHORT}
+    widths["address"] = min(widths["address"], _ADDRESS)
+    limit = max(12, width - sum(each + 2 for each in widths.values()))
     names = labels([member.name for member in members], limit)
     table = Table(box=None, pad_edge=False, padding=(0, 2, 0, 0), header_style="bold")
     table.add_column("member", no_wrap=True)
     for title in _SHORT:
-        table.add_column(title, justify="right" if title in _RIGHT else "left", no_wrap=True)
+        justify: JustifyMethod = "right" if title in _RIGHT else "left"
+        table.add_column(title, justify=justify, no_wrap=title != "address", overflow="fold")
     for member, row in zip(members, rows, strict=True):
         table.add_row(Text(names[member.name]), *(row[title] for title in _SHORT))
     return table
@@ -68,15 +78,15 @@ def _width(column: str, rows: list[dict[str, Text]]) -> int:
     return max(map(cell_len, [column, *(row[column].plain for row in rows)]))
 
 
-def _short_row(member: MemberView, last: int) -> dict[str, Text]:
-    lag = None if member.last_log_index is None else last - member.last_log_index
-    is_down = member.judged_state is State.OFFLINE
+def _short_row(member: MemberView, last: int | None) -> dict[str, Text]:
+    lag = None if last is None or member.last_log_index is None else last - member.last_log_index
+    is_lost = member.judged_state is State.OFFLINE or member.reason is Reason.ISOLATED
     return {
         "state": Text(member.state, COLOURS[member.state]),
         "for": Text(duration(member.since_seconds)),
-        "role": Text(UNKNOWN if is_down else member.role),
+        "role": Text(UNKNOWN if is_lost else member.role),
         "voter": Text("removed" if member.removed else "yes" if member.suffrage is Suffrage.VOTER else "no"),
-        "lag": Text(UNKNOWN if is_down else index(lag)),
+        "lag": Text(UNKNOWN if is_lost else index(lag)),
         "address": Text(member.address),
     }
 
