@@ -10,7 +10,7 @@ from typing import Final
 
 import click
 
-from raft_exporter.cli.output import json_option, show, show_json
+from raft_exporter.cli.output import json_option, show, show_json, show_wrapped
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.api_responses import MAX_EVENTS, Event
@@ -105,4 +105,4 @@ def _print(events: Sequence[Event], *, json: bool) -> None:
         if json:
             show_json(event)
         else:
-            show(f"{local_time(event.at)}  {event.text}")
+            show_wrapped(f"{local_time(event.at)}  ", event.text)

@@ -15,7 +15,7 @@ _P = ParamSpec("_P")
 
 
 def reported(command: Callable[_P, None], failure: int = 1) -> Callable[_P, None]:
-    """Print a RaftExporterError to standard error. Exit with 2 for a ConfigError, else with ``failure``."""
+    """Print a RaftExporterError with its notes. Exit with 2 for a ConfigError, else with ``failure``."""
 
     @functools.wraps(command)
     def run(*args: _P.args, **kwargs: _P.kwargs) -> None:
@@ -26,9 +26,10 @@ def reported(command: Callable[_P, None], failure: int = 1) -> Callable[_P, None
                 click.echo(fault, err=True)
             sys.exit(2)
         except RaftExporterError as error:
-            from raft_exporter.cli.output import show  # noqa: PLC0415 - healthcheck must start fast
+            from raft_exporter.cli.output import show_wrapped  # noqa: PLC0415 - healthcheck starts fast
 
-            show(f"raft-exporter: {error}", err=True)
+            text = ". ".join([str(error), *getattr(error, "__notes__", ())])
+            show_wrapped("raft-exporter: ", text, err=True)
             sys.exit(failure)
         except KeyboardInterrupt:
             sys.exit(130)

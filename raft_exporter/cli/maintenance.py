@@ -28,7 +28,7 @@ _STOP_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 @click.group()
 def maintenance() -> None:
-    """Restart or replace one server after the other, without alerts.
+    """Restart or replace servers in turn, without alerts.
 
     Requires the same access as "override".
     """

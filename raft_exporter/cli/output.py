@@ -6,7 +6,9 @@ Tables are printed with :class:`raft_exporter.cli.terminal.Terminal`.
 from __future__ import annotations
 
 import json
+import shutil
 import sys
+import textwrap
 from collections.abc import Callable
 from typing import Any, TypeVar
 
@@ -28,6 +30,18 @@ def show(*lines: str, err: bool = False) -> None:
     encoding = (sys.stderr if err else sys.stdout).encoding
     for line in lines:
         click.echo(plain(line, encoding), err=err)
+
+
+def show_wrapped(head: str, text: str, *, err: bool = False) -> None:
+    """Print a text after its head. A terminal gets indented lines of its width, a pipe gets one line."""
+    stream = sys.stderr if err else sys.stdout
+    line = plain(head + text, stream.encoding)
+    if stream.isatty():
+        width, indent = shutil.get_terminal_size().columns, " " * len(head)
+        line = textwrap.fill(
+            line, width, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False
+        )
+    click.echo(line, err=err)
 
 
 def show_json(value: object) -> None:

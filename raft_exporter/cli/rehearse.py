@@ -94,10 +94,10 @@ def rehearse(
     as_json: bool,
     export: Path | None,
 ) -> None:
-    """Test other thresholds with the evidence of the last 15 minutes.
+    """Test other thresholds with recent evidence.
 
-    The sidecar keeps this evidence in memory. The command replays it with the recorded and with the changed
-    thresholds, and shows both results side by side.
+    The sidecar keeps the evidence of the last 15 minutes in memory. The command replays it with the recorded
+    and with the changed thresholds, and shows both results side by side.
     """
     stored = StoredEvidence(store) if store is not None and file is None and has_evidence(store) else None
     records: Callable[[], Iterator[Record]]

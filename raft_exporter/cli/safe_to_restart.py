@@ -53,7 +53,7 @@ THIS_NODE: Final = ""
 def safe_to_restart(
     client: SidecarClient, members: tuple[str, ...], *, patience: float, choose: bool
 ) -> None:
-    """Check whether a server may be restarted now without a risk for the quorum.
+    """Check that a restart of a server keeps the quorum.
 
     MEMBER is its id, name, address or host. Default: the server of this sidecar. The exit code is 1 if a
     restart is not safe now, and the output says why. All other voters must be online, and their logs known

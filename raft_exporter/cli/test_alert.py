@@ -69,7 +69,9 @@ def _stuck(reason: str) -> RaftExporterError:
 def test_alert(
     client: SidecarClient, *, prometheus: str, alertmanager: tuple[str, ...], patience: float
 ) -> None:
-    """Send a harmless test alert the whole way: sidecar, Prometheus, Alertmanager, receiver.
+    """Send a harmless test alert to your receiver.
+
+    The alert goes the whole way: sidecar, Prometheus, Alertmanager, receiver.
 
     Prints when each stage has it, or where it is stuck. Then it checks that Prometheus scrapes all sidecars
     of this cluster, with labels that no other cluster has. The alert has the severity "critical", so it goes

@@ -46,6 +46,9 @@ _MAX_REASON: Final = 500
 
 _HINT: Final = " (set RAFT_EXPORTER_TOKEN, or RAFT_EXPORTER_USER and RAFT_EXPORTER_PASSWORD)"
 _SOCKET_HINT: Final = f" (or run this as a user who may open {unix_socket.SOCKET})"
+_NO_ANSWER: Final = (requests.ConnectionError, requests.Timeout)
+_NO_ANSWER_HINT: Final = "Is the sidecar running? To ask another one, use --url"
+"""A note of the error, because it only fits if the error ends a command."""
 
 _Query: TypeAlias = Mapping[str, str | int | None]
 """The parameters of a request. Those that are None are not sent."""
@@ -255,7 +258,10 @@ class SidecarClient:
                     )
                 return content
         except OSError as error:  # those of requests are such, and it lets others through
-            raise ClientError(f"{url}: {cause_of(error)}") from error
+            failure = ClientError(f"{url}: {cause_of(error)}")
+            if isinstance(error, _NO_ANSWER) and not isinstance(error, requests.exceptions.SSLError):
+                failure.add_note(_NO_ANSWER_HINT)
+            raise failure from error
 
     def _hint(self, method: str, status: int) -> str:
         hint = _HINT if status == 401 else ""

@@ -1,4 +1,11 @@
-"""Run a command in this process. A traceback fails the test."""
+"""Run a command. A traceback fails the test."""
+
+import contextlib
+import os
+import pty
+import subprocess
+import sys
+import termios
 
 import msgspec
 from click.testing import CliRunner
@@ -7,6 +14,7 @@ from raft_exporter.cli import main
 
 URL = "http://127.0.0.1:19641"
 API = f"{URL}/api/v1"
+REFUSED = "Connection refused. Is the sidecar running? To ask another one, use --url"
 
 
 def run(*words, **variables):
@@ -27,6 +35,21 @@ def failure(*words, code=1, **variables):
     assert (result.exit_code, result.stdout) == (code, "")
     (line,) = result.stderr.splitlines()
     return line
+
+
+def in_terminal(*words, columns):
+    """Return the lines that a command in a process of its own prints to a terminal."""
+    reader, terminal = pty.openpty()
+    termios.tcsetwinsize(terminal, (24, columns))
+    command = [sys.executable, "-m", "raft_exporter", *words]
+    subprocess.run(command, stdout=terminal, stderr=terminal, env=os.environ | {"COLUMNS": ""}, check=False)
+    os.close(terminal)
+    output = b""
+    with contextlib.suppress(OSError):  # the end of the output
+        while piece := os.read(reader, 4096):
+            output += piece
+    os.close(reader)
+    return output.decode().splitlines()
 
 
 def answer(requests_mock, path, value):

@@ -14,7 +14,7 @@ from raft_exporter.runtime.errors import ClientError
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
 from raft_exporter.views.wording import local_time
 from raft_exporter.web.client import SidecarClient
-from tests.cli.commands import failure, printed, run
+from tests.cli.commands import REFUSED, failure, in_terminal, printed, run
 from tests.cli.conftest import AT, ctrl_c
 from tests.storage.sidecar import entry
 
@@ -53,6 +53,15 @@ def test_the_latest_events_are_shown_oldest_first(sidecar):
     assert len(printed("events").splitlines()) == 20
 
 
+def test_a_long_event_is_wrapped_in_a_terminal_but_not_in_a_pipe(sidecar):
+    name = "consul-server-0.consul-server.svc"
+    join(sidecar, name)
+    first, second = in_terminal("events", "--url", sidecar.url, columns=len(joined(name)[0]) - 1)
+    assert first == f"{local_time(AT)}  {name} joined the"
+    assert second == " " * first.index(name) + "cluster"
+    assert printed("events", COLUMNS="40").splitlines() == joined(name)
+
+
 def test_events_can_be_filtered_by_member(sidecar):
     join(sidecar, "n1", "n2", "n1")
     assert printed("events", "--peer", "n1").splitlines() == joined("n1", "n1")
@@ -67,9 +76,7 @@ def test_json_has_one_line_per_event(sidecar):
 
 def test_follow_needs_a_first_answer(sidecar):
     with sidecar.restarted():
-        assert (
-            failure("events", "--follow") == f"raft-exporter: {sidecar.url}/api/v1/events: Connection refused"
-        )
+        assert failure("events", "--follow") == f"raft-exporter: {sidecar.url}/api/v1/events: {REFUSED}"
 
 
 def test_follow_shows_each_event_once_until_ctrl_c(sidecar, clock):

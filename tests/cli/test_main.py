@@ -24,6 +24,12 @@ def test_every_command_has_help():
         assert printed(command, "--help").startswith("Usage:")
 
 
+def test_the_list_of_commands_cuts_no_description():
+    commands = printed("--help", COLUMNS="80").partition("Commands:")[2]
+    assert "status" in commands
+    assert "..." not in commands
+
+
 def imported_by(command):
     code = (
         "import sys, raft_exporter.cli\n"

@@ -6,7 +6,7 @@ import socket
 import msgpack
 import pytest
 
-from tests.cli.commands import failure, printed, run
+from tests.cli.commands import failure, in_terminal, printed, run
 from tests.serving import answering, closed_port
 
 
@@ -59,6 +59,13 @@ def test_another_service_is_a_one_line_error(reply, word):
 def test_a_closed_port_is_a_one_line_error():
     where = closed_port()
     assert failure("probe", where) == f"raft-exporter: {where}: Connection refused"
+
+
+def test_a_long_error_fits_into_the_terminal():
+    with raft_port(b"HTTP/1.1 400\r\n") as where:
+        lines = in_terminal("probe", where, columns=80)
+    assert lines[-1].endswith("got int")
+    assert max(map(len, lines)) <= 80
 
 
 def test_a_timeout_is_a_one_line_error():

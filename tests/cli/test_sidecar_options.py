@@ -11,7 +11,7 @@ import trustme
 from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.web.client import Credentials
-from tests.cli.commands import API, failure, printed, run
+from tests.cli.commands import API, REFUSED, failure, printed, run
 from tests.web.fake_sidecar import FakeSidecar
 from tests.web.tls import CA, server_context
 
@@ -58,7 +58,7 @@ def test_an_unreachable_sidecar_is_a_one_line_error(sidecar, command):
     with sidecar.restarted():
         error = failure(*command.split())
     assert error.startswith(f"raft-exporter: {sidecar.url}/api/v1/")
-    assert error.endswith(": Connection refused")
+    assert error.endswith(f": {REFUSED}")
 
 
 @pytest.mark.parametrize(
@@ -122,7 +122,7 @@ def test_commands_use_the_unix_socket_by_default(tmp_path, monkeypatch):
     stale = tmp_path / "stale.sock"
     unix_socket.bind(stale).close()
     error = failure("doctor", "--url", f"unix:{stale}")
-    assert error == f"raft-exporter: unix:{stale}/api/v1/checkup: Connection refused"
+    assert error == f"raft-exporter: unix:{stale}/api/v1/checkup: {REFUSED}"
 
 
 def test_a_rejected_change_names_the_unix_socket(tmp_path, monkeypatch, requests_mock):
