@@ -13,6 +13,7 @@ from tests.cli.commands import run
 from tests.e2e.accelerated_sidecar import SPEED
 from tests.e2e.acceleration import accelerated_rules
 from tests.e2e.runner import TIMEOUT
+from tests.harness.answers import member_states
 from tests.harness.cluster import Cluster
 from tests.harness.home import QUICK
 from tests.integration.scrape import until_healthy
@@ -28,7 +29,7 @@ def clusters(alerting_parts, tmp_path_factory):
         Cluster(tmp_path_factory.mktemp("other"), 1, QUICK) as other,
     ):
         until_healthy(own)
-        until("n1 has its id", other.sidecars["n1"].states, TIMEOUT)
+        until("n1 has its id", lambda: member_states(other.sidecars["n1"]), TIMEOUT)
         yield own, other
 
 
