@@ -18,9 +18,7 @@ from tests.systems.disk import Disk
 from tests.systems.programs import PROGRAMS, Host
 
 PAGE = (Path(__file__).parents[2] / "docs" / "systems.md").read_text()
-COMMANDS = {
-    name: rest for name, rest in re.findall(r"^raft-exporter run --system (\w+)(.*)", PAGE, re.MULTILINE)
-}
+COMMANDS = dict(re.findall(r"^raft-exporter run --system (\w+)(.*)", PAGE, re.MULTILINE))
 (BY_FLAGS,) = re.findall(r"^raft-exporter run (--raft .*)", PAGE, re.MULTILINE)
 PATIENCE = 90.0
 HARMLESS = {"peer_offline", "peer_stalled", "quorum_at_risk", "peer_flapping", "leader_unstable"}
