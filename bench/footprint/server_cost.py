@@ -5,7 +5,9 @@ One cluster is measured alone, with its sidecars, and with a scrape of each serv
 
 from __future__ import annotations
 
+import math
 import os
+import random
 import shutil
 import statistics
 import sys
@@ -13,7 +15,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, nullcontext
 from enum import StrEnum
 from pathlib import Path
 from typing import Any, Final
@@ -35,8 +37,12 @@ from tests.systems.openbao import AUDIT_LOG
 _SCRAPE: Final = 15.0
 _SETTLE: Final = 12.0
 """Seconds after which the sidecars have their usual pace."""
-_BUSY: Final = 4.0
-"""Seconds of each measurement of the writes."""
+_BUSY: Final = 1.0
+"""Seconds of each measurement of the writes. They are short, so that all watchers see the same machine."""
+_ROUNDS: Final = 10
+"""The writes are measured so many times as often as the elections."""
+_THAW: Final = 0.6
+"""Seconds in which a sidecar that was frozen has caught up."""
 _CLIENTS: Final = 4
 _DAY: Final = 86_400
 _OWN_METRICS: Final = {
@@ -81,6 +87,8 @@ class _Lab:
     def __init__(self, cluster: Any) -> None:
         self.cluster = cluster
         self.scrapes = 0
+        self._frozen = False
+        self._random = random.Random(0)
         for sidecar in cluster.sidecars.values():
             sidecar.stop()
 
@@ -88,18 +96,30 @@ class _Lab:
     def watched(self, watcher: Watcher) -> Iterator[None]:
         """Run a watcher."""
         with ExitStack() as stack:
-            if watcher is Watcher.SIDECARS:
+            if watcher is Watcher.SIDECARS and self._frozen:
                 for sidecar in self.cluster.sidecars.values():
-                    sidecar.start()
-                    stack.callback(sidecar.stop)
-                until("the sidecars see all members online", self._all_online, 120)
-                time.sleep(_SETTLE)
+                    sidecar.thaw()
+                    stack.callback(sidecar.freeze)
+            elif watcher is Watcher.SIDECARS:
+                self._start_sidecars(stack)
             elif watcher is Watcher.SCRAPE:
                 stopped = threading.Event()
                 scraping = stack.enter_context(ThreadPoolExecutor(1)).submit(self._scrape, stopped)
                 stack.callback(scraping.result)
                 stack.callback(stopped.set)
             yield
+
+    @contextmanager
+    def with_frozen_sidecars(self) -> Iterator[None]:
+        """Let :meth:`watched` thaw the sidecars instead of starting them, which takes much longer."""
+        with ExitStack() as stack:
+            self._start_sidecars(stack)
+            for sidecar in self.cluster.sidecars.values():
+                sidecar.freeze()
+                stack.callback(sidecar.thaw)
+            self._frozen = True
+            yield
+            self._frozen = False
 
     def idle(self, cost: Cost, seconds: float) -> None:
         """Measure the servers without clients."""
@@ -114,7 +134,9 @@ class _Lab:
 
     def writes(self) -> float:
         """Return the writes per second of clients that wait only for their answers."""
-        leader, end = self.cluster.leader(), time.monotonic() + _BUSY
+        leader = self.cluster.leader()
+        begin = time.monotonic() + _THAW
+        end = begin + _BUSY
 
         def write(number: int) -> int:
             method, path, body = leader.write_request("value", f"busy-{number}")
@@ -122,7 +144,7 @@ class _Lab:
             with leader.new_session() as session:
                 while time.monotonic() < end:
                     answer = session.request(method, leader.url + path, json=body, headers=leader.headers)
-                    count += leader.acknowledged(answer)
+                    count += leader.acknowledged(answer) and begin <= time.monotonic() < end
             return count
 
         with ThreadPoolExecutor(_CLIENTS) as pool:
@@ -140,6 +162,13 @@ class _Lab:
         self.cluster.until_healthy()
         return seconds
 
+    def _start_sidecars(self, stack: ExitStack) -> None:
+        for sidecar in self.cluster.sidecars.values():
+            sidecar.start()
+            stack.callback(sidecar.stop)
+        until("the sidecars see all members online", self._all_online, 120)
+        time.sleep(_SETTLE)
+
     def _all_online(self) -> bool:
         views = [each.view() or {} for each in self.cluster.sidecars.values()]
         return all(
@@ -149,8 +178,10 @@ class _Lab:
     def _scrape(self, stopped: threading.Event) -> None:
         """Scrape the servers in turn, as Prometheus spreads its targets over the interval."""
         servers, path = self.cluster.servers, _OWN_METRICS[self.cluster.kind.system]
+        pause = self._random.uniform(0, _SCRAPE / len(servers))
         with servers[0].new_session() as session:
-            while not stopped.wait(_SCRAPE / len(servers)):
+            while not stopped.wait(pause):
+                pause = _SCRAPE / len(servers)
                 server = servers[self.scrapes % len(servers)]
                 self.scrapes += 1
                 try:
@@ -215,23 +246,25 @@ def measure(
         time.sleep(_SETTLE)
         steps: dict[str, tuple[int, Callable[[Cost], None]]] = {
             "idle": (1, lambda cost: lab.idle(cost, seconds)),
-            "writes": (n, lambda cost: cost.writes.append(lab.writes())),
+            "writes": (_ROUNDS * n, lambda cost: cost.writes.append(lab.writes())),
             "election": (n, lambda cost: cost.elections.append(lab.election())),
         }
         for part in parts:
             print(f"measuring: {system}, {part}", file=sys.stderr)
             rounds, step = steps[part]
-            # The order changes, so that no watcher always follows the same one.
-            for cost in (each for number in range(rounds) for each in costs[:: (-1) ** number]):
-                with lab.watched(cost.watcher):
-                    step(cost)
+            with lab.with_frozen_sidecars() if part == "writes" else nullcontext():
+                # The order changes, so that no watcher always follows the same one.
+                for cost in (each for number in range(rounds) for each in costs[:: (-1) ** number]):
+                    with lab.watched(cost.watcher):
+                        step(cost)
     return costs
 
 
 def lay_out(costs: Sequence[Cost]) -> str:
     """Return a Markdown table."""
     header = ["system", "monitored by", "API requests/s", "probes/s", "CPU, % of a core", "log, MB/day"]
-    header += ["audit log, MB/day", "writes/s", "election, s"]
+    header += ["audit log, MB/day", "writes/s", "ratio to alone", "election, s"]
+    alone = next(each.writes for each in costs if each.watcher is Watcher.NONE)
     return table(
         header,
         [
@@ -244,6 +277,7 @@ def lay_out(costs: Sequence[Cost]) -> str:
                 ),
                 *("" if value is None else f"{value:.1f}" for value in (each.log, each.audit)),
                 _spread(each.writes, 0),
+                "" if each.writes is alone else ratio(each.writes, alone),
                 _spread(each.elections, 1),
             ]
             for each in costs
@@ -257,3 +291,12 @@ def _spread(values: Sequence[float], digits: int) -> str:
         return ""
     median, lowest, highest = (f"{each(values):.{digits}f}" for each in (statistics.median, min, max))
     return f"{median} ({lowest} to {highest})"
+
+
+def ratio(values: Sequence[float], base: Sequence[float]) -> str:
+    """Return the ratio of two sums with its 95 % confidence interval. Both have one value for each round."""
+    if len(values) < 2 or not sum(base):
+        return ""
+    mean = sum(values) / sum(base)
+    errors = [value - mean * other for value, other in zip(values, base, strict=True)]
+    return f"{mean:.3f} ± {2 * statistics.stdev(errors) / statistics.mean(base) / math.sqrt(len(base)):.3f}"

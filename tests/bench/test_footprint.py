@@ -60,3 +60,8 @@ def test_the_cost_for_a_server_shows_the_spread_and_leaves_out_what_was_not_meas
     cost = server_cost.Cost("vault", server_cost.Watcher.SIDECARS, cpu=2.184, writes=[250.0, 180.4, 214.0])
     cells = [each.strip() for each in server_cost.lay_out([cost]).splitlines()[2].split("|")[1:-1]]
     assert cells == ["vault", "sidecars", "", "", "2.18", "", "", "214 (180 to 250)", ""]
+
+
+def test_the_ratio_of_the_writes_has_only_the_noise_that_the_rounds_do_not_share():
+    assert server_cost.ratio([90.0, 180.0, 270.0], [100.0, 200.0, 300.0]) == "0.900 ± 0.000"
+    assert server_cost.ratio([90.0, 110.0], [100.0, 100.0]) == "1.000 ± 0.200"
