@@ -27,9 +27,7 @@ FROM ${BASE}
 LABEL org.opencontainers.image.title="raft-exporter" \
       org.opencontainers.image.description="Prometheus exporter for clusters that use HashiCorp Raft" \
       org.opencontainers.image.version="0.2.0" \
-      org.opencontainers.image.licenses="Apache-2.0" \
-      org.opencontainers.image.source="https://github.com/raft-exporter/raft-exporter" \
-      org.opencontainers.image.documentation="https://github.com/raft-exporter/raft-exporter/blob/main/docs/installation.md"
+      org.opencontainers.image.licenses="Apache-2.0"
 ENV PATH=/opt/raft-exporter/bin:$PATH PYTHONUNBUFFERED=1
 COPY --from=build /opt/raft-exporter /opt/raft-exporter
 # Remove pip and setuid programs of the base image. Create the directories for the sockets and the database, because new

@@ -40,7 +40,7 @@ from raft_exporter.storage.store import MAX_EVENTS, Store
 from raft_exporter.views.api_responses import Checkup
 from raft_exporter.views.cluster_view import ClusterView, cluster_view
 from raft_exporter.views.diagnostics import DiagnosticsInput, checkup
-from raft_exporter.views.discovery import TargetGroup, own_url, target_groups
+from raft_exporter.views.discovery import RUNBOOK_PATH, TargetGroup, own_url, target_groups
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.web.access import HTTP_REASONS, Access, token_from
 from raft_exporter.web.alertmanager import Alertmanager, Origin, alert, not_replaced, pod_namespace
@@ -161,7 +161,11 @@ class Sidecar:
 
     def view(self) -> ClusterView:
         """Return the present state of the cluster."""
-        return cluster_view(self.state, self._now(), self._wall(), self.health, self._node.system)
+        url = self._own_url() or next(iter(self._server.urls), "")
+        runbook = self._config.alertmanager.runbook_url or url + RUNBOOK_PATH
+        return cluster_view(
+            self.state, self._now(), self._wall(), self.health, self._node.system, runbook=runbook
+        )
 
     def targets(self) -> Sequence[TargetGroup] | None:
         """Return the sidecars of all members, or None while the members are unknown."""
@@ -246,9 +250,11 @@ class Sidecar:
         if not problems:
             return []
         members = {peer: member.server for peer, member in self.state.members.items()}
-        url = own_url(self.targets() or (), self.state.node.id, config, self._server.urls)
-        origin = Origin(config.alertmanager, config.cluster.name, self._namespace, url)
+        origin = Origin(config.alertmanager, config.cluster.name, self._namespace, self._own_url())
         return [alert(problem, members, origin, now - problem.since, wall) for problem in problems]
+
+    def _own_url(self) -> str:
+        return own_url(self.targets() or (), self.state.node.id, self._config, self._server.urls)
 
     def _status(self) -> SidecarStatus:
         return SidecarStatus(

@@ -1,4 +1,4 @@
-"""The thresholds of the failure detector. Every threshold is defined here, and only here.
+"""The thresholds of the failure detector that a user can set, and those that follow from them.
 
 The configuration section ``policy``, its documentation and the metric ``raft_exporter_threshold_seconds`` are
 derived from this module.

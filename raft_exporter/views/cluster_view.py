@@ -18,11 +18,13 @@ from raft_exporter.cluster.member import age
 from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
+from raft_exporter.config.schema import DEFAULT_LISTEN
 from raft_exporter.health.assessment import OK, Assessment
 from raft_exporter.health.checks import past_summary
 from raft_exporter.health.checks.check import Need, Problem, Severity
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.voters import Quorum, Standing
+from raft_exporter.views.discovery import RUNBOOK_PATH
 
 
 class NodeView(Struct, frozen=True):
@@ -236,6 +238,8 @@ def cluster_view(
     wall: float,
     health: HealthChecks | None = None,
     system: str | None = None,
+    *,
+    runbook: str = f"http://127.0.0.1{DEFAULT_LISTEN}{RUNBOOK_PATH}",
 ) -> ClusterView:
     """Return the view at the observed time ``now`` and the Unix time ``wall``. Members are sorted by name."""
     names, checks = state.names(), health or HealthChecks()
@@ -251,7 +255,9 @@ def cluster_view(
         members=tuple(members),
         reporters=_reporters(state, names, now),
         thresholds_seconds=state.thresholds.thresholds(),
-        health=HealthView(OK, ()) if health is None else _health_view(state, health, assessment, now),
+        health=HealthView(OK, ())
+        if health is None
+        else _health_view(state, health, assessment, now, runbook),
     )
 
 
@@ -265,7 +271,9 @@ def _with_standing(member: MemberView, state: ClusterState, assessment: Assessme
     )
 
 
-def _health_view(state: ClusterState, health: HealthChecks, assessment: Assessment, now: float) -> HealthView:
+def _health_view(
+    state: ClusterState, health: HealthChecks, assessment: Assessment, now: float, runbook: str
+) -> HealthView:
     names, active = state.names(), health.active
 
     def view(problem: Problem) -> CheckView:
@@ -280,7 +288,7 @@ def _health_view(state: ClusterState, health: HealthChecks, assessment: Assessme
             action=problem.action(name) if cause is None else f"Solve {cause.check.name} first.",
             since_seconds=since,
             muted=problem.peer in state.overrides,
-            runbook_url=check.runbook_url,
+            runbook_url=f"{runbook}#{check.alert.lower()}",
             active_in_seconds=max(problem.raise_after - since, 0.0),
             effect=check.effect or ("Writes continue." if assessment.writes else ""),
         )

@@ -19,6 +19,9 @@ from raft_exporter.runtime.errors import ConfigError
 
 _DEFAULT_PORTS: Final = {"http": 80, "https": 443}
 
+RUNBOOK_PATH = "/page/runbook.html"
+"""Where each sidecar serves the runbook. It has a section for each alert."""
+
 
 class TargetGroup(Struct, frozen=True):
     """The sidecar of one member, with labels for relabeling."""

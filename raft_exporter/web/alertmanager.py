@@ -29,6 +29,7 @@ from raft_exporter.runtime.watched_files import WatchedFiles
 from raft_exporter.sources.http import open_session
 from raft_exporter.sources.node_api.client import TokenFile, without_query
 from raft_exporter.sources.tls import tls_context
+from raft_exporter.views.discovery import RUNBOOK_PATH
 
 _log = logging.getLogger(__name__)
 
@@ -66,7 +67,7 @@ class Origin(NamedTuple):
 
     def links(self, alert_name: str) -> dict[str, str]:
         """Return the annotations with links, without those whose address is unknown."""
-        runbook = self.config.runbook_url or (self.url and f"{self.url}/page/runbook.html")
+        runbook = self.config.runbook_url or (self.url and self.url + RUNBOOK_PATH)
         dashboard = self.url and f"{self.url}/"
         if self.config.grafana_url:
             variables = {

@@ -89,10 +89,6 @@ def test_an_offline_member_is_a_problem_after_longer_than_a_restart_takes(story)
     assert story.names() == set()
 
 
-def test_each_check_links_to_its_alert_in_the_runbook():
-    assert all(check.runbook_url.endswith(f"/docs/alerts.md#{check.alert.lower()}") for check in CHECKS)
-
-
 def test_a_restart_is_no_problem(story):
     assert story.run(15.0, leading(), *N3_DOWN) == []
     health = cluster_view(story.table, story.now, 0.0, story.health).health

@@ -9,7 +9,6 @@ from pathlib import Path
 import pytest
 
 from raft_exporter import __version__
-from raft_exporter.health.checks.check import RUNBOOK
 
 ROOT = Path(__file__).parents[2]
 TEXT = (ROOT / "Dockerfile").read_text()
@@ -94,7 +93,3 @@ def test_the_labels_match_the_package():
         "licenses": project["license"],
     }
     assert {name: labels[prefix + name] for name in expected} == expected
-    runbook = re.search(r"(https://\S+)/blob/main/docs/", RUNBOOK)
-    assert labels[prefix + "source"] == runbook[1]
-    page = labels[prefix + "documentation"].removeprefix(f"{runbook[1]}/blob/main/")
-    assert (ROOT / page).is_file()

@@ -42,7 +42,7 @@ def steps(block):
 
 
 STEPS = [step for block in CONSOLE for step in steps(block)]
-INSTALL = ("pip install .", [])
+INSTALL = [("python3 -m venv venv && . venv/bin/activate", []), ("pip install .", [])]
 """``tests/test_wheel.py`` installs the package."""
 MAKE = [step for step in STEPS if step[0].startswith("make ")]
 SAMPLES = [step for step in MAKE if step[1]]
@@ -79,8 +79,8 @@ def commands(found):
 
 def test_every_code_block_is_tested():
     assert TEXT.count("```") == 2 * len(BLOCKS)
-    assert {language for language, _ in BLOCKS} == {"console", "go", "yaml"}
-    assert sorted(commands([INSTALL, *MAKE, *RUN, *CLIENT_STEPS, *PROBLEMS])) == sorted(commands(STEPS))
+    assert {language for language, _ in BLOCKS} == {"console", "yaml"}
+    assert sorted(commands([*INSTALL, *MAKE, *RUN, *CLIENT_STEPS, *PROBLEMS])) == sorted(commands(STEPS))
     assert len(SCRAPES) == 1
     assert list(CONFIGS) == ["raft-exporter.yml"]
 

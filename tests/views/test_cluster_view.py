@@ -17,6 +17,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.views.cluster_view import cluster_view
+from tests.cluster.story import Story, probe, refused
 
 ELECTION = "Writes stop until a new leader is elected."
 LOST = "The quorum is lost."
@@ -67,3 +68,11 @@ def test_a_check_of_this_sidecar_names_this_node_while_its_id_is_unknown():
     health.update(state, 60.0)
     (check,) = cluster_view(state, 60.0, 0.0, health).health.checks
     assert "on the host of this node" in check.action
+
+
+def test_each_problem_links_to_its_section_in_the_runbook():
+    story = Story()
+    story.run(5, probe("n1"), probe("n2"), probe("n3"))
+    story.run(30, probe("n1"), probe("n2"), refused("n3"))
+    view = cluster_view(story.table, story.now, 0.0, story.health, runbook="http://a:1/page/runbook.html")
+    assert view.health.checks[0].runbook_url == "http://a:1/page/runbook.html#raftquorumatrisk"

@@ -23,7 +23,8 @@ job "raft-exporter" {
         args    = ["run"]
       }
       artifact {
-        source = "https://github.com/raft-exporter/raft-exporter/releases/download/v0.2.0/raft-exporter-0.2.0-linux-${attr.cpu.arch}.tar.gz"
+        # Make this file with `make archive`, and put it on a server of yours.
+        source = "https://files.example.org/raft-exporter-0.2.0-linux-amd64.tar.gz"
       }
       resources {
         cpu    = 50

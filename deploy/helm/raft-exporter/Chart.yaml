@@ -5,7 +5,6 @@ type: application
 version: 0.2.0
 appVersion: 0.2.0
 kubeVersion: ">=1.29.0-0"
-home: https://github.com/raft-exporter/raft-exporter
 keywords: [raft, prometheus, monitoring, sidecar]
 annotations:
   licenses: Apache-2.0

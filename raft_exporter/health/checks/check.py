@@ -19,10 +19,6 @@ from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.trends import SidecarStatus, Trends
 from raft_exporter.health.voters import Quorum, Voter, quorum_of
 
-RUNBOOK: Final = "https://github.com/raft-exporter/raft-exporter/blob/main/docs/alerts.md"
-"""It has a section for each alert."""
-
-
 _FULL: Final = 2**20
 """Free bytes below which a disk is full."""
 
@@ -189,11 +185,6 @@ class Check(Struct, frozen=True):
     restart: Restart = Restart.ANY
     causes: tuple[Cause, ...] = ()
     """The causes that the condition can name."""
-
-    @property
-    def runbook_url(self) -> str:
-        """The section of its alert in the runbook."""
-        return f"{RUNBOOK}#{self.alert.lower()}"
 
     @property
     def headline(self) -> str:

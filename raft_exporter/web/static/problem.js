@@ -9,7 +9,7 @@ export function staged({ checks, confirming, ending }) {
   return stages.flatMap(([stage, found]) => found.map((check) => ({ ...check, stage })));
 }
 
-/** Return the section of the runbook: on this sidecar, or on the internet if the page has no runbook. */
+/** Return the section of the runbook: under the address of this page, or else at the sidecar. */
 function runbookOf({ runbook_url: url }) {
   const own = document.querySelector("link[rel=help]")?.getAttribute("href");
   return own ? `${own}${new URL(url).hash}` : url;
