@@ -13,9 +13,9 @@ from msgspec import Meta, Struct
 
 from raft_exporter.cli.flags import FLAGS
 from raft_exporter.cluster.thresholds import Policy
+from raft_exporter.config.durations import DURATION, format_duration
 from raft_exporter.config.schema import Config, TlsConfig
 from raft_exporter.config.strict_yaml import Notation, join_path, unwrap
-from raft_exporter.config.types import DURATION, format_duration
 from raft_exporter.sources.node_api.adapter import Adapter
 from raft_exporter.sources.node_api.registry import SYSTEMS
 

@@ -14,7 +14,7 @@ import yaml
 from prometheus_client.parser import text_string_to_metric_families
 
 from bench.fleet.dashboard import RANGE, Query
-from raft_exporter.config.types import parse_duration
+from raft_exporter.config.durations import parse_duration
 from raft_exporter.runtime.errors import DemoError
 
 _MEMORY: Final = 10 * 2**30

@@ -18,7 +18,7 @@ from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Outcome, ProbeResult
 from raft_exporter.cluster.states import State
-from raft_exporter.config.types import parse_address
+from raft_exporter.config.addresses import parse_address
 from raft_exporter.demo.cluster import Node, SidecarProcess, until
 from raft_exporter.sources.probe.raft_probe import RaftProber
 from raft_exporter.sources.probe.timing import Timing

@@ -16,8 +16,8 @@ from typing import Final, NamedTuple, TypeVar
 import msgspec
 from msgspec import Struct
 
-from raft_exporter.config.types import one_line
 from raft_exporter.runtime.errors import StoreError, system_reason
+from raft_exporter.runtime.text import one_line
 
 _T = TypeVar("_T")
 

@@ -16,9 +16,9 @@ from raft_exporter.cli.flags import TOKEN, variables_without_effect
 from raft_exporter.config import Config, web_file
 from raft_exporter.config.schema import FILE, TlsConfig
 from raft_exporter.config.strict_yaml import fields_of, unwrap
-from raft_exporter.config.types import one_line
 from raft_exporter.runtime.errors import ConfigError, RaftExporterError
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.runtime.text import one_line
 from raft_exporter.sources.node_api.client import TokenFile
 from raft_exporter.sources.node_sources import check_tls
 from raft_exporter.sources.sidecars.trust import ReportTrust

@@ -7,7 +7,7 @@ from typing import Any
 
 import click
 
-from raft_exporter.config.types import format_duration, parse_duration
+from raft_exporter.config.durations import format_duration, parse_duration
 from raft_exporter.runtime.errors import ConfigError
 
 

@@ -11,21 +11,17 @@ from msgspec.structs import replace
 
 from raft_exporter.cli import main
 from raft_exporter.config import Config, SidecarConfig, check, parse_peer, parse_sidecar, without_own_peer
-from raft_exporter.config.programs import PROGRAMS, with_defaults
-from raft_exporter.config.schema import WITHOUT_EFFECT
-from raft_exporter.config.types import (
+from raft_exporter.config.addresses import (
     parse_address,
-    parse_api_url,
-    parse_directory_path,
-    parse_duration,
-    parse_file_path,
     parse_listen_address,
-    parse_name,
-    parse_node_url,
     parse_observer_listen,
-    parse_server_id,
     parse_telemetry_listen,
 )
+from raft_exporter.config.durations import parse_duration
+from raft_exporter.config.names import parse_directory_path, parse_file_path, parse_name, parse_server_id
+from raft_exporter.config.programs import PROGRAMS, with_defaults
+from raft_exporter.config.schema import WITHOUT_EFFECT
+from raft_exporter.config.urls import parse_api_url, parse_node_url
 from raft_exporter.runtime.errors import ConfigError
 
 TOKEN: Final = "RAFT_EXPORTER_TOKEN"  # noqa: S105 - the name of the variable

@@ -9,7 +9,7 @@ from typing import Any, Final, TypeVar
 import click
 import yaml
 
-from raft_exporter.config.types import shown
+from raft_exporter.runtime.text import shown
 
 _F = TypeVar("_F", bound=Callable[..., Any])
 

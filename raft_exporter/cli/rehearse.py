@@ -25,9 +25,10 @@ from raft_exporter.cluster.states import State
 from raft_exporter.cluster.thresholds import WITHOUT_EFFECT as POLICY_WITHOUT_EFFECT
 from raft_exporter.cluster.thresholds import Policy, Thresholds
 from raft_exporter.config import Config, NodeConfig, check
+from raft_exporter.config.durations import format_duration
 from raft_exporter.config.schema import WITHOUT_EFFECT
-from raft_exporter.config.types import format_duration, shown
 from raft_exporter.runtime.errors import StoreError
+from raft_exporter.runtime.text import shown
 from raft_exporter.storage.evidence_log import Record, read_records, write_file
 from raft_exporter.storage.stored_evidence import StoredEvidence, has_evidence
 from raft_exporter.views.terminal import COLOURS

@@ -13,8 +13,8 @@ from msgspec.structs import replace
 
 from raft_exporter.cli.bundle_file import CLUSTER, ERROR, EVENTS, INDEX, Index, read
 from raft_exporter.cli.duration import Duration
-from raft_exporter.config.types import one_line
 from raft_exporter.runtime.errors import StoreError
+from raft_exporter.runtime.text import one_line
 from raft_exporter.views import incident
 from raft_exporter.views.api_responses import Event, Events
 from raft_exporter.views.cluster_view import ClusterView

@@ -10,8 +10,8 @@ import click
 from msgspec import Struct
 
 from raft_exporter.config import alert_labels
-from raft_exporter.config.types import shown
 from raft_exporter.runtime.errors import ConfigError
+from raft_exporter.runtime.text import shown
 
 _F = TypeVar("_F", bound=Callable[..., Any])
 

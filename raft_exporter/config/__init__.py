@@ -15,6 +15,9 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raft_exporter.cluster.thresholds import Policy
+from raft_exporter.config.addresses import parse_address, same_address_key
+from raft_exporter.config.durations import format_duration
+from raft_exporter.config.names import parse_server_id
 from raft_exporter.config.programs import SYSTEM_NAMES
 from raft_exporter.config.schema import (
     DEFAULT_OBSERVER_SOCKET,
@@ -40,16 +43,9 @@ from raft_exporter.config.strict_yaml import (
     to_struct,
     unwrap,
 )
-from raft_exporter.config.types import (
-    format_duration,
-    parse_address,
-    parse_server_id,
-    parse_sidecar_template,
-    parse_sidecar_url,
-    same_address_key,
-    shown,
-)
+from raft_exporter.config.urls import parse_sidecar_template, parse_sidecar_url
 from raft_exporter.runtime.errors import ConfigError
+from raft_exporter.runtime.text import shown
 
 _K = TypeVar("_K")
 _S = TypeVar("_S", bound=Struct)

@@ -5,8 +5,9 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from raft_exporter.config.types import is_text, parse_node_url, shown
+from raft_exporter.config.urls import parse_node_url
 from raft_exporter.runtime.errors import ConfigError
+from raft_exporter.runtime.text import is_text, shown
 
 TARGET_LABEL: Final = "the name of a Prometheus label, such as 'service'"
 ALERT_LABEL: Final = "a Prometheus label with its value, such as 'team=storage'"

@@ -12,9 +12,10 @@ from typing import Annotated, Final, Literal, TypeAlias, get_args
 from msgspec import Meta, Struct
 
 from raft_exporter.cluster.thresholds import Policy
-from raft_exporter.config import alert_labels, types
+from raft_exporter.config import addresses, alert_labels, durations, names, urls
 from raft_exporter.config.strict_yaml import Notation
 from raft_exporter.runtime.errors import ConfigError
+from raft_exporter.runtime.text import shown
 from raft_exporter.runtime.unix_socket import SOCKET
 
 DEFAULT_OBSERVER_SOCKET = "unix:/run/raft-exporter/observer.sock"
@@ -33,35 +34,37 @@ def _checked(read: Callable[[str], object]) -> Callable[[str], str]:
     return keep
 
 
-Timing: TypeAlias = Annotated[float, Notation(types.DURATION, types.parse_duration), Meta(ge=0.01, le=600.0)]
-Address: TypeAlias = Annotated[str, Notation(types.ADDRESS, _checked(types.parse_address))]
+Timing: TypeAlias = Annotated[
+    float, Notation(durations.DURATION, durations.parse_duration), Meta(ge=0.01, le=600.0)
+]
+Address: TypeAlias = Annotated[str, Notation(addresses.ADDRESS, _checked(addresses.parse_address))]
 ListenAddress: TypeAlias = Annotated[
-    str, Notation(types.LISTEN_ADDRESS, _checked(types.parse_listen_address))
+    str, Notation(addresses.LISTEN_ADDRESS, _checked(addresses.parse_listen_address))
 ]
 ObserverListen: TypeAlias = Annotated[
-    str, Notation(types.OBSERVER_LISTEN, _checked(types.parse_observer_listen))
+    str, Notation(addresses.OBSERVER_LISTEN, _checked(addresses.parse_observer_listen))
 ]
 Age: TypeAlias = Annotated[
-    float, Notation(types.DURATION, types.parse_duration), Meta(ge=60.0, le=366 * 86400.0)
+    float, Notation(durations.DURATION, durations.parse_duration), Meta(ge=60.0, le=366 * 86400.0)
 ]
 Rows: TypeAlias = Annotated[int, Meta(ge=100, le=100_000_000)]
-FILE: Final = Notation(types.FILE_PATH, types.parse_file_path)
-DIRECTORY: Final = Notation(types.DIRECTORY_PATH, types.parse_directory_path)
+FILE: Final = Notation(names.FILE_PATH, names.parse_file_path)
+DIRECTORY: Final = Notation(names.DIRECTORY_PATH, names.parse_directory_path)
 FilePath: TypeAlias = Annotated[str, FILE]
 DirectoryPath: TypeAlias = Annotated[str, DIRECTORY]
-SocketPath: TypeAlias = Annotated[str, Notation(types.SOCKET_PATH, types.parse_socket_path)]
-SidecarUrl: TypeAlias = Annotated[str, Notation(types.SIDECAR_URL, types.parse_sidecar_url)]
-SidecarTemplate: TypeAlias = Annotated[str, Notation(types.SIDECAR_TEMPLATE, types.parse_sidecar_template)]
-ApiUrl: TypeAlias = Annotated[str, Notation(types.API_URL, types.parse_api_url)]
-NodeUrl: TypeAlias = Annotated[str, Notation(types.NODE_URL, types.parse_node_url)]
+SocketPath: TypeAlias = Annotated[str, Notation(addresses.SOCKET_PATH, addresses.parse_socket_path)]
+SidecarUrl: TypeAlias = Annotated[str, Notation(urls.SIDECAR_URL, urls.parse_sidecar_url)]
+SidecarTemplate: TypeAlias = Annotated[str, Notation(urls.SIDECAR_TEMPLATE, urls.parse_sidecar_template)]
+ApiUrl: TypeAlias = Annotated[str, Notation(urls.API_URL, urls.parse_api_url)]
+NodeUrl: TypeAlias = Annotated[str, Notation(urls.NODE_URL, urls.parse_node_url)]
 TelemetryListen: TypeAlias = Annotated[
-    str, Notation(types.TELEMETRY_LISTEN, _checked(types.parse_telemetry_listen))
+    str, Notation(addresses.TELEMETRY_LISTEN, _checked(addresses.parse_telemetry_listen))
 ]
-HostName: TypeAlias = Annotated[str, Notation(types.HOST_NAME, types.parse_host_name)]
-FieldPath: TypeAlias = Annotated[str, Notation(types.FIELD_PATH, types.parse_field_path)]
-Gauge: TypeAlias = Annotated[str, Notation(types.GAUGE, _checked(types.parse_gauge))]
-ServerId: TypeAlias = Annotated[str, Notation(types.SERVER_ID, types.parse_server_id)]
-Name: TypeAlias = Annotated[str, Notation(types.NAME, types.parse_name)]
+HostName: TypeAlias = Annotated[str, Notation(addresses.HOST_NAME, addresses.parse_host_name)]
+FieldPath: TypeAlias = Annotated[str, Notation(names.FIELD_PATH, names.parse_field_path)]
+Gauge: TypeAlias = Annotated[str, Notation(names.GAUGE, _checked(names.parse_gauge))]
+ServerId: TypeAlias = Annotated[str, Notation(names.SERVER_ID, names.parse_server_id)]
+Name: TypeAlias = Annotated[str, Notation(names.NAME, names.parse_name)]
 TargetLabel: TypeAlias = Annotated[str, Notation(alert_labels.TARGET_LABEL, alert_labels.parse_target_label)]
 AlertLabel: TypeAlias = Annotated[str, Notation(alert_labels.ALERT_LABEL, alert_labels.parse_alert_label)]
 Link: TypeAlias = Annotated[str, Notation(alert_labels.LINK, alert_labels.parse_link)]
@@ -82,7 +85,7 @@ def _system(words: tuple[str, ...]) -> Notation:
 
     def read(text: str) -> str:
         if text not in words:
-            raise ConfigError([f"expected one of {expected}, got {types.shown(text)}"])
+            raise ConfigError([f"expected one of {expected}, got {shown(text)}"])
         return "vault" if text == "openbao" else text
 
     return Notation(expected, read)

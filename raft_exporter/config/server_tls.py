@@ -13,9 +13,9 @@ from msgspec import Struct
 
 from raft_exporter.config.schema import FilePath
 from raft_exporter.config.strict_yaml import MAX_BYTES, Faults, Notation
-from raft_exporter.config.types import shown
 from raft_exporter.runtime.errors import ConfigError, system_reason
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.runtime.text import shown
 
 _VERSIONS: Final = {"TLS12": ssl.TLSVersion.TLSv1_2, "TLS13": ssl.TLSVersion.TLSv1_3}
 _CURVES: Final = {

@@ -22,8 +22,10 @@ from typing import Any, Literal, TypeAlias, TypeVar
 import msgspec
 import yaml
 
-from raft_exporter.config.types import INVISIBLE, format_duration, one_line, shown
+from raft_exporter.config.durations import format_duration
+from raft_exporter.config.names import INVISIBLE
 from raft_exporter.runtime.errors import ConfigError, system_reason
+from raft_exporter.runtime.text import one_line, shown
 
 MAX_BYTES = 1024 * 1024
 MAX_DEPTH = 16

@@ -18,7 +18,8 @@ import bcrypt
 import msgspec
 from msgspec import Meta, Struct
 
-from raft_exporter.config import types
+from raft_exporter.config import durations
+from raft_exporter.config.durations import parse_duration
 from raft_exporter.config.protection import in_use
 from raft_exporter.config.server_tls import TlsServerConfig, server_context
 from raft_exporter.config.strict_yaml import (
@@ -31,8 +32,8 @@ from raft_exporter.config.strict_yaml import (
     read_tree,
     to_struct,
 )
-from raft_exporter.config.types import parse_duration, shown
 from raft_exporter.runtime.errors import ConfigError
+from raft_exporter.runtime.text import shown
 from raft_exporter.runtime.watched_files import FileState, state_of
 
 MAX_COST: Final = 18
@@ -72,7 +73,7 @@ class HttpServerConfig(Struct, frozen=True):
 class RateLimitConfig(Struct, frozen=True):
     """The section ``rate_limit``. It applies to all requests together, including those of other sidecars."""
 
-    interval: Annotated[float, Notation(types.DURATION, parse_duration), Meta(ge=0.0, le=3600.0)] = 0.0
+    interval: Annotated[float, Notation(durations.DURATION, parse_duration), Meta(ge=0.0, le=3600.0)] = 0.0
     """The time per request. 0 means no limit."""
     burst: Annotated[int, Meta(ge=0, le=1_000_000)] = 0
     """The number of requests that are accepted at once."""

@@ -14,7 +14,8 @@ from msgspec import Struct
 from raft_exporter.cluster.evidence import Server
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.config import Config, ReportsConfig
-from raft_exporter.config.types import parse_listen_address, parse_sidecar_url
+from raft_exporter.config.addresses import parse_listen_address
+from raft_exporter.config.urls import parse_sidecar_url
 from raft_exporter.runtime.errors import ConfigError
 
 _DEFAULT_PORTS: Final = {"http": 80, "https": 443}

@@ -8,9 +8,9 @@ from typing import Final, TypeAlias
 
 from msgspec import Struct
 
-from raft_exporter.config.types import one_line
 from raft_exporter.health.checks import CHECKS, STOP_WRITES, past_summary
 from raft_exporter.health.checks.check import Severity
+from raft_exporter.runtime.text import one_line
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import CheckView, HealthView

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ipaddress
 from collections.abc import Sequence
 
-from raft_exporter.config.types import parse_address
+from raft_exporter.config.addresses import parse_address
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.views.cluster_view import MemberView
 

@@ -10,9 +10,9 @@ from typing import Final, TypeAlias
 
 from raft_exporter.cluster.evidence import Suffrage
 from raft_exporter.cluster.states import REASONS, State
-from raft_exporter.config.types import one_line
 from raft_exporter.health.checks import STOP_WRITES
 from raft_exporter.health.recovery import RecoveryPlan, Verdict, plan_recovery, runs
+from raft_exporter.runtime.text import one_line
 from raft_exporter.sources.node_api.registry import class_of
 from raft_exporter.views.cluster_view import ClusterView, MemberView, NodeView
 

@@ -17,9 +17,9 @@ from raft_exporter.cluster.override import DEFAULT_SECONDS, FORCED, MAX_SECONDS,
 from raft_exporter.cluster.states import State
 from raft_exporter.cluster.thresholds import WITHOUT_EFFECT
 from raft_exporter.config import Config
-from raft_exporter.config.types import is_text, one_line, shown
 from raft_exporter.health.restart import RestartAdvice
 from raft_exporter.runtime.errors import RaftExporterError, StoreError
+from raft_exporter.runtime.text import is_text, one_line, shown
 from raft_exporter.storage import database
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
 from raft_exporter.storage.overrides import OverrideService

@@ -10,8 +10,8 @@ import msgspec
 from aiohttp import web
 from aiohttp.typedefs import Handler
 
-from raft_exporter.config.types import one_line, shown
 from raft_exporter.runtime.logs import event
+from raft_exporter.runtime.text import one_line, shown
 from raft_exporter.views.api_responses import Fault
 from raft_exporter.views.text_format import CONTENT_TYPE, OPENMETRICS, OPENMETRICS_CONTENT_TYPE
 from raft_exporter.web.access import Access, prove_answer

@@ -19,12 +19,12 @@ from urllib3.connectionpool import HTTPConnectionPool
 
 from raft_exporter import __version__
 from raft_exporter.config.schema import TlsConfig
-from raft_exporter.config.types import one_line
 from raft_exporter.health.restart import RestartAdvice
 from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.errors import ClientError, UnknownMemberError, system_reason
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.system_cas import system_cas
+from raft_exporter.runtime.text import one_line
 from raft_exporter.views.api_responses import (
     ActiveOverrides,
     Checkup,

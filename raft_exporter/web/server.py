@@ -17,8 +17,8 @@ from typing import Any, Final, cast
 from aiohttp import web
 from aiohttp.http import HttpProcessingError
 
+from raft_exporter.config.addresses import parse_listen_address
 from raft_exporter.config.schema import DEFAULT_LISTEN, EARLIER_LISTEN
-from raft_exporter.config.types import parse_listen_address
 from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.errors import StartError, system_reason
 from raft_exporter.runtime.logs import event

@@ -8,7 +8,7 @@ import aiohttp
 
 from bench.footprint.members import OWN, Members
 from raft_exporter import config
-from raft_exporter.config.types import parse_address
+from raft_exporter.config.addresses import parse_address
 from raft_exporter.sources.sidecars.report import decode
 from tests.sources.probe.probing import ask_once
 

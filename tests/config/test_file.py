@@ -15,7 +15,7 @@ from hypothesis import strategies as st
 
 from raft_exporter import config
 from raft_exporter.cluster.thresholds import Policy
-from raft_exporter.config import strict_yaml, types
+from raft_exporter.config import strict_yaml
 from raft_exporter.config.schema import (
     Config,
     LogConfig,
@@ -30,6 +30,7 @@ from raft_exporter.config.schema import (
     WebConfig,
 )
 from raft_exporter.runtime.errors import ConfigError
+from raft_exporter.runtime.text import one_line
 
 WHOLE = """
 node: {id: n1, raft: "10.0.0.1:7000", heartbeat_timeout: 500ms}
@@ -391,7 +392,7 @@ def test_load_reports_a_missing_file_and_a_directory(tmp_path):
     ]:
         with pytest.raises(ConfigError) as caught:
             config.load(path)
-        assert caught.value.faults == (f"{types.one_line(os.fspath(path))}: {expected}",)
+        assert caught.value.faults == (f"{one_line(os.fspath(path))}: {expected}",)
 
 
 def test_relative_paths_are_relative_to_the_file(tmp_path, monkeypatch):

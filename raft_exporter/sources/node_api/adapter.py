@@ -15,8 +15,8 @@ from msgspec.json import Decoder
 
 from raft_exporter.cluster.addresses import at_loopback
 from raft_exporter.cluster.evidence import Configuration, Evidence, NodeIdentity, Server, ServerOpinion
+from raft_exporter.config.addresses import parse_address, same_host_key
 from raft_exporter.config.schema import Kind, NodeConfig
-from raft_exporter.config.types import parse_address, same_host_key
 from raft_exporter.health.checks import needs
 from raft_exporter.health.checks.check import Need
 from raft_exporter.health.checks.quorum import LEADER_DEPOSED

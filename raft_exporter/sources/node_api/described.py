@@ -10,8 +10,8 @@ from typing import Final
 from msgspec.json import Decoder
 
 from raft_exporter.cluster.evidence import Configuration, Evidence, NodeIdentity, NodeStatus, Role, Server
+from raft_exporter.config.names import parse_gauge
 from raft_exporter.config.programs import PROGRAMS
-from raft_exporter.config.types import parse_gauge
 from raft_exporter.health.checks import needs
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret

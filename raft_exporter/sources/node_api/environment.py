@@ -8,7 +8,7 @@ from typing import Final
 from msgspec import Struct
 
 from raft_exporter.config.schema import TlsConfig
-from raft_exporter.config.types import parse_api_url
+from raft_exporter.config.urls import parse_api_url
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.secret import Secret
 

@@ -10,8 +10,8 @@ from msgspec import Meta, Struct
 from msgspec.json import Decoder
 
 from raft_exporter.cluster.evidence import Server, ServerOpinion
-from raft_exporter.config.types import is_text
 from raft_exporter.runtime.errors import NodeError
+from raft_exporter.runtime.text import is_text
 from raft_exporter.sources.node_api.adapter import EVERY, OPTIONAL_SHARE, OptionalHint, read
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.raft_stats import MAX_SERVERS, Address, Id

@@ -11,8 +11,8 @@ from msgspec import UNSET, Meta
 
 from raft_exporter.cluster.evidence import Role, Server, Suffrage
 from raft_exporter.config.schema import JsonFieldsConfig
-from raft_exporter.config.types import one_line
 from raft_exporter.runtime.errors import NodeError
+from raft_exporter.runtime.text import one_line
 from raft_exporter.sources.node_api.adapter import OptionalHint
 from raft_exporter.sources.raft_stats import (
     MAX_SERVERS,

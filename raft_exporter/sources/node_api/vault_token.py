@@ -13,10 +13,10 @@ from msgspec import Struct
 from msgspec.json import Decoder
 
 from raft_exporter.config.schema import LoginConfig
-from raft_exporter.config.types import one_line
 from raft_exporter.runtime.errors import NodeError, StartError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret, secret_lines
+from raft_exporter.runtime.text import one_line
 from raft_exporter.sources.http import Answer
 from raft_exporter.sources.node_api.adapter import decode
 from raft_exporter.sources.node_api.client import Api

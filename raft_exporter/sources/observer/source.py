@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import Evidence, StatusLost
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.config import DEFAULT_OBSERVER_SOCKET, Config
-from raft_exporter.config.types import parse_observer_listen
+from raft_exporter.config.addresses import parse_observer_listen
 from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.errors import StartError, StreamError, system_reason
 from raft_exporter.runtime.logs import event

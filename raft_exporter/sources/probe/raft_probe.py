@@ -15,8 +15,9 @@ from typing import Final, Self
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import EXPIRES_SOON, Outcome, ProbeKind, ProbeResult
-from raft_exporter.config.types import is_text, parse_address, shown
+from raft_exporter.config.addresses import parse_address
 from raft_exporter.runtime.errors import ConfigError, GrpcError, WireError
+from raft_exporter.runtime.text import is_text, shown
 from raft_exporter.sources.probe.connection import Connection, connect
 from raft_exporter.sources.probe.prober import Channel, Prober
 from raft_exporter.sources.probe.raft_port import PLAIN, PortProtocol

@@ -14,8 +14,8 @@ from raft_exporter.cluster.reports import MAX_REPORTERS
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config import Config
+from raft_exporter.config.addresses import parse_address
 from raft_exporter.config.schema import Kind, Port, TlsConfig
-from raft_exporter.config.types import parse_address
 from raft_exporter.runtime.errors import ConfigError, NodeError, StartError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.watched_files import WatchedFiles

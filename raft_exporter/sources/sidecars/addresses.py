@@ -6,8 +6,9 @@ from collections.abc import Mapping
 
 from msgspec import Struct
 
+from raft_exporter.config.addresses import parse_address, same_host_key
 from raft_exporter.config.schema import ReportsConfig
-from raft_exporter.config.types import host_of_url, parse_address, parse_sidecar_url, same_host_key
+from raft_exporter.config.urls import host_of_url, parse_sidecar_url
 from raft_exporter.runtime.errors import ConfigError
 
 

@@ -24,9 +24,9 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS, MAX_TEXT, Override
-from raft_exporter.config.types import is_text
 from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.runtime.text import is_text
 from raft_exporter.sources.sidecars.proof import overrides_are_proved, prove_overrides
 
 VERSION: Final = 1

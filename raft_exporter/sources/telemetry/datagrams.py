@@ -12,7 +12,7 @@ from typing import Any, Final, TypeAlias
 
 from msgspec import Struct
 
-from raft_exporter.config.types import parse_telemetry_listen
+from raft_exporter.config.addresses import parse_telemetry_listen
 from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.errors import StartError, system_reason
 

@@ -15,7 +15,7 @@ from typing import Final, TypeAlias
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Role
-from raft_exporter.config.types import is_text
+from raft_exporter.runtime.text import is_text
 
 MAX_LINES: Final = 4096
 """The maximum number of lines to read. 256 peers need fewer, in both forms, with quantiles and comments."""

@@ -7,7 +7,7 @@ from typing import Any, TypeVar
 import msgspec
 from msgspec import Struct
 
-from raft_exporter.config.types import one_line
+from raft_exporter.runtime.text import one_line
 
 _S = TypeVar("_S", bound=Struct)
 

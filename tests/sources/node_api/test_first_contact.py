@@ -7,7 +7,7 @@ import pytest
 import trustme
 
 from raft_exporter.config.schema import TlsConfig
-from raft_exporter.config.types import parse_api_url
+from raft_exporter.config.urls import parse_api_url
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.sources.http import open_session
 from tests.sources.node_api.bodies import rqlite_status

@@ -11,7 +11,7 @@ import pytest
 from raft_exporter.cluster.evidence import Configuration, NodeIdentity, NodeStatus, RequestServed, StatusLost
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.config.schema import ApiConfig, Kind, NodeConfig
-from raft_exporter.config.types import parse_api_url
+from raft_exporter.config.urls import parse_api_url
 from raft_exporter.runtime.errors import ConfigError, NodeError
 from raft_exporter.sources.http import open_session
 from raft_exporter.sources.node_api.client import TokenFile

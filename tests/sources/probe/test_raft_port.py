@@ -11,8 +11,8 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Outcome
+from raft_exporter.config.addresses import parse_address
 from raft_exporter.config.schema import TlsConfig
-from raft_exporter.config.types import parse_address
 from raft_exporter.demo.cluster import raftnode
 from raft_exporter.runtime.errors import TlsError, WireError
 from raft_exporter.sources.probe import raft_probe

@@ -10,7 +10,7 @@ from contextlib import suppress
 import pytest
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind
-from raft_exporter.config.types import parse_address
+from raft_exporter.config.addresses import parse_address
 from raft_exporter.demo.cluster import until as until_answer
 from raft_exporter.demo.openbao import OpenBaoCluster, bao
 from raft_exporter.runtime.errors import DemoError, WireError

@@ -8,16 +8,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raft_exporter.config import DEFAULT_OBSERVER_SOCKET, PeerConfig, parse_peer
-from raft_exporter.config.types import (
-    format_duration,
-    host_of_url,
-    parse_address,
-    parse_duration,
-    parse_listen_address,
-    parse_observer_listen,
-    parse_sidecar_template,
-    parse_sidecar_url,
-)
+from raft_exporter.config.addresses import parse_address, parse_listen_address, parse_observer_listen
+from raft_exporter.config.durations import format_duration, parse_duration
+from raft_exporter.config.urls import host_of_url, parse_sidecar_template, parse_sidecar_url
 from raft_exporter.runtime.errors import ConfigError
 
 DURATIONS = {
