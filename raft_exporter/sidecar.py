@@ -29,7 +29,7 @@ from raft_exporter.sources.disk import DataDirectory
 from raft_exporter.sources.node_sources import NodeSources, check_tls
 from raft_exporter.sources.observer.source import ObserverSource
 from raft_exporter.sources.probe.source import ProbeSource
-from raft_exporter.sources.sidecars.peers import Peers
+from raft_exporter.sources.sidecars.others import OtherSidecars
 from raft_exporter.sources.sidecars.trust import ReportTrust
 from raft_exporter.storage.database import Stored
 from raft_exporter.storage.event_recorder import EventRecorder
@@ -92,7 +92,7 @@ class Sidecar:
         self._events = EventRecorder(EventLog(MAX_EVENTS), self._wall, self._store.append)
         self.overrides = OverrideService(self.state, self._events, self._wall)
         self._access = Access(self._rejected)
-        self._peers = Peers(self.state, self._take, self.overrides.take, lambda: self._access.token)
+        self._others = OtherSidecars(self.state, self._take, self.overrides.take, lambda: self._access.token)
         self._node = NodeSources(self.state, self._take, self._now, lambda: self._stored_node)
         self._probing = ProbeSource(
             self.state, self._take, lambda: self._node.kind, lambda: self._node.raft_requires_tls
@@ -154,7 +154,7 @@ class Sidecar:
         await self._data.close()
         await self._observer.close()
         await self._node.close()
-        await self._peers.close()
+        await self._others.close()
         # In parallel, because the sidecar has to stop within a second.
         probes = [asyncio.wait(leaving, timeout=_DRAIN)] if leaving else []
         await asyncio.gather(self._server.close(), self._store.close(), *probes)
@@ -169,7 +169,7 @@ class Sidecar:
 
     def targets(self) -> Sequence[TargetGroup] | None:
         """Return the sidecars of all members, or None while the members are unknown."""
-        return target_groups(self.state, self._peers.urls())
+        return target_groups(self.state, self._others.urls())
 
     def checkup(self) -> Checkup:
         """Return the diagnostics of this sidecar."""
@@ -188,9 +188,9 @@ class Sidecar:
             sources=tuple(source for source, wanted in configured.items() if wanted),
             probes=config.probe.enabled,
             backing_off=self._node.backing_off,
-            sidecars=self._peers.known(),
-            clocks=self._peers.clocks,
-            silent_sidecars=self._peers.hints(),
+            sidecars=self._others.known(),
+            clocks=self._others.clocks,
+            silent_sidecars=self._others.hints(),
             blind=self.health.blind,
             store=config.store.path,
             store_errors=self._store.errors,
@@ -241,7 +241,7 @@ class Sidecar:
         known = self.state.configuration is not None
         self.overrides.update(members_known=known, returning=self.health.log.returning)
         self._probing.update(now)
-        self._peers.update(now)
+        self._others.update(now)
 
     def _alerts(self) -> list[dict[str, Any]]:
         """Return the alerts for Alertmanager."""
@@ -269,7 +269,7 @@ class Sidecar:
             server_dir=self._node.server_dir,
             system=self._node.system or "",
             node_failure=self._node.failure,
-            clocks=dict(self._peers.clocks),
+            clocks=dict(self._others.clocks),
             test_alert=self._real() < self._test_alert_until,
         )
 
@@ -324,7 +324,7 @@ class Sidecar:
             events=self._events.log,
             overrides=self.overrides,
             save=self._store.save,
-            report=lambda: self._peers.report(
+            report=lambda: self._others.report(
                 self.health.report(self.state, self._now()), self.overrides.entries()
             ),
             evidence=self._evidence.export,
@@ -348,7 +348,7 @@ class Sidecar:
 
     async def _apply(self, config: Config) -> None:
         """Apply the reloadable keys of ``config``. If a file can't be used, nothing has changed."""
-        trust = await asyncio.to_thread(ReportTrust.of, config.reports, self._peers.trust)
+        trust = await asyncio.to_thread(ReportTrust.of, config.reports, self._others.trust)
         await asyncio.to_thread(check_tls, config)
         await asyncio.to_thread(self._probing.check_tls)
         await self._apply_web(config)
@@ -361,7 +361,7 @@ class Sidecar:
             self._evidence.add_settings(static, now)
         if config.log != before.log:
             setup(config.log.level, config.log.format)
-        self._peers.apply(config.reports, trust)
+        self._others.apply(config.reports, trust)
         self._probing.apply(config)
         await self._node.apply(config)
 
@@ -372,7 +372,7 @@ class Sidecar:
         settings = WebSettings() if path is None else await asyncio.to_thread(web_file.load, Path(path))
         check_kept(self._access.settings.protection, settings.protection, f"{path}: ")
         token = await asyncio.to_thread(token_from, web.token_file, environment)
-        secrets = None if config.reports.token_file is None else lambda: self._peers.secrets() or ()
+        secrets = None if config.reports.token_file is None else lambda: self._others.secrets() or ()
         self._access.take(token, settings, secrets)
         await self._server.serve(settings.context)
 

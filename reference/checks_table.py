@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Final
 
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.check import Check
+from raft_exporter.health.checks.check import HealthCheck
 from raft_exporter.sources.node_api.adapter import Adapter, Condition
 from raft_exporter.sources.node_api.registry import SYSTEMS
 
@@ -34,7 +34,7 @@ PROVED: Final = {
 _ORDER: Final = tuple(Condition)
 
 
-def condition_of(check: Check, adapter: type[Adapter]) -> Condition:
+def condition_of(check: HealthCheck, adapter: type[Adapter]) -> Condition:
     """Return when the check works: the condition that is the hardest to meet."""
     found = [adapter.delivers[need] for need in check.needs]
     return adapter.exceptions.get(check.name) or max(found, key=_ORDER.index, default=Condition.ALWAYS)

@@ -10,7 +10,7 @@ import yaml
 
 from raft_exporter.cli.site_rules import GROUPING
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.check import Check, Subject
+from raft_exporter.health.checks.check import HealthCheck, Subject
 from rules import texts
 
 FILE: Final = Path(__file__).parent / "raft.alerts.yml"
@@ -52,7 +52,7 @@ _SHORT_ALERT: Final = re.compile(
 _SELECTOR: Final = re.compile(r'(\w+)\{(\w+):(=~?"[^"]+")\}')
 
 
-def alert(check: Check) -> str:
+def alert(check: HealthCheck) -> str:
     """Return the alert for a check."""
     name = _NODE_NAME if check.subject is Subject.NODE else _NAME
     description = texts.cause(check) + texts.action(check, name) + texts.where(check)

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Final
 
 from raft_exporter.cli.site_rules import PLACE, SCOPE
-from raft_exporter.health.checks.check import Check, Subject
+from raft_exporter.health.checks.check import HealthCheck, Subject
 from raft_exporter.health.checks.quorum import NO_LEADER, QUORUM_AT_RISK, QUORUM_LOST
 
 _IN: Final = f"{{{{ $in := printf {SCOPE} }}}}"
@@ -90,7 +90,7 @@ _ADDRESS: Final = _first_of(
 _IS_OF_MEMBER: Final = f"eq (or {_own('peer')} ``) (or $labels.peer ``)"
 
 
-def cause(check: Check) -> str:
+def cause(check: HealthCheck) -> str:
     """Return what a sidecar reports about the problem, and define ``$step``. A known cause comes first."""
     matches = f'eq {_own("check")} "{check.name}"'
     if check.subject is not Subject.CLUSTER:
@@ -107,7 +107,7 @@ def cause(check: Check) -> str:
     return _shown("$cause := ``") + search + _block("with $cause", "{{ . }} ") * (check is not NO_LEADER)
 
 
-def action(check: Check, name: str) -> str:
+def action(check: HealthCheck, name: str) -> str:
     """Return the first step for the cause, unless the cluster was recovered without the member."""
     usual = check.step(None, name)
     if check.causes:
@@ -122,7 +122,7 @@ def action(check: Check, name: str) -> str:
     return _shown("$abandoned := false") + search + _block("if $abandoned", instead, usual)
 
 
-def where(check: Check) -> str:
+def where(check: HealthCheck) -> str:
     """Return the members that are down, or the address to go to."""
     if check in {QUORUM_LOST, QUORUM_AT_RISK}:
         # An isolated sidecar can't tell that a member is down.

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import re
 import sys
+from collections import Counter
 from functools import cache
 from pathlib import Path
 from typing import Final
@@ -140,3 +141,14 @@ def test_make_docs_imports_no_tests():
 def test_a_benchmark_imports_no_other_benchmark(name):
     found = {module for path in (ROOT / "bench" / name).rglob("*.py") for module in imports(path)}
     assert {module.split(".")[1] for module in found if module.startswith("bench.")} <= {name, "shared"}
+
+
+def test_no_type_of_the_package_has_the_name_of_another_one():
+    found = Counter(
+        node.name if isinstance(node, ast.ClassDef) else node.target.id
+        for path in modules()
+        for node in ast.parse(path.read_text()).body
+        if isinstance(node, ast.ClassDef)
+        or (isinstance(node, ast.AnnAssign) and "TypeAlias" in ast.dump(node.annotation))
+    )
+    assert [name for name, count in found.items() if count > 1 and not name.startswith("_")] == []

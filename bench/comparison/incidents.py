@@ -10,7 +10,7 @@ from typing import Final
 from msgspec import Struct
 
 from bench.shared.cluster_faults import freeze_leader, kill_follower, lose_quorum, stall_leader
-from raft_exporter.demo.cluster import Node, until
+from raft_exporter.demo.cluster import DemoNode, until
 from tests.harness.answers import member_states
 from tests.harness.cluster import Cluster
 
@@ -36,7 +36,7 @@ def _lose_quorum(cluster: Cluster, duration: float) -> None:
     _restart_after(duration, lose_quorum(cluster))
 
 
-def _restart_after(seconds: float, stopped: Sequence[Node]) -> None:
+def _restart_after(seconds: float, stopped: Sequence[DemoNode]) -> None:
     time.sleep(seconds)
     for node in stopped:
         node.start()
@@ -107,5 +107,5 @@ INCIDENTS: Final = {
 }
 
 
-def _online(cluster: Cluster, node: Node) -> bool:
+def _online(cluster: Cluster, node: DemoNode) -> bool:
     return all(member_states(sidecar).get(node.id) == "online" for sidecar in cluster.sidecars.values())

@@ -24,7 +24,7 @@ from bench.shared.cluster_faults import all_online
 from bench.shared.real_detectors import BareProbe, RaftObservations, SidecarLog, StateChange, bare_probe
 from bench.shared.summary import Spread, finish, ratio, spread, table
 from raft_exporter.cluster.states import State
-from raft_exporter.demo.cluster import Node, until
+from raft_exporter.demo.cluster import DemoNode, until
 from raft_exporter.runtime.errors import RaftExporterError
 from tests.harness.cluster import Cluster, Settings
 
@@ -99,7 +99,7 @@ def mistakes_of(fault: Fault, victim: str, reports: Mapping[str, Sequence[StateC
     )
 
 
-def trial(cluster: Cluster, name: str, victim: Node, rng: random.Random) -> Trial:
+def trial(cluster: Cluster, name: str, victim: DemoNode, rng: random.Random) -> Trial:
     """Cause a fault at a random time, wait for all detectors or the cutoff, and repair it."""
     fault = FAULTS[name]
     with bare_probe(victim) as probe:
@@ -163,7 +163,7 @@ def run(names: Sequence[str], n: int, rng: random.Random) -> list[Trial]:
     return trials
 
 
-def _progress(number: int, of: int, victim: Node, done: Trial) -> None:
+def _progress(number: int, of: int, victim: DemoNode, done: Trial) -> None:
     delays = " ".join(f"{detector}={_seconds(delay)}" for detector, delay in done.delays.items())
     print(f"{number}/{of} {done.fault} {victim.id}: {delays}", *done.mistakes, sep="; ", file=sys.stderr)
 

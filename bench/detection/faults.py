@@ -15,14 +15,14 @@ from typing import Final
 from msgspec import Struct
 
 from raft_exporter.cluster.states import State
-from raft_exporter.demo.cluster import Node
+from raft_exporter.demo.cluster import DemoNode
 from tests.harness.cluster import Cluster
 
 _WRITE_EVERY: Final = 0.05
 
 
 @contextlib.contextmanager
-def kill(_cluster: Cluster, victim: Node) -> Iterator[float]:
+def kill(_cluster: Cluster, victim: DemoNode) -> Iterator[float]:
     """Kill the node, and restart it at the end."""
     at = time.time()
     victim.kill()
@@ -33,7 +33,7 @@ def kill(_cluster: Cluster, victim: Node) -> Iterator[float]:
 
 
 @contextlib.contextmanager
-def freeze(_cluster: Cluster, victim: Node) -> Iterator[float]:
+def freeze(_cluster: Cluster, victim: DemoNode) -> Iterator[float]:
     """Freeze the node with SIGSTOP, and continue it at the end."""
     at = time.time()
     victim.freeze()
@@ -44,14 +44,14 @@ def freeze(_cluster: Cluster, victim: Node) -> Iterator[float]:
 
 
 @contextlib.contextmanager
-def stall_follower(cluster: Cluster, victim: Node) -> Iterator[float]:
+def stall_follower(cluster: Cluster, victim: DemoNode) -> Iterator[float]:
     """Stall the log store of the node while the leader writes 20 entries per second."""
     with _writes(cluster.leader()), _stalled(victim) as at:
         yield at
 
 
 @contextlib.contextmanager
-def stall_leader(_cluster: Cluster, victim: Node) -> Iterator[float]:
+def stall_leader(_cluster: Cluster, victim: DemoNode) -> Iterator[float]:
     """Stall the log store of the node, and one write."""
     write = threading.Thread(target=victim.put, args=("bench", "hangs"))
     with _stalled(victim) as at:
@@ -61,7 +61,7 @@ def stall_leader(_cluster: Cluster, victim: Node) -> Iterator[float]:
 
 
 @contextlib.contextmanager
-def _stalled(victim: Node) -> Iterator[float]:
+def _stalled(victim: DemoNode) -> Iterator[float]:
     at = time.time()
     victim.fault("log", "stall")
     try:
@@ -71,7 +71,7 @@ def _stalled(victim: Node) -> Iterator[float]:
 
 
 @contextlib.contextmanager
-def _writes(leader: Node) -> Iterator[None]:
+def _writes(leader: DemoNode) -> Iterator[None]:
     stop = threading.Event()
 
     def write() -> None:
@@ -91,7 +91,7 @@ class Fault(Struct, frozen=True):
     """A fault, and what a detector should report about it."""
 
     text: str
-    inject: Callable[[Cluster, Node], AbstractContextManager[float]]
+    inject: Callable[[Cluster, DemoNode], AbstractContextManager[float]]
     state: State
     """The correct state. ``later`` has the states that are correct after some time."""
     cutoff: float

@@ -26,7 +26,7 @@ from bench.shared.pages import FAULTS, PHASES, Moments, Page, split, verdict_of_
 from bench.shared.real_detectors import state_changes
 from bench.shared.summary import finish, table
 from raft_exporter.cluster.thresholds import Thresholds
-from raft_exporter.demo.cluster import Node, until
+from raft_exporter.demo.cluster import DemoNode, until
 from tests.harness.cluster import Cluster, Settings
 
 INTERVALS: Final = ("5s", "15s")
@@ -48,7 +48,7 @@ class Trial:
         self.fault = FAULTS[kind]
         self.cluster = cluster
         self.at = 0.0
-        self.victims: list[Node] = []
+        self.victims: list[DemoNode] = []
 
     def play(
         self, name: str, observers: Sequence[Observer], direct: DirectNotifications, wait: float

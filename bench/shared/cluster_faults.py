@@ -6,7 +6,7 @@ import threading
 from typing import TypeVar
 
 from raft_exporter.cluster.states import State
-from raft_exporter.demo.cluster import Node, RaftCluster, RaftNode
+from raft_exporter.demo.cluster import DemoNode, RaftCluster, RaftNode
 from tests.harness.answers import member_states
 from tests.harness.cluster import Cluster
 
@@ -49,7 +49,7 @@ def lose_quorum(cluster: RaftCluster[_N]) -> list[_N]:
     return followers
 
 
-def stall_leader(cluster: Cluster) -> list[Node]:
+def stall_leader(cluster: Cluster) -> list[DemoNode]:
     """Stall the log store of the leader, and the next write."""
     leader = cluster.leader()
     leader.fault("log", "stall")

@@ -10,7 +10,7 @@ from msgspec import Struct
 from bench.shared.cluster_faults import freeze_leader, kill_follower, lose_quorum, stall_leader
 from bench.shared.real_detectors import StateChange
 from raft_exporter.cluster.states import State
-from raft_exporter.demo.cluster import Node
+from raft_exporter.demo.cluster import DemoNode
 from tests.harness.cluster import Cluster
 
 PHASES: Final = ("detection", "hold", "scrape", "evaluation", "for", "routing", "total")
@@ -39,7 +39,7 @@ GONE: Final = Page("RaftPeerOffline", "ticket", State.OFFLINE, "peer_offline", h
 class Fault(Struct, frozen=True):
     """A fault, and the notifications that it causes. ``inject`` returns the affected nodes."""
 
-    inject: Callable[[Cluster], list[Node]]
+    inject: Callable[[Cluster], list[DemoNode]]
     pages: Sequence[Page]
 
 

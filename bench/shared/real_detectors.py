@@ -19,7 +19,7 @@ from msgspec import Struct
 from raft_exporter.cluster.evidence import Outcome, ProbeResult
 from raft_exporter.cluster.states import State
 from raft_exporter.config.addresses import parse_address
-from raft_exporter.demo.cluster import Node, SidecarProcess, until
+from raft_exporter.demo.cluster import DemoNode, SidecarProcess, until
 from raft_exporter.sources.probe.raft_probe import RaftProber
 from raft_exporter.sources.probe.timing import Timing
 
@@ -61,11 +61,11 @@ class SidecarLog:
 class RaftObservations:
     """The observations of hashicorp/raft on these nodes since this object was created."""
 
-    def __init__(self, nodes: Iterable[Node]) -> None:
+    def __init__(self, nodes: Iterable[DemoNode]) -> None:
         self._from = [(node, self._next(node)) for node in nodes]
 
     @staticmethod
-    def _next(node: Node) -> int:
+    def _next(node: DemoNode) -> int:
         answer = node.ask("/observations?since=1000000000")
         return int(answer["next"]) if answer else 1
 
@@ -102,7 +102,7 @@ class BareProbe:
 
 
 @contextlib.contextmanager
-def bare_probe(node: Node) -> Iterator[BareProbe]:
+def bare_probe(node: DemoNode) -> Iterator[BareProbe]:
     """Probe a node from a thread, with the timing of a sidecar. It starts after the first answer."""
     probe = BareProbe()
     timing = Timing.of(unit=1.0, interval=None, timeout=None)

@@ -13,7 +13,7 @@ from raft_exporter.cli.site_options import Site, site_options
 from raft_exporter.cli.site_rules import adapted_dashboard
 from raft_exporter.runtime.packaged_files import dashboard_texts, provisioning_texts, write_out
 
-Format: TypeAlias = Literal["grafana", "kubernetes"]
+DashboardFormat: TypeAlias = Literal["grafana", "kubernetes"]
 
 _KUBERNETES_FILE: Final = "raft-exporter.dashboards.yml"
 _LABELS: Final = {"grafana_dashboard": "1"}
@@ -31,7 +31,7 @@ _LABELS: Final = {"grafana_dashboard": "1"}
     "--format",
     "format_",
     envvar="RAFT_EXPORTER_DASHBOARDS_FORMAT",
-    type=click.Choice(get_args(Format)),
+    type=click.Choice(get_args(DashboardFormat)),
     default="grafana",
     show_default=True,
     help='JSON and provisioning files, or ConfigMaps with the label "grafana_dashboard=1".',
@@ -39,7 +39,7 @@ _LABELS: Final = {"grafana_dashboard": "1"}
 @site_options
 @metadata_options
 def dashboards(
-    to: Path | None, *, format_: Format, namespace: str | None, label: dict[str, str], **site: Any
+    to: Path | None, *, format_: DashboardFormat, namespace: str | None, label: dict[str, str], **site: Any
 ) -> None:
     """Write the Grafana dashboards.
 

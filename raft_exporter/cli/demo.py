@@ -8,7 +8,7 @@ import click
 
 from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.earlier_options import EarlierOptions
-from raft_exporter.demo.run import FAULT_AFTER, Fault, System, run_demo
+from raft_exporter.demo.run import FAULT_AFTER, DemoSystem, FaultName, run_demo
 
 
 @click.command(
@@ -18,7 +18,7 @@ from raft_exporter.demo.run import FAULT_AFTER, Fault, System, run_demo
 )
 @click.option(
     "--system",
-    type=click.Choice(get_args(System)),
+    type=click.Choice(get_args(DemoSystem)),
     help='System to run. "raftnode" needs Go and a checkout of the repository, "openbao" needs OpenBao. '
     "Default: raftnode if possible, else openbao.",
 )
@@ -37,7 +37,7 @@ from raft_exporter.demo.run import FAULT_AFTER, Fault, System, run_demo
 )
 @click.option(
     "--fault",
-    type=click.Choice(get_args(Fault)),
+    type=click.Choice(get_args(FaultName)),
     help=f"After {FAULT_AFTER:g}s, kill, freeze or cut off a follower, or stall the leader's log store. Then "
     "show for 30s who detected it.",
 )
@@ -47,10 +47,10 @@ from raft_exporter.demo.run import FAULT_AFTER, Fault, System, run_demo
     help="With --fault: end the fault after this time, such as 60s, and stop when all alerts are resolved.",
 )
 def demo(
-    system: System | None,
+    system: DemoSystem | None,
     lasts: float | None,
     check: bool,
-    fault: Fault | None,
+    fault: FaultName | None,
     heal_after: float | None,
 ) -> None:
     """Run a demo cluster on this machine.

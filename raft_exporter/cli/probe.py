@@ -12,14 +12,14 @@ import msgspec
 from raft_exporter import config as configuration
 from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.output import json_option, show, show_json
-from raft_exporter.config.schema import Port, TlsConfig
+from raft_exporter.config.schema import ProbePort, TlsConfig
 from raft_exporter.runtime.errors import ClientError, TlsError, WireError, system_reason
 from raft_exporter.sources.node_api.registry import class_of
 from raft_exporter.sources.probe.connection import Connection
 from raft_exporter.sources.probe.raft_port import USUAL_PORTS, PortProtocol, usual_port
 from raft_exporter.sources.probe.raft_probe import RaftConnection, Reply
 from raft_exporter.sources.probe.timing import Timing
-from raft_exporter.sources.probe.tls_probe import Alert, HelloConnection
+from raft_exporter.sources.probe.tls_probe import HelloConnection, TlsAlert
 
 
 @click.command(epilog="Example: raft-exporter probe 10.0.0.2:8300")
@@ -33,7 +33,7 @@ from raft_exporter.sources.probe.tls_probe import Alert, HelloConnection
 )
 @click.option(
     "--port",
-    type=click.Choice([port for port in get_args(Port) if port != "tcp"]),
+    type=click.Choice([port for port in get_args(ProbePort) if port != "tcp"]),
     help='Protocol of the Raft port: "plain" for hashicorp/raft itself, "vault" also for OpenBao. Default: '
     f"by port number ({USUAL_PORTS}, others plain).",
 )
@@ -48,7 +48,7 @@ def probe(
     address: str,
     *,
     timeout: float,
-    port: Port | None,
+    port: ProbePort | None,
     tls: bool,
     no_verify: bool,
     as_json: bool,
@@ -68,9 +68,9 @@ def probe(
         raise click.UsageError(f"--port {port} supports no TLS options")
     limit = configuration.format_duration(timeout)
 
-    async def ask() -> Reply | Alert:
+    async def ask() -> Reply | TlsAlert:
         timing = Timing.once(timeout)
-        connection: Connection[Reply] | Connection[Alert]
+        connection: Connection[Reply] | Connection[TlsAlert]
         try:
             if only_members:
                 connection = await HelloConnection.open(host, number, timing)
@@ -92,7 +92,7 @@ def probe(
         raise ClientError(f"{address}: {error}") from error
     except WireError as error:
         raise ClientError(f"{address}: not the answer of a hashicorp/raft node: {error}") from error
-    if isinstance(reply, Alert):
+    if isinstance(reply, TlsAlert):
         _print_alert(address, reply, json=as_json)
         return
     if as_json:
@@ -103,7 +103,7 @@ def probe(
         sys.exit(1)
 
 
-def _print_alert(address: str, alert: Alert, *, json: bool) -> None:
+def _print_alert(address: str, alert: TlsAlert, *, json: bool) -> None:
     if not alert.serves_raft:
         raise ClientError(f"{address}: {alert.meaning}")
     if json:

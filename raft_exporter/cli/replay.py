@@ -182,7 +182,7 @@ def summaries(replayed: Replay) -> dict[str, Summary]:
     return found
 
 
-class Moment(Struct, frozen=True):
+class Changes(Struct, frozen=True):
     """The changes of one member at one time with both thresholds; None for no change."""
 
     wall: float
@@ -191,10 +191,10 @@ class Moment(Struct, frozen=True):
     other: VerdictChange | None
 
 
-def side_by_side(recorded: Replay, other: Replay) -> Iterator[Moment]:
+def side_by_side(recorded: Replay, other: Replay) -> Iterator[Changes]:
     """Merge the changes of two replays of the same evidence, in the order of time."""
     left = {(each.at, each.peer): each for each in recorded.changes}
     right = {(each.at, each.peer): each for each in other.changes}
     for key in sorted(left.keys() | right.keys()):
         change = left.get(key) or right[key]
-        yield Moment(change.wall, change.peer, left.get(key), right.get(key))
+        yield Changes(change.wall, change.peer, left.get(key), right.get(key))

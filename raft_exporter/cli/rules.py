@@ -16,8 +16,8 @@ from raft_exporter.cli.site_rules import adapted_rules
 from raft_exporter.config.alert_labels import parse_alert_label, parse_link
 from raft_exporter.runtime.packaged_files import EARLIER_RULE_FILE, RULE_FILES, rule_texts, write_out
 
-Format: TypeAlias = Literal["prometheus", "kubernetes"]
-Target: TypeAlias = Literal["prometheus", "victoriametrics"]
+RuleFormat: TypeAlias = Literal["prometheus", "kubernetes"]
+RuleEngine: TypeAlias = Literal["prometheus", "victoriametrics"]
 
 _KUBERNETES_FILE: Final = "raft-exporter.prometheusrule.yml"
 _GROUPS: Final = re.compile(r"^groups:\n", re.MULTILINE)
@@ -35,7 +35,7 @@ _KEEP_FIRING_FOR: Final = re.compile(r"^ +keep_firing_for: .*\n", re.MULTILINE)
     "--format",
     "format_",
     envvar="RAFT_EXPORTER_RULES_FORMAT",
-    type=click.Choice(get_args(Format)),
+    type=click.Choice(get_args(RuleFormat)),
     default="prometheus",
     show_default=True,
     help="Rule files, or a PrometheusRule for the Prometheus operator.",
@@ -44,7 +44,7 @@ _KEEP_FIRING_FOR: Final = re.compile(r"^ +keep_firing_for: .*\n", re.MULTILINE)
     "--for",
     "target",
     envvar="RAFT_EXPORTER_RULES_FOR",
-    type=click.Choice(get_args(Target)),
+    type=click.Choice(get_args(RuleEngine)),
     default="prometheus",
     show_default=True,
     help='Use "victoriametrics" for vmalert before 1.92, which does not support keep_firing_for.',
@@ -73,8 +73,8 @@ _KEEP_FIRING_FOR: Final = re.compile(r"^ +keep_firing_for: .*\n", re.MULTILINE)
 def rules(
     to: Path | None,
     *,
-    format_: Format,
-    target: Target,
+    format_: RuleFormat,
+    target: RuleEngine,
     earlier_series: bool,
     namespace: str | None,
     label: dict[str, str],

@@ -21,10 +21,10 @@ from raft_exporter.cli.flags import TOKEN, variables_without_effect, with_flags
 from raft_exporter.config import Config
 from raft_exporter.config.programs import SYSTEM_NAMES
 from raft_exporter.config.protection import check_kept, in_use
-from raft_exporter.config.schema import WITHOUT_EFFECT, Port
+from raft_exporter.config.schema import WITHOUT_EFFECT, ProbePort
 from raft_exporter.runtime.dns_lookups import LookupThreads
 from raft_exporter.runtime.errors import RaftExporterError
-from raft_exporter.runtime.logs import Format, Level, event, setup
+from raft_exporter.runtime.logs import Level, LogFormat, event, setup
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.systemd import Notifier
 from raft_exporter.runtime.tasks import Tasks, start_once
@@ -89,9 +89,9 @@ _M_ARENA_MAX: Final = -8
 )
 @click.option(
     "--probe-port",
-    type=click.Choice(get_args(Port)),
+    type=click.Choice(get_args(ProbePort)),
     metavar="PROTOCOL",
-    help=f"Protocol of the Raft ports: {', '.join(get_args(Port))}. Default: that of the node's system.",
+    help=f"Protocol of the Raft ports: {', '.join(get_args(ProbePort))}. Default: that of the node's system.",
 )
 @click.option(
     "--heartbeat-timeout",
@@ -110,7 +110,7 @@ _M_ARENA_MAX: Final = -8
 )
 @click.option("--store", metavar="PATH", help="Database for state, overrides and the event log.")
 @click.option("--log-level", type=click.Choice(get_args(Level)), help="Minimum level of log messages.")
-@click.option("--log-format", type=click.Choice(get_args(Format)), help="Format of log messages.")
+@click.option("--log-format", type=click.Choice(get_args(LogFormat)), help="Format of log messages.")
 def run(config: Path | None, **flags: str | tuple[str, ...] | None) -> None:
     """Run the sidecar.
 

@@ -86,7 +86,7 @@ class MemberEvidence(Struct):
         return self.path_proven or self.vouched_at > NEVER
 
 
-class Port(Enum):
+class PortState(Enum):
     """What the Raft port of a member does."""
 
     UNKNOWN = auto()
@@ -127,7 +127,7 @@ class Facts:
         return self._contact_at == NEVER and self._now < self.evidence.grace_until
 
     @cached_property
-    def port(self) -> Port:
+    def port(self) -> PortState:
         """Whether its Raft port is closed.
 
         A refusal is newer than any contact, because a contact resets the refusals. If no probe ever reached
@@ -136,14 +136,14 @@ class Facts:
         e, t = self.evidence, self._limits
         silent = self._now - max(self._heard_at, e.reported_at) >= t.suspect_after
         if not e.refusals or not (e.is_own_port or silent):
-            return Port.UNKNOWN
+            return PortState.UNKNOWN
         span = e.last_refusal_at - e.first_refusal_at
         confirmed = e.refusals > 1 and span >= t.refusal_span
         # A contact up to half a refusal_span after the refusal does not contradict it.
         stale = self._now - e.last_refusal_at >= t.suspect_after + t.refusal_span / 2
         if stale and (not confirmed or e.isolated or max(e.reported_at, e.armed_at) > e.last_refusal_at):
-            return Port.UNKNOWN  # while isolated or paused, it does not notice that the member returned
-        return Port.CLOSED if confirmed else Port.REFUSES
+            return PortState.UNKNOWN  # while isolated or paused, it does not notice that the member returned
+        return PortState.CLOSED if confirmed else PortState.REFUSES
 
     @cached_property
     def is_reported_closed(self) -> bool:

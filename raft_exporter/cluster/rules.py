@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
-from raft_exporter.cluster.facts import Contact, Facts, MemberEvidence, Port
+from raft_exporter.cluster.facts import Contact, Facts, MemberEvidence, PortState
 from raft_exporter.cluster.states import Detected, Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
 
@@ -31,7 +31,7 @@ RULES: Final = (
     Rule(
         State.OFFLINE,
         Reason.REFUSED,
-        lambda f: f.port is Port.CLOSED,
+        lambda f: f.port is PortState.CLOSED,
         "It refused two connections, at least 0.5 T apart, without a success after the first.",
     ),
     Rule(
@@ -43,16 +43,16 @@ RULES: Final = (
     Rule(
         None,
         None,
-        lambda f: f.port is Port.REFUSES and f.previous.state is State.OFFLINE,
+        lambda f: f.port is PortState.REFUSES and f.previous.state is State.OFFLINE,
         "It was offline, and refused one connection.",
     ),
     Rule(
         State.OFFLINE,
         Reason.REFUSED,
-        lambda f: f.port is Port.REFUSES and f.previous.state is State.RECOVERING,
+        lambda f: f.port is PortState.REFUSES and f.previous.state is State.RECOVERING,
         "It was recovering, and refused one connection.",
     ),
-    Rule(State.SUSPECT, Reason.REFUSED, lambda f: f.port is Port.REFUSES, "It refused one connection."),
+    Rule(State.SUSPECT, Reason.REFUSED, lambda f: f.port is PortState.REFUSES, "It refused one connection."),
     Rule(
         State.RECOVERING,
         Reason.RECOVERING,

@@ -34,10 +34,10 @@ def _checked(read: Callable[[str], object]) -> Callable[[str], str]:
     return keep
 
 
-Timing: TypeAlias = Annotated[
+Interval: TypeAlias = Annotated[
     float, Notation(durations.DURATION, durations.parse_duration), Meta(ge=0.01, le=600.0)
 ]
-Address: TypeAlias = Annotated[str, Notation(addresses.ADDRESS, _checked(addresses.parse_address))]
+HostAndPort: TypeAlias = Annotated[str, Notation(addresses.ADDRESS, _checked(addresses.parse_address))]
 ListenAddress: TypeAlias = Annotated[
     str, Notation(addresses.LISTEN_ADDRESS, _checked(addresses.parse_listen_address))
 ]
@@ -73,8 +73,8 @@ System: TypeAlias = Literal["vault", "nomad", "consul", "rqlite"]
 
 OpenBao counts as Vault. Nomad comes before Consul, since it also has the path that identifies Consul.
 """
-Kind: TypeAlias = Literal[System, "json", "prometheus"]
-Port: TypeAlias = Literal["plain", System, "tcp"]
+ApiKind: TypeAlias = Literal[System, "json", "prometheus"]
+ProbePort: TypeAlias = Literal["plain", System, "tcp"]
 """What stands before hashicorp/raft's protocol on a Raft port. ``tcp`` is any other protocol."""
 
 
@@ -193,8 +193,8 @@ class ApiConfig(Struct, frozen=True):
         Meta(description="URL of this node's API. Do not use the URL of a load balancer."),
     ] = None
     kind: Annotated[
-        Kind | None,
-        _system(get_args(Kind)),
+        ApiKind | None,
+        _system(get_args(ApiKind)),
         Meta(description="The system that the node runs. Default: detected."),
     ] = None
     token_file: Annotated[
@@ -210,11 +210,11 @@ class ApiConfig(Struct, frozen=True):
         Meta(description="For Vault and OpenBao: log in instead of using 'token_file'."),
     ] = LoginConfig()
     interval: Annotated[
-        Timing | None,
+        Interval | None,
         Meta(description="Time between two requests. Default and maximum: T (HeartbeatTimeout, at most 1s)."),
     ] = None
     timeout: Annotated[
-        Timing | None,
+        Interval | None,
         Meta(description="Timeout of a request. Default and maximum: 0.8 of the interval."),
     ] = None
     tls: Annotated[TlsConfig, Meta(description="TLS settings for an https URL.")] = TlsConfig()
@@ -244,14 +244,14 @@ class NodeConfig(Struct, frozen=True):
         ServerId | None, Meta(description="The node's Raft server id. Default: reported by the node.")
     ] = None
     raft: Annotated[
-        Address | None,
+        HostAndPort | None,
         Meta(
             description="The node's Raft address, as the other members know it. The sidecar also probes it, "
             "to detect a main loop that hangs. Default: reported by the node."
         ),
     ] = None
     heartbeat_timeout: Annotated[
-        Timing | None,
+        Interval | None,
         Meta(
             description="HeartbeatTimeout of hashicorp/raft. Default: as reported by the node, else the "
             "default of its system."
@@ -323,8 +323,8 @@ class ProbeConfig(Struct, frozen=True):
         Meta(description="Probe the members. Each sidecar keeps one connection to each member open."),
     ] = True
     port: Annotated[
-        Port | None,
-        _system(get_args(Port)),
+        ProbePort | None,
+        _system(get_args(ProbePort)),
         Meta(
             description="Protocol of the Raft ports. With 'tcp', any process that accepts and closes a "
             "connection counts as the member, also a proxy. Default: that of the node's system."
@@ -334,14 +334,14 @@ class ProbeConfig(Struct, frozen=True):
         TlsConfig | None, Meta(description="TLS settings for the Raft ports. Without this key, TLS is off.")
     ] = None
     interval: Annotated[
-        Timing | None,
+        Interval | None,
         Meta(
             description="Time between two probes of a member. Default: half of T (HeartbeatTimeout, at most "
             "1s), and T if there are more than nine members. Maximum: T."
         ),
     ] = None
     timeout: Annotated[
-        Timing | None,
+        Interval | None,
         Meta(
             description="Time after which a probe counts as failed. Default: the interval. Maximum: T. The "
             "sidecar sends the next request only after the response, so that requests do not pile up."
@@ -357,7 +357,7 @@ class PrometheusConfig(Struct, frozen=True):
         Meta(description="URL with path and query. Token and TLS settings are those of 'node.api'."),
     ] = None
     interval: Annotated[
-        Timing | None,
+        Interval | None,
         Meta(description="Time between two scrapes. Default: half of T."),
     ] = None
 
@@ -421,14 +421,14 @@ class ReportsConfig(Struct, frozen=True):
         Meta(description="TLS settings for https URLs of other sidecars. With 'cert_file', TLS is mutual."),
     ] = TlsConfig()
     interval: Annotated[
-        Timing | None,
+        Interval | None,
         Meta(
             description="Time between two requests to a sidecar. Default: half of T, and 1.5 T while all "
             "members are online. Maximum: T (HeartbeatTimeout, at most 1s)."
         ),
     ] = None
     timeout: Annotated[
-        Timing | None,
+        Interval | None,
         Meta(description="Timeout of a request. Default and maximum: 0.8 T, or 500ms if that is longer."),
     ] = None
 
@@ -454,7 +454,7 @@ class PeerConfig(Struct, frozen=True):
     """A static member. The Raft configuration replaces static members as soon as a source reports it."""
 
     id: Annotated[ServerId, Meta(description="The member's Raft server id.")]
-    address: Annotated[Address, Meta(description="The member's Raft address.")]
+    address: Annotated[HostAndPort, Meta(description="The member's Raft address.")]
     suffrage: Annotated[Literal["voter", "nonvoter"], Meta(description="Whether the member votes.")] = "voter"
 
 

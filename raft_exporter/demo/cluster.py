@@ -369,7 +369,7 @@ class RaftCluster(ProcessGroup, Generic[_N]):
         self.sidecars[node_id] = SidecarProcess(node_id, port, flags, self.home, program)
 
 
-class Node(RaftNode):
+class DemoNode(RaftNode):
     """A raftnode, the example service in observer/cmd/raftnode.
 
     ``ports`` are those of Raft, HTTP and the faults. ``host`` is that of the Raft port.
@@ -411,7 +411,7 @@ class Node(RaftNode):
         )
 
 
-class DemoCluster(RaftCluster[Node]):
+class DemoCluster(RaftCluster[DemoNode]):
     """Three raftnodes that bootstrap together, and a sidecar for each."""
 
     def __init__(self, home: Path) -> None:
@@ -424,7 +424,7 @@ class DemoCluster(RaftCluster[Node]):
             # A node that lost its log could vote for a candidate without the committed entries.
             store = ["-store", "bolt", "-data", str(home / each)]
             flags = ["-bootstrap", *peers, *store, "-observer", stream, "-cut", str(self.cut_file(each))]
-            self.nodes[each] = Node(each, place, flags, home)
+            self.nodes[each] = DemoNode(each, place, flags, home)
             self._add_sidecar(each, urls, ["--observer", stream], {})
 
     def start(self) -> None:

@@ -10,7 +10,7 @@ from typing import IO, Any, Final
 
 from msgspec import Struct
 
-from raft_exporter.demo.cluster import Node, RaftCluster, RaftNode
+from raft_exporter.demo.cluster import DemoNode, RaftCluster, RaftNode
 from raft_exporter.runtime.errors import DemoError
 
 
@@ -69,7 +69,7 @@ HELP: Final = "\n".join(
 )
 
 
-class Faults:
+class NodeFaults:
     """Causes and ends the faults of the nodes."""
 
     def __init__(self, cluster: RaftCluster[Any]) -> None:
@@ -122,7 +122,7 @@ class Faults:
             raise DemoError("heal all nodes first")
         choose = random.SystemRandom().choice
         node = choose(list(self._cluster.nodes.values()))
-        actions = ["kill", "freeze", "stall", "cut"] if isinstance(node, Node) else ["kill", "freeze"]
+        actions = ["kill", "freeze", "stall", "cut"] if isinstance(node, DemoNode) else ["kill", "freeze"]
         self._hidden = node, self._actions[choose(actions)](node)
         return "a hidden fault began. What is wrong, at which node, and does the cluster accept writes?"
 
@@ -144,13 +144,13 @@ class Faults:
         return f"{node.id} is frozen"
 
     def _stall(self, node: RaftNode) -> str:
-        if not isinstance(node, Node):
+        if not isinstance(node, DemoNode):
             raise DemoError("stall: not supported with OpenBao")
         node.fault("log", "stall")
         return f"the log store of {node.id} stalls"
 
     def _cut(self, node: RaftNode) -> str:
-        if not isinstance(node, Node):
+        if not isinstance(node, DemoNode):
             raise DemoError("cut: not supported with OpenBao")
         self._cut_off.add(node)
         self._cluster.cut_off(self._cut_off)
@@ -166,7 +166,7 @@ class Faults:
             self.killed.remove(node)
             return f"{node.id} is started again"
         node.thaw()
-        if isinstance(node, Node):
+        if isinstance(node, DemoNode):
             node.fault("log", "release")
         return f"{node.id} is healed"
 

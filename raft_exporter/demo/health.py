@@ -8,7 +8,7 @@ from typing import TypeAlias
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.states import State
 from raft_exporter.views.cluster_view import ClusterView
-from raft_exporter.views.wording import leadership, margin
+from raft_exporter.views.wording import leader_text, margin
 
 Views: TypeAlias = Mapping[str, ClusterView | None]
 """The cluster state that each sidecar reports, by node; None if the sidecar does not answer."""
@@ -28,7 +28,7 @@ def facts(view: ClusterView | None) -> list[str]:
         for member in view.members
     ]
     _, tolerance = margin(view.quorum)
-    return [f"{view.node.role}, {leadership(view)}", *(members or ["no members known"]), tolerance]
+    return [f"{view.node.role}, {leader_text(view)}", *(members or ["no members known"]), tolerance]
 
 
 def find_problems(views: Views) -> list[str]:

@@ -109,7 +109,7 @@ def problems(views: Views) -> Iterator[ReportedProblem]:
         seen |= found.keys()
 
 
-class Detection:
+class Stopwatch:
     """Measures how long the sidecars need to report a new problem after a fault at the time ``at``."""
 
     def __init__(self, at: float, views: Views) -> None:

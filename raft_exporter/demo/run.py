@@ -15,15 +15,15 @@ import click
 from msgspec.structs import replace
 
 from raft_exporter.demo.cluster import TOKEN, DemoCluster, RaftCluster, RaftNode, raftnode
-from raft_exporter.demo.faults import ACTIONS, ANSWER, HELP, Faults, Typed
+from raft_exporter.demo.faults import ACTIONS, ANSWER, HELP, NodeFaults, Typed
 from raft_exporter.demo.health import Views, describe, facts, find_problems
 from raft_exporter.demo.lifetime import stop_signals, temporary_home
 from raft_exporter.demo.monitoring import DemoMonitoring, Watch, alertmanager_example, shipped_rules
 from raft_exporter.demo.openbao import OpenBaoWithSidecars, bao
-from raft_exporter.demo.playground import Detection, Latest, Playground, Status, node_rows, problems
+from raft_exporter.demo.playground import Latest, Playground, Status, Stopwatch, node_rows, problems
 from raft_exporter.demo.receiver import Receiver
 from raft_exporter.demo.timeline import (
-    Report,
+    Observation,
     format_timeline,
     from_alertmanager,
     from_raft,
@@ -34,8 +34,8 @@ from raft_exporter.demo.writer import Writer
 from raft_exporter.runtime.errors import ClientError, ConfigError, DemoError
 from raft_exporter.views.api_responses import MAX_EVENTS
 
-System: TypeAlias = Literal["raftnode", "openbao"]
-Fault: TypeAlias = Literal["kill", "freeze", "stall-store", "cut"]
+DemoSystem: TypeAlias = Literal["raftnode", "openbao"]
+FaultName: TypeAlias = Literal["kill", "freeze", "stall-store", "cut"]
 
 FAULT_AFTER: Final = 10.0
 """Seconds from the start to the fault."""
@@ -49,11 +49,11 @@ _LINES: Final = 200
 
 
 def run_demo(
-    system: System | None,
+    system: DemoSystem | None,
     duration: float | None,
     *,
     check: bool,
-    fault: Fault | None,
+    fault: FaultName | None,
     heal_after: float | None,
 ) -> None:
     """Run the demo for ``duration`` seconds; DemoError if a process ends or the check fails."""
@@ -80,7 +80,7 @@ def run_demo(
                 demo.play(duration)
 
 
-def select_system(requested: System | None, fault: Fault | None) -> System:
+def select_system(requested: DemoSystem | None, fault: FaultName | None) -> DemoSystem:
     """Return the requested system, by default raftnode or else OpenBao; DemoError if it is not installed."""
     reason = ""
     if requested != "openbao":
@@ -117,7 +117,7 @@ class ChangeLog:
         self._states: dict[str, list[str]] = {}
         self._notified = 0
 
-    def update(self, views: Views, notifications: Iterable[Report]) -> None:
+    def update(self, views: Views, notifications: Iterable[Observation]) -> None:
         """Print the changes since the last update."""
         for node, view in views.items():
             state, before = facts(view), self._states.get(node, [])
@@ -148,9 +148,9 @@ class _Demo:
         self._lines: deque[str] = deque(maxlen=_LINES)
         self._log = ChangeLog(self._print)
         self._views: Views = {}
-        self._faults = Faults(cluster)
+        self._faults = NodeFaults(cluster)
         self._latest = Latest()
-        self._detection: Detection | None = None
+        self._detection: Stopwatch | None = None
         self._began = time.monotonic()
 
     @property
@@ -248,7 +248,7 @@ class _Demo:
             raise DemoError(f"check failed: {'; '.join(problems)}")
         click.echo("check: ok")
 
-    def show_fault(self, fault: Fault, duration: float | None, heal_after: float | None) -> None:
+    def show_fault(self, fault: FaultName, duration: float | None, heal_after: float | None) -> None:
         """Inject a fault into the healthy cluster, and show who detected it.
 
         With ``heal_after``, end the fault after that time, and wait until all its alerts are resolved.
@@ -265,14 +265,14 @@ class _Demo:
         node, text = self._inject(fault)
         self._writer.reset()
         self._print(f"FAULT: {text}")
-        causes = [Report(began, "fault", text)]
+        causes = [Observation(began, "fault", text)]
         end = self.elapsed + _SHOW_FAULT_FOR if duration is None else duration
         if heal_after is not None:
             heal_at, end = self.elapsed + heal_after, self.elapsed + heal_after + _RESOLVED_WITHIN
             if self.watch(lambda: self.elapsed >= heal_at):
                 text = self._faults.apply(f"heal {node.id}")
                 self._print(text)
-                causes.append(Report(time.time(), "healed", text))
+                causes.append(Observation(time.time(), "healed", text))
         self.watch(lambda: self.elapsed >= end or (len(causes) > 1 and self._is_over()))
         self._print_timeline(causes)
         if fault == "stall-store":
@@ -283,7 +283,7 @@ class _Demo:
                 f"{self._writer.committed} of {total} writes were committed."
             )
 
-    def _inject(self, fault: Fault) -> tuple[RaftNode, str]:
+    def _inject(self, fault: FaultName) -> tuple[RaftNode, str]:
         """Inject a fault, and return the affected node and a description."""
         stall = fault == "stall-store"
         node = self._cluster.leader() if stall else self._cluster.followers()[0]
@@ -300,7 +300,7 @@ class _Demo:
             else:
                 expected = ACTIONS[action].expected if action in ACTIONS else ""
                 if action not in {"heal", ANSWER}:
-                    self._detection = Detection(at, self._views)
+                    self._detection = Stopwatch(at, self._views)
             self._latest = Latest(f"{happened}.", expected=expected)
             self._print(happened)
 
@@ -310,7 +310,7 @@ class _Demo:
         resolved = sum("(resolved)" in text for text in reports)
         return not find_problems(self._views) and len(reports) == 2 * resolved
 
-    def _print_timeline(self, causes: Sequence[Report]) -> None:
+    def _print_timeline(self, causes: Sequence[Observation]) -> None:
         since = causes[0].at
         ids = {node.address: node.id for node in self._cluster.nodes.values()}
         raft = [
@@ -319,7 +319,7 @@ class _Demo:
             for report in from_raft(node.id, node.log.read_text().splitlines(), ids)
             if report.at >= since
         ]
-        sidecars: list[Report] = []
+        sidecars: list[Observation] = []
         for node, sidecar in self._cluster.sidecars.items():
             with contextlib.suppress(ClientError):
                 sidecars += from_sidecar(node, sidecar.client.events(0, MAX_EVENTS, None).entries)

@@ -12,7 +12,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.assessment import Assessment, assess
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.check import Check, Need, Problem, Seen, Subject, problems, summary_of
+from raft_exporter.health.checks.check import HealthCheck, Need, Problem, Seen, Subject, problems, summary_of
 from raft_exporter.health.checks.members import (
     PEER_FLAPPING,
     PEER_OFFLINE,
@@ -57,9 +57,9 @@ class HealthChecks:
         """
         self._alerted: set[_Key] = set()
         """The active checks for which there was an alert."""
-        self._blind: dict[Need, list[Check]] = {}
+        self._blind: dict[Need, list[HealthCheck]] = {}
         self._started = False
-        self._blinded_by: Check | None = None
+        self._blinded_by: HealthCheck | None = None
         """The check that keeps this sidecar from judging the cluster."""
         self._trends = Trends()
         self.sidecar = _NOTHING
@@ -91,7 +91,7 @@ class HealthChecks:
         return tuple(each for each in self._ending.values() if self._replacement(each[0]) is None)
 
     @property
-    def blind(self) -> Mapping[Need, Sequence[Check]]:
+    def blind(self) -> Mapping[Need, Sequence[HealthCheck]]:
         """What the sidecar can't see at the moment, and the checks that can't work without it."""
         return self._blind
 
@@ -172,7 +172,7 @@ class HealthChecks:
         return agreed
 
     def _troubles(self, state: ClusterState, now: float) -> Troubles:
-        def members(check: Check) -> set[str]:
+        def members(check: HealthCheck) -> set[str]:
             return {peer for name, peer in self._active if name == check.name}
 
         reports = state.reports.credible(state.thresholds, now) if state.node.has_leader else {}
@@ -220,7 +220,7 @@ def _find(seen: Seen) -> Iterator[Problem]:
             yield from problems(check, seen)
 
 
-def _blinded_by(state: ClusterState) -> Check | None:
+def _blinded_by(state: ClusterState) -> HealthCheck | None:
     if state.current_members is not None:
         return NODE_REMOVED
     if state.identities.is_outsider:
@@ -228,8 +228,8 @@ def _blinded_by(state: ClusterState) -> Check | None:
     return NODE_ISOLATED if state.isolated else None
 
 
-def _blind(seen: Seen) -> dict[Need, list[Check]]:
-    blind: dict[Need, list[Check]] = {}
+def _blind(seen: Seen) -> dict[Need, list[HealthCheck]]:
+    blind: dict[Need, list[HealthCheck]] = {}
     for check in CHECKS:
         for need in check.needs:
             if not need.is_met(seen):

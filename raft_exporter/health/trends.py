@@ -74,7 +74,7 @@ class SidecarStatus(Struct, frozen=True):
     """An operator tests the way of the alerts."""
 
 
-class Counter:
+class Growth:
     """Remembers when a counter grew."""
 
     def __init__(self) -> None:
@@ -179,7 +179,7 @@ class DiskHistory:
         return f"At the present rate, the disk is full in {hours:.1f} hours." if hours < _DISK_HOURS else ""
 
 
-class StateMachine:
+class ApplyProgress:
     """Finds out since when the state machine has applied nothing, although entries wait for it."""
 
     def __init__(self) -> None:
@@ -216,8 +216,8 @@ class Trends:
         self.slow_commits = ""
         self.disk = ""
         """What is wrong with the time of the commits, and with the disk. Empty: nothing."""
-        self._leader_changes, self._dropped, self._store_errors = Counter(), Counter(), Counter()
-        self._state_machine = StateMachine()
+        self._leader_changes, self._dropped, self._store_errors = Growth(), Growth(), Growth()
+        self._state_machine = ApplyProgress()
         self._commits = CommitTimes()
         self._disk = DiskHistory()
 

@@ -20,7 +20,7 @@ _FAULT: Final = 200
 """The length of the error text that distinguishes messages."""
 
 
-class Message(NamedTuple):
+class LogKey(NamedTuple):
     """The part of a log record that identifies repeated messages. It does not include the fields."""
 
     logger: str
@@ -41,7 +41,7 @@ class Message(NamedTuple):
 class Repeated(NamedTuple):
     """The number of times that a message was suppressed in a window."""
 
-    message: Message
+    message: LogKey
     times: int
 
 
@@ -55,12 +55,12 @@ class LogRate:
         self.window: Final = window
         self._burst = burst
         self._kinds = kinds
-        self._open: dict[Message, _Window] = {}
+        self._open: dict[LogKey, _Window] = {}
 
-    def passes(self, message: Message, now: float) -> bool:
+    def passes(self, message: LogKey, now: float) -> bool:
         """Return whether the message may be logged at ``now``, the time of a monotonic clock."""
         if message not in self._open and len(self._open) >= self._kinds:
-            message = Message(__name__, message.level, "various messages")
+            message = LogKey(__name__, message.level, "various messages")
         window = self._open.setdefault(message, _Window(now + self.window))
         window.count += 1
         return window.count <= self._burst

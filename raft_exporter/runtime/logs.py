@@ -18,10 +18,10 @@ from collections.abc import Callable, Iterator, Mapping
 from datetime import UTC, datetime
 from typing import Final, Literal, TypeAlias, get_args
 
-from raft_exporter.runtime.log_rate import LogRate, Message
+from raft_exporter.runtime.log_rate import LogKey, LogRate
 
 Level: TypeAlias = Literal["debug", "info", "warning", "error"]
-Format: TypeAlias = Literal["logfmt", "json"]
+LogFormat: TypeAlias = Literal["logfmt", "json"]
 Value: TypeAlias = str | int | float | bool | None
 
 _OWN_KEYS = frozenset({"ts", "level", "logger", "msg", "exception", "stack"})
@@ -77,7 +77,7 @@ class Output(logging.Handler):
         try:
             now = self._clock()
             self._sum_up(now)
-            message = Message.of(record)
+            message = LogKey.of(record)
             if self._rate.passes(message, now):
                 self._write(record, message.level)
             else:
@@ -129,7 +129,7 @@ OUTPUT: Final = Output(LogRate())
 """The output of this process."""
 
 
-def setup(level: Level, format: Format) -> None:  # noqa: A002 -- the key's name in the configuration
+def setup(level: Level, format: LogFormat) -> None:  # noqa: A002 -- the key's name in the configuration
     """Set the level and format of the log. It can be called again."""
     OUTPUT.setFormatter(LogfmtFormatter() if format == "logfmt" else JsonFormatter())
     root = logging.getLogger()

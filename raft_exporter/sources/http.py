@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     import aiohttp
 
 
-class Answer(Struct, frozen=True):
+class HttpAnswer(Struct, frozen=True):
     """A response of the node, with any status except a redirect."""
 
     status: int

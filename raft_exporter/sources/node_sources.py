@@ -15,7 +15,7 @@ from raft_exporter.cluster.evidence import Evidence, NodeStatus, Role, StatusLos
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config import Config
-from raft_exporter.config.schema import Kind, NodeConfig
+from raft_exporter.config.schema import ApiKind, NodeConfig
 from raft_exporter.runtime.errors import NodeError, StartError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
@@ -115,7 +115,7 @@ class NodeSources:
             await session.close()
 
     @property
-    def kind(self) -> Kind | None:
+    def kind(self) -> ApiKind | None:
         """The system that the node runs. None if it is not known yet, or if the node's API is not used."""
         return None if self._api is None else self._api.kind
 

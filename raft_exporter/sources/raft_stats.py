@@ -33,18 +33,18 @@ _TEXT: Final = r"\A[^\x00-\x1f\x7f-\x9f\u2028\u2029\ud800-\udfff]*\Z"
 """A text without control characters. Ids and addresses appear in logs, terminals and metrics."""
 
 Id: TypeAlias = Annotated[str, Meta(min_length=1, max_length=256, pattern=_TEXT)]
-Address: TypeAlias = Annotated[str, Meta(max_length=256, pattern=_TEXT)]
+RaftAddress: TypeAlias = Annotated[str, Meta(max_length=256, pattern=_TEXT)]
 """A Raft address. It replaces an unknown id, so it has the same maximum length."""
 GoDuration: TypeAlias = Annotated[str, Meta(max_length=40, pattern=rf"\A(?:{_PART})+\Z")]
 Count: TypeAlias = Annotated[int, Meta(ge=0, le=2**63 - 1)] | Annotated[str, Meta(pattern=r"\A[0-9]{1,19}\Z")]
 """A number or its digits. ``Stats()`` returns strings, but some services convert them to numbers."""
-Contact: TypeAlias = (
+LastContact: TypeAlias = (
     Annotated[int, Meta(ge=0, le=0)]
     | Annotated[str, Meta(max_length=40, pattern=rf"\A(?:never|0|(?:{_PART})+)\Z")]
 )
 
 
-def duration(text: str) -> float | None:
+def parse_go_duration(text: str) -> float | None:
     """Parse a Go duration such as ``1m2.3s``. Return seconds, or None if it is not valid."""
     total, end = 0.0, 0
     for part in _GO_DURATION.finditer(text[:40]):
@@ -71,7 +71,7 @@ class RaftStats(Struct, frozen=True):
     last_snapshot_index: Count | None = None
     fsm_pending: Count | None = None
     protocol_version: Count | None = None
-    last_contact: Contact | None = None
+    last_contact: LastContact | None = None
     latest_configuration: str = ""
     latest_configuration_index: Count | None = None
 
@@ -89,7 +89,7 @@ class RaftStats(Struct, frozen=True):
             protocol_version=number(self.protocol_version),
             leader_id=leader_id,
             leader_address=leader_address,
-            last_contact=duration(contact) if has_contact(contact) else None,
+            last_contact=parse_go_duration(contact) if has_contact(contact) else None,
             heartbeats=False,
         )
 

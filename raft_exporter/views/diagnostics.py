@@ -11,8 +11,7 @@ from raft_exporter.cluster.member import Member, age
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config.programs import PROGRAMS
-from raft_exporter.health.checks.check import Check as HealthCheck
-from raft_exporter.health.checks.check import Need
+from raft_exporter.health.checks.check import HealthCheck, Need
 from raft_exporter.health.checks.needs import ADD_TELEMETRY
 from raft_exporter.sources.node_api.adapter import OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of

@@ -11,7 +11,7 @@ from typing import Final
 from msgspec import Struct
 
 
-class Kind(StrEnum):
+class MetricType(StrEnum):
     """The Prometheus type of a metric."""
 
     GAUGE = "gauge"
@@ -24,24 +24,24 @@ class Metric(Struct, frozen=True):
     """One metric family."""
 
     name: str
-    kind: Kind
+    kind: MetricType
     help: str
     labels: tuple[str, ...] = ()
 
     @property
     def family(self) -> str:
         """The name without the suffix of its type."""
-        suffixes = {Kind.COUNTER: "_total", Kind.INFO: "_info"}
+        suffixes = {MetricType.COUNTER: "_total", MetricType.INFO: "_info"}
         return self.name.removesuffix(suffixes.get(self.kind, ""))
 
     @property
     def names(self) -> set[str]:
         """Its name, and those of its series."""
-        suffixes = ("", "_bucket", "_count", "_sum") if self.kind is Kind.HISTOGRAM else ("",)
+        suffixes = ("", "_bucket", "_count", "_sum") if self.kind is MetricType.HISTOGRAM else ("",)
         return {self.name + suffix for suffix in suffixes}
 
 
-_G, _C, _H, _I = Kind.GAUGE, Kind.COUNTER, Kind.HISTOGRAM, Kind.INFO
+_G, _C, _H, _I = MetricType.GAUGE, MetricType.COUNTER, MetricType.HISTOGRAM, MetricType.INFO
 _UNKNOWN = "NaN if unknown."
 
 NODE_UP: Final = Metric(

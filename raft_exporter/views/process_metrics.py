@@ -16,7 +16,7 @@ from typing import Final
 
 from prometheus_client import CollectorRegistry, GCCollector, PlatformCollector, ProcessCollector
 
-from raft_exporter.views.metrics import Kind, Metric
+from raft_exporter.views.metrics import Metric, MetricType
 from raft_exporter.views.text_format import Family, Sample
 
 _CONSTANT: Final = {"process_start_time_seconds", "python_info"}
@@ -56,7 +56,7 @@ def _of_the_library() -> Iterator[Family]:
         collector(registry=registry)
     for family in registry.collect():
         first = family.samples[0]
-        metric = Metric(first.name, Kind(family.type), family.documentation, tuple(first.labels))
+        metric = Metric(first.name, MetricType(family.type), family.documentation, tuple(first.labels))
         yield metric, [(tuple(each.labels.values()), each.value) for each in family.samples]
 
 

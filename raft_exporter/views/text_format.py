@@ -11,7 +11,7 @@ from itertools import accumulate
 from typing import Final, NamedTuple, TypeAlias
 
 from raft_exporter.cluster.histogram import BOUNDS, Histogram
-from raft_exporter.views.metrics import Kind, Metric
+from raft_exporter.views.metrics import Metric, MetricType
 
 CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"
 OPENMETRICS: Final = "application/openmetrics-text"
@@ -71,7 +71,7 @@ def _header(metric: Metric, openmetrics: bool) -> str:
     name, kind, text = metric.name, str(metric.kind), metric.help.replace("\\", r"\\").replace("\n", r"\n")
     if openmetrics:
         name, text = metric.family, text.replace('"', r"\"")
-    elif metric.kind is Kind.INFO:
+    elif metric.kind is MetricType.INFO:
         kind = "gauge"
     return f"# HELP {name} {text}\n# TYPE {name} {kind}\n"
 

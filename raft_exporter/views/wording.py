@@ -58,7 +58,7 @@ def names(view: ClusterView) -> dict[str, str]:
     return {member.id: member.name for member in view.members}
 
 
-def leadership(view: ClusterView) -> str:
+def leader_text(view: ClusterView) -> str:
     """Return the leader that the node follows."""
     node = view.node
     if node.leader is not None:

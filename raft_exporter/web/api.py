@@ -85,7 +85,7 @@ class WantedOverride(Struct, forbid_unknown_fields=True):
     until_online: bool = False
 
 
-class Api:
+class Handlers:
     """The request handlers. ``access`` authorizes changes."""
 
     def __init__(self, parts: Parts, access: Access) -> None:

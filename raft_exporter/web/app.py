@@ -15,7 +15,7 @@ from raft_exporter.runtime.text import one_line, shown
 from raft_exporter.views.api_responses import Fault
 from raft_exporter.views.text_format import CONTENT_TYPE, OPENMETRICS, OPENMETRICS_CONTENT_TYPE
 from raft_exporter.web.access import Access, prove_answer
-from raft_exporter.web.api import Api, Parts
+from raft_exporter.web.api import Handlers, Parts
 from raft_exporter.web.page import page_routes
 from raft_exporter.web.runbook import runbook_routes
 from raft_exporter.web.stream import PageStream, Seconds
@@ -77,7 +77,7 @@ def make_app(parts: Parts, access: Access) -> web.Application:
     app.on_shutdown.append(close_streams)
     app.on_cleanup.append(close_access)
     app.add_routes([*page_routes(), *runbook_routes()])
-    app.add_routes(Api(parts, access).routes())
+    app.add_routes(Handlers(parts, access).routes())
     app.add_routes(
         [
             web.get("/metrics", scrape),

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_exporter.cluster.facts import Contact, Facts, Port
+from raft_exporter.cluster.facts import Contact, Facts, PortState
 from raft_exporter.cluster.rules import RULES
 from raft_exporter.cluster.states import State
 from reference.rules_table import PAGE, TABLE, table
@@ -20,15 +20,18 @@ REFUSED = {"path_proven": True, "first_refusal_ago": 0.5, "last_refusal_ago": 0.
 @pytest.mark.parametrize(
     ("evidence", "port"),
     [
-        ({}, Port.UNKNOWN),
-        ({"refusals": 1, "path_proven": True, "first_refusal_ago": 0, "last_refusal_ago": 0}, Port.REFUSES),
-        ({"refusals": 2, **REFUSED}, Port.CLOSED),
-        ({"refusals": 2, **REFUSED, "first_refusal_ago": 0.4}, Port.REFUSES),
-        ({"refusals": 2, **REFUSED, "path_proven": False}, Port.CLOSED),
-        ({"refusals": 2, **REFUSED, "path_proven": False, "heartbeat_ago": 1.9}, Port.UNKNOWN),
+        ({}, PortState.UNKNOWN),
+        (
+            {"refusals": 1, "path_proven": True, "first_refusal_ago": 0, "last_refusal_ago": 0},
+            PortState.REFUSES,
+        ),
+        ({"refusals": 2, **REFUSED}, PortState.CLOSED),
+        ({"refusals": 2, **REFUSED, "first_refusal_ago": 0.4}, PortState.REFUSES),
+        ({"refusals": 2, **REFUSED, "path_proven": False}, PortState.CLOSED),
+        ({"refusals": 2, **REFUSED, "path_proven": False, "heartbeat_ago": 1.9}, PortState.UNKNOWN),
         (
             {"refusals": 2, **REFUSED, "first_refusal_ago": 9, "last_refusal_ago": 2.3, "isolated": True},
-            Port.UNKNOWN,
+            PortState.UNKNOWN,
         ),
     ],
 )

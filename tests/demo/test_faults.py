@@ -5,7 +5,7 @@ import os
 import pytest
 
 from raft_exporter.demo.cluster import RaftCluster
-from raft_exporter.demo.faults import Faults, Typed
+from raft_exporter.demo.faults import NodeFaults, Typed
 from raft_exporter.demo.openbao import OpenBaoNode
 from raft_exporter.runtime.errors import DemoError
 
@@ -30,7 +30,7 @@ def test_without_a_standard_input_there_are_no_commands():
 @pytest.mark.parametrize("command", ["", "kill", "kill n9", "burn n1", "n1 kill"])
 def test_a_wrong_command_is_an_error(tmp_path, command):
     with pytest.raises(DemoError, match="expected an action"):
-        Faults(RaftCluster(tmp_path)).apply(command)
+        NodeFaults(RaftCluster(tmp_path)).apply(command)
 
 
 @pytest.mark.parametrize("action", ["stall", "cut"])
@@ -38,14 +38,14 @@ def test_some_faults_are_not_possible_with_openbao(action, tmp_path):
     cluster = RaftCluster(tmp_path)
     cluster.nodes["n1"] = Sleeper("n1", tmp_path)
     with pytest.raises(DemoError, match="not supported with OpenBao"):
-        Faults(cluster).apply(f"{action} n1")
+        NodeFaults(cluster).apply(f"{action} n1")
 
 
 def test_a_node_that_does_not_answer_must_be_healed_first(tmp_path):
     cluster = RaftCluster(tmp_path)
     for each in ("n1", "n2"):
         cluster.nodes[each] = Sleeper(each, tmp_path)
-    faults = Faults(cluster)
+    faults = NodeFaults(cluster)
     with cluster:
         assert faults.apply("kill n1") == "n1 is killed"
         assert faults.apply("freeze n2") == "n2 is frozen"
@@ -74,7 +74,7 @@ class Sleeper(OpenBaoNode):
 def test_a_drill_hides_its_fault_until_the_answer(tmp_path):
     cluster = RaftCluster(tmp_path)
     cluster.nodes["n1"] = Sleeper("n1", tmp_path)
-    faults = Faults(cluster)
+    faults = NodeFaults(cluster)
     with cluster:
         assert "n1" not in faults.apply("drill")
         assert not faults.faulty

@@ -5,12 +5,12 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.demo.health import describe, find_problems
-from raft_exporter.views.wording import leadership
+from raft_exporter.views.wording import leader_text
 from tests.demo.views import view
 
 
 def test_members_that_are_not_online_have_a_reason():
-    unknown = leadership(view())
+    unknown = leader_text(view())
     assert describe(view()) == f"unknown, {unknown}; n1 online; n2 online; failure tolerance unknown"
     offline = view(leader="n1", n2=(State.OFFLINE, Reason.REFUSED))
     assert describe(offline).startswith("leader, leader n1; n1 online; n2 offline (refused); ")

@@ -9,7 +9,7 @@ from raft_exporter.cluster.states import Reason, State
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.faults import ACTIONS
 from raft_exporter.demo.monitoring import ActiveAlert
-from raft_exporter.demo.playground import Detection, Latest, Playground, Status, node_rows, problems
+from raft_exporter.demo.playground import Latest, Playground, Status, Stopwatch, node_rows, problems
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.views.cluster_view import CheckView, HealthView
 from tests.demo.views import view
@@ -79,7 +79,7 @@ def test_the_detection_of_a_fault_ignores_earlier_problems():
     before = replace(view(), health=HealthView("warning", (earlier,)))
     after = replace(view(), health=HealthView("warning", (earlier,), confirming=(new,)))
     active = replace(view(), health=HealthView("critical", (earlier, replace(new, active_in_seconds=0.0))))
-    detection = Detection(10.0, {"n1": before})
+    detection = Stopwatch(10.0, {"n1": before})
     assert detection.describe(10.5, {"n1": before}) == "Not detected yet."
     assert detection.describe(10.9, {"n1": after}) == "Detected after 0.9 s. The alert follows in 14 s."
     assert detection.describe(25.0, {"n1": active}) == "Detected after 0.9 s."

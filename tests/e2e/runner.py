@@ -10,7 +10,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from raft_exporter.demo.cluster import Node, until
+from raft_exporter.demo.cluster import DemoNode, until
 from raft_exporter.demo.monitoring import Watch
 from raft_exporter.demo.receiver import Receiver
 from raft_exporter.runtime.errors import DemoError
@@ -30,7 +30,7 @@ TIMEOUT: Final = 300.0
 AT_RISK: Final = ReceivedAlert("pager", "RaftQuorumAtRisk")
 
 
-def offline(node: Node) -> ReceivedAlert:
+def offline(node: DemoNode) -> ReceivedAlert:
     """Return the ticket for an offline member."""
     return ReceivedAlert("ticket", "RaftPeerOffline", node.id)
 
@@ -61,7 +61,7 @@ class ScenarioRun:
         """Wait until all received alerts are resolved."""
         self._until("all alerts resolved", lambda: self.alert_log.all_resolved())  # noqa: PLW0108 - a new log each time
 
-    def until_state(self, state: str, *nodes: Node, by: Iterable[str] | None = None) -> None:
+    def until_state(self, state: str, *nodes: DemoNode, by: Iterable[str] | None = None) -> None:
         """Wait until the sidecars ``by`` (default: all) report these members in this state."""
         expected = {node.id: state for node in nodes}
         sidecars = [self.cluster.sidecars[each] for each in (by or self.cluster.nodes)]

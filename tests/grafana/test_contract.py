@@ -3,14 +3,14 @@
 from grafana.states import ROLE_NUMBERS, STATE_NUMBERS
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.states import State
-from raft_exporter.views.metrics import METRICS, Kind
+from raft_exporter.views.metrics import METRICS, MetricType
 from tests.grafana.queries import load, names, queries
 from tests.grafana.tree import selectors
 
 LABELS = {
     f"{metric.name}{suffix}": {*metric.labels, *(["le"] if suffix == "_bucket" else [])}
     for metric in METRICS
-    for suffix in (("_bucket", "_sum", "_count") if metric.kind is Kind.HISTOGRAM else ("",))
+    for suffix in (("_bucket", "_sum", "_count") if metric.kind is MetricType.HISTOGRAM else ("",))
 }
 TARGET = {"cluster", "namespace", "job", "instance"}
 OTHERS = {"up": TARGET}

@@ -8,7 +8,7 @@ from typing import Any, Final
 
 from msgspec import Struct
 
-from raft_exporter.demo.cluster import Node, RaftCluster, SidecarProcess, free_ports
+from raft_exporter.demo.cluster import DemoNode, RaftCluster, SidecarProcess, free_ports
 
 _HOST: Final = "127.0.0.1"
 _PORTS_PER_NODE: Final = 5
@@ -44,7 +44,7 @@ class Settings(Struct, frozen=True):
         ]
 
 
-class Cluster(RaftCluster[Node]):
+class Cluster(RaftCluster[DemoNode]):
     """``size`` raftnodes that bootstrap together, and a sidecar for each."""
 
     def __init__(self, home: Path, size: int = 3, settings: Settings | None = None) -> None:
@@ -65,7 +65,7 @@ class Cluster(RaftCluster[Node]):
         super().start()
         self.leader()
 
-    def join(self, *, voter: bool = True) -> Node:
+    def join(self, *, voter: bool = True) -> DemoNode:
         """Start one more node and its sidecar, and add it to the cluster."""
         flags = ["-join", self.leader().url, *([] if voter else ["-nonvoter"])]
         node_id, ports = self._joining
@@ -74,11 +74,11 @@ class Cluster(RaftCluster[Node]):
         node.start()
         return node
 
-    def others(self, node: Node) -> Iterator[tuple[str, SidecarProcess]]:
+    def others(self, node: DemoNode) -> Iterator[tuple[str, SidecarProcess]]:
         """Return the sidecars of all other nodes, with the ids of these nodes."""
         return ((each, sidecar) for each, sidecar in self.sidecars.items() if each != node.id)
 
-    def _add(self, node_id: str, ports: Sequence[int], flags: Sequence[str]) -> Node:
+    def _add(self, node_id: str, ports: Sequence[int], flags: Sequence[str]) -> DemoNode:
         s = self.settings
         statsd = f"{_HOST}:{ports[4]}"
         stream = f"unix:{self.home / node_id}.sock"
@@ -88,7 +88,7 @@ class Cluster(RaftCluster[Node]):
             *("-cut", str(self.cut_file(node_id))),
             *flags,
         ]
-        node = self.nodes[node_id] = Node(node_id, ports[:3], flags, self.home)
+        node = self.nodes[node_id] = DemoNode(node_id, ports[:3], flags, self.home)
         source = self._telemetry_flags(node, statsd) if s.telemetry else ["--observer", stream]
         self._add_sidecar(node_id, self._sidecar_urls, source, self._sidecar_config())
         return node
@@ -99,7 +99,7 @@ class Cluster(RaftCluster[Node]):
         notify = {"alertmanager": {"urls": [s.alertmanager]}, "cluster": {"name": s.name}}
         return ({"observer": {"listen": []}} if s.telemetry else {}) | (notify if s.alertmanager else {})
 
-    def _telemetry_flags(self, node: Node, statsd: str) -> list[str]:
+    def _telemetry_flags(self, node: DemoNode, statsd: str) -> list[str]:
         peers = [
             part for peer in self._peers if peer != f"{node.id}={node.address}" for part in ("--peer", peer)
         ]

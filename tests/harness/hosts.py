@@ -12,7 +12,7 @@ from typing import Any, Final
 
 import requests
 
-from raft_exporter.demo.cluster import TOKEN, Node, Process, SidecarProcess
+from raft_exporter.demo.cluster import TOKEN, DemoNode, Process, SidecarProcess
 from tests.harness import stepped_clock
 from tests.harness.cluster import Settings
 from tests.harness.faults import NODES, Kind
@@ -54,7 +54,7 @@ class Host:
             if each != number:
                 flags += ["--peer", f"{name}={network.host_name(each)}:{RAFT_PORT}"]
                 flags += ["--sidecars", f"{name}=http://{network.host_name(each)}:{SIDECAR_PORT}"]
-        node = self.node = Node(self.id, (RAFT_PORT, 8000, 8001), node_flags, home, **here)
+        node = self.node = DemoNode(self.id, (RAFT_PORT, 8000, 8001), node_flags, home, **here)
         node.request = partial(self._inside.run, requests.request)
         program = ["-m", stepped_clock.__name__, str(clock)]
         sidecar = self.sidecar = SidecarProcess(self.id, SIDECAR_PORT, flags, home, program, **here)

@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final, ParamSpec, TypeVar
 
-from raft_exporter.demo.cluster import Node, RaftCluster, until
+from raft_exporter.demo.cluster import DemoNode, RaftCluster, until
 from raft_exporter.demo.monitoring import Watch
 from raft_exporter.demo.receiver import Notification, Receiver
 from raft_exporter.runtime.errors import DemoError
@@ -33,7 +33,7 @@ _P = ParamSpec("_P")
 _T = TypeVar("_T")
 
 
-class NamespaceCluster(RaftCluster[Node]):
+class NamespaceCluster(RaftCluster[DemoNode]):
     """Five hosts with a node and a sidecar each. ``faults`` are those that :meth:`begin` has caused.
 
     ``timeout`` is HeartbeatTimeout in seconds, and ``config`` the configuration of the sidecars. If it is

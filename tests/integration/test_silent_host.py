@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_exporter.demo.cluster import Node
+from raft_exporter.demo.cluster import DemoNode
 from tests.harness.network import Network, inside
 from tests.integration.scrape import until_probed, until_reason, until_state
 from tests.integration.standalone_sidecar import StandaloneSidecar
@@ -22,7 +22,7 @@ def network(ip, tmp_path):
 @pytest.fixture
 def node(network, home, raftnodes):
     place = {"host": network.address(1), "before": network.command(1, ())}
-    return home.run(Node("n1", (7000, 8000, 8001), ["-bootstrap", "-peer", PEER], home.path, **place))
+    return home.run(DemoNode("n1", (7000, 8000, 8001), ["-bootstrap", "-peer", PEER], home.path, **place))
 
 
 @pytest.fixture

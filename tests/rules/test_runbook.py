@@ -12,7 +12,7 @@ from raft_exporter.cli import main
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
-from raft_exporter.views.metrics import METRICS, Kind
+from raft_exporter.views.metrics import METRICS, MetricType
 from tests.rules import rulebook
 
 REPOSITORY = Path(__file__).resolve().parents[2]
@@ -123,7 +123,7 @@ def test_every_query_can_be_parsed(query):
 
 def test_every_metric_and_every_recorded_series_that_is_named_exists():
     scraped = {metric.name for metric in METRICS}
-    scraped |= {f"{metric.name}_bucket" for metric in METRICS if metric.kind is Kind.HISTOGRAM}
+    scraped |= {f"{metric.name}_bucket" for metric in METRICS if metric.kind is MetricType.HISTOGRAM}
     named = set(re.findall(r"(?<![\w/])(?:\w+:)?raft_\w+(?::\w+)?", RUNBOOK)) - {
         "raft_multiplier",
         "raft_trailing_logs",

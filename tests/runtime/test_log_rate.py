@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from raft_exporter.runtime.log_rate import BURST, WINDOW, LogRate, Message
+from raft_exporter.runtime.log_rate import BURST, WINDOW, LogKey, LogRate
 from raft_exporter.runtime.logs import LogfmtFormatter, Output
 
 
@@ -62,9 +62,9 @@ SUMMARY = 'level=warning logger=raft_exporter.a msg="message repeated" message=r
 
 def test_many_different_messages_share_one_window_per_level():
     rate = LogRate(burst=3, window=10.0, kinds=5)
-    flood = [Message("x", logging.DEBUG, str(number)) for number in range(100)]
+    flood = [LogKey("x", logging.DEBUG, str(number)) for number in range(100)]
     assert sum(rate.passes(message, 0.0) for message in flood) == 5 + 3
-    assert rate.passes(Message("x", logging.ERROR, "broke"), 0.0)
+    assert rate.passes(LogKey("x", logging.ERROR, "broke"), 0.0)
     (shared,) = rate.over(10.0)
     assert shared.message.text == "various messages"
     assert shared.times == 100 - 5 - 3
@@ -83,7 +83,7 @@ def test_every_message_is_written_or_counted(said):
     for text, pause in said:
         now += pause
         held_back += sum(times for _, times in rate.over(now))
-        written += rate.passes(Message("x", logging.INFO, text), now)
+        written += rate.passes(LogKey("x", logging.INFO, text), now)
     held_back += sum(times for _, times in rate.over(float("inf")))
     assert written + held_back == len(said)
     assert rate.over(float("inf")) == []
@@ -118,11 +118,11 @@ def raised(error: Exception) -> logging.LogRecord:
     ],
 )
 def test_which_records_are_the_same_message(one, other, same):
-    assert (Message.of(one) == Message.of(other)) is same
+    assert (LogKey.of(one) == LogKey.of(other)) is same
 
 
 def test_long_error_texts_are_truncated():
-    assert len(Message.of(record("broke", logging.ERROR, error="x" * 10_000)).fault) <= 200
+    assert len(LogKey.of(record("broke", logging.ERROR, error="x" * 10_000)).fault) <= 200
 
 
 # the output

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Final
 
-from raft_exporter.views.metrics import Kind, Metric
+from raft_exporter.views.metrics import Metric, MetricType
 from raft_exporter.views.text_format import render
 from raft_exporter.web.server import WebServer
 from tests.integration.kernel import descriptors, memory
@@ -53,7 +53,7 @@ def target() -> Iterator[Target]:
 
 
 async def _serve() -> None:
-    series = Metric("raft_series", Kind.GAUGE, "Sample series.", ("number",))
+    series = Metric("raft_series", MetricType.GAUGE, "Sample series.", ("number",))
     text = render([(series, [((str(number),), number) for number in range(SERIES)])])
     sidecar = FakeSidecar(cluster(member("n1"), member("n2"), member("n3")))
     server = WebServer(sidecar.app(metrics=lambda **_: text))

@@ -10,7 +10,7 @@ from raft_exporter.cluster.evidence import Server
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.states import Detected, Reason, State
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.sidecars.peers import Peers
+from raft_exporter.sources.sidecars.others import OtherSidecars
 from raft_exporter.sources.sidecars.report import decode
 from raft_exporter.storage.events import EntryKind
 from tests.storage.sidecar import Sidecar
@@ -148,7 +148,7 @@ def sent(sidecar):
     """Return the overrides in the report of a sidecar."""
     token = Secret("0123456789abcdef")
     sidecar.state.node.id = "n1"
-    peers = Peers(sidecar.state, lambda _: None, sidecar.overrides.take, lambda: token)
+    peers = OtherSidecars(sidecar.state, lambda _: None, sidecar.overrides.take, lambda: token)
     with patch("time.time", return_value=sidecar.wall):
         body = peers.report(sidecar.state.report(0.0), sidecar.overrides.entries())
     assert b"ends_at" not in body

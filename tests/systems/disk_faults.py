@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
 from typing import Final
 
-from raft_exporter.health.checks.check import Check
+from raft_exporter.health.checks.check import HealthCheck
 from raft_exporter.health.checks.members import PEER_STALLED, REPLICATION_STALLED
 from raft_exporter.health.checks.node import DISK_FULL
 from raft_exporter.health.checks.quorum import LEADER_STALLED, LEADER_UNRESPONSIVE
@@ -77,7 +77,11 @@ DISK_FAULTS: Final[dict[str, Callable[[Watch], None]]] = {
 
 
 def cause(
-    watch: Watch, server: Server, fault: AbstractContextManager[None], checks: Sequence[Check], within: float
+    watch: Watch,
+    server: Server,
+    fault: AbstractContextManager[None],
+    checks: Sequence[HealthCheck],
+    within: float,
 ) -> None:
     """Cause a fault of the server while clients write, until the sidecars have reported it."""
     watch.mark_down(server)

@@ -9,7 +9,7 @@ from typing import Final
 
 from raft_exporter.cli.safe_to_restart import next_advice, wait_until_safe
 from raft_exporter.demo.cluster import until
-from raft_exporter.health.checks.check import Check
+from raft_exporter.health.checks.check import HealthCheck
 from raft_exporter.health.checks.node import TOKEN_REFUSED
 from raft_exporter.sources.node_api.adapter import Condition
 from raft_exporter.sources.node_api.registry import class_of
@@ -153,7 +153,7 @@ def why_impossible(event: str, server: type[Server], variant: Variant) -> str:
     return reason
 
 
-def _why_not_raised(check: Check, server: type[Server], variant: Variant) -> str:
+def _why_not_raised(check: HealthCheck, server: type[Server], variant: Variant) -> str:
     condition = condition_of(check, class_of(server.system.replace("openbao", "vault")))
     if condition is Condition.NEVER:
         return f"{server.system} does not report what {check.name} needs"

@@ -35,6 +35,8 @@ class Program(Struct, frozen=True):
     """The command of another process that writes need."""
     started: str = ""
     """The next server starts after this line. Servers of Dkron that start together form no cluster."""
+    ends_with_leadership: bool = False
+    """A leader that steps down ends, and its supervisor starts it again."""
 
 
 def _succeeds(method, url, **content):
@@ -125,7 +127,7 @@ def _write_orchestrator(ip):
 
 PROGRAMS = {
     "weaviate": Program("weaviate", 8300, _weaviate, _write_weaviate),
-    "dapr": Program("placement", 8201, _dapr),
+    "dapr": Program("placement", 8201, _dapr, ends_with_leadership=True),
     "dkron": Program("dkron", 6868, _dkron, _write_dkron, started="Received event"),
     "seaweedfs": Program(
         "weed",

@@ -16,7 +16,7 @@ from raft_exporter.demo.openbao import OpenBaoCluster
 from raft_exporter.health.checks.node import TOKEN_REFUSED
 from raft_exporter.health.checks.quorum import NO_LEADER, QUORUM_LOST
 from raft_exporter.runtime.packaged_files import openbao_policy
-from raft_exporter.sources.node_api.registry import detect
+from raft_exporter.sources.node_api.registry import detect_system
 from tests.harness.answers import member_states
 from tests.harness.openbao import remove_peer, seal_server
 from tests.integration.scrape import PATIENCE, member, scrape, until_each, until_reason
@@ -92,7 +92,7 @@ def test_the_adapter_returns_identity_status_and_members_of_each_server(cluster,
         servers = {each.id: (each.address, each.suffrage) for each in reader.configuration.servers}
         assert servers == {each.id: (each.address, Suffrage.VOTER) for each in readers}
         assert reader.adapter.hints == {}
-        assert reader.run(detect) == "vault"
+        assert reader.run(detect_system) == "vault"
     assert len(terms) == 1
 
 

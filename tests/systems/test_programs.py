@@ -87,6 +87,15 @@ class Cluster:
 
     def until_healthy(self):
         """Wait until all members are online and no check is active. Return the leader."""
+
+        def runs():
+            for server in self.servers:
+                if not server.running and self.program.ends_with_leadership:
+                    server.start()
+            views = (each.view() for each in self.described)
+            return all(each and each.node.leader for each in views)
+
+        until("each server has a leader", runs, PATIENCE)
         self.until_state("online")
         self.wait(
             "no problem",

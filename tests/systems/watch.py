@@ -11,7 +11,7 @@ from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.cluster import until
-from raft_exporter.health.checks.check import Check
+from raft_exporter.health.checks.check import HealthCheck
 from raft_exporter.health.checks.members import PEER_FLAPPING
 from raft_exporter.health.checks.quorum import LEADER_STALLED, NO_LEADER, QUORUM_LOST
 from raft_exporter.runtime.errors import DemoError
@@ -123,7 +123,7 @@ class Watch:
         )
 
     def expect_check(
-        self, check: Check, since: float, within: float, beside: Collection[Server] | None = None
+        self, check: HealthCheck, since: float, within: float, beside: Collection[Server] | None = None
     ) -> None:
         """Expect all sidecars to report this health check."""
         self.expect(
@@ -136,7 +136,9 @@ class Watch:
             patience=BUSY * within,
         )
 
-    def expect_named(self, server: Server, checks: Sequence[Check], since: float, within: float) -> None:
+    def expect_named(
+        self, server: Server, checks: Sequence[HealthCheck], since: float, within: float
+    ) -> None:
         """Expect a majority of the sidecars to report one of these health checks about the server."""
         named = {(check.name, server.host) for check in checks}
         self.expect(

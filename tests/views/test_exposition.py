@@ -47,7 +47,13 @@ from raft_exporter.runtime.log_rate import LogRate
 from raft_exporter.runtime.logs import Output
 from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.exposition import Exposition
-from raft_exporter.views.metrics import HEALTH_CHECK, HEALTH_CHECK_ACTIVE, HEALTH_CHECK_CAUSE, METRICS, Kind
+from raft_exporter.views.metrics import (
+    HEALTH_CHECK,
+    HEALTH_CHECK_ACTIVE,
+    HEALTH_CHECK_CAUSE,
+    METRICS,
+    MetricType,
+)
 from reference.metrics import markdown
 
 DOCS = Path(__file__).parents[2] / "docs"
@@ -128,7 +134,7 @@ def test_the_exported_metrics_are_those_of_the_documentation(table: ClusterState
         assert (family.type, family.documentation) == (metric.kind, metric.help)
         for sample in family.samples:
             assert set(sample.labels) - {"le"} == set(metric.labels), metric.name
-            suffixes = ("_bucket", "_sum", "_count") if metric.kind is Kind.HISTOGRAM else ("",)
+            suffixes = ("_bucket", "_sum", "_count") if metric.kind is MetricType.HISTOGRAM else ("",)
             assert sample.name in {metric.name + suffix for suffix in suffixes}
 
 

@@ -23,7 +23,7 @@ from prometheus_client.parser import text_string_to_metric_families as parse
 from prometheus_client.registry import Collector
 
 from raft_exporter.cluster.histogram import Histogram
-from raft_exporter.views.metrics import Kind, Metric
+from raft_exporter.views.metrics import Metric, MetricType
 from raft_exporter.views.text_format import Buckets, Family, render
 
 HELP: Final = 'A "help" text with \\ and\na new line.'
@@ -55,17 +55,22 @@ def assert_same_text(ours: list[Family], *reference: Expected) -> None:
 def test_gauges_with_all_labels_and_values(peer: str, value: float) -> None:
     expected = GaugeMetricFamily("raft_gauge", HELP, labels=("peer",))
     expected.add_metric((peer,), value)
-    assert_same_text([(Metric("raft_gauge", Kind.GAUGE, HELP, ("peer",)), [((peer,), value)])], expected)
+    assert_same_text(
+        [(Metric("raft_gauge", MetricType.GAUGE, HELP, ("peer",)), [((peer,), value)])], expected
+    )
 
 
 @pytest.mark.parametrize("peer", ['"', "\\", "\n", "\\n", '\\"', "n1,n2={}", "50% %s"])
 def test_special_characters_are_escaped(peer: str) -> None:
-    counter = Metric("raft_events_total", Kind.COUNTER, HELP, ("peer", "kind"))
+    counter = Metric("raft_events_total", MetricType.COUNTER, HELP, ("peer", "kind"))
     expected = CounterMetricFamily("raft_events", HELP, labels=counter.labels)
     expected.add_metric((peer, "a"), 3)
     info = InfoMetricFamily("raft_node", HELP, {"id": peer})
     assert_same_text(
-        [(counter, [((peer, "a"), 3)]), (Metric("raft_node_info", Kind.INFO, HELP, ("id",)), [((peer,), 1)])],
+        [
+            (counter, [((peer, "a"), 3)]),
+            (Metric("raft_node_info", MetricType.INFO, HELP, ("id",)), [((peer,), 1)]),
+        ],
         expected,
         info,
     )
@@ -79,10 +84,10 @@ def test_histograms(buckets) -> None:
     expected = HistogramMetricFamily("raft_seconds", HELP, labels=("peer",))
     bounds = tuple(map(float, buckets))
     expected.add_metric(("n1",), [*buckets.items(), ("+Inf", 4)], durations.total)
-    metric = Metric("raft_seconds", Kind.HISTOGRAM, HELP, ("peer",))
+    metric = Metric("raft_seconds", MetricType.HISTOGRAM, HELP, ("peer",))
     assert_same_text([(metric, [(("n1",), Buckets(durations, bounds))])], expected)
 
 
 def test_an_unknown_value_is_nan() -> None:
-    text = render([(Metric("raft_term", Kind.GAUGE, HELP), [((), None)])])
+    text = render([(Metric("raft_term", MetricType.GAUGE, HELP), [((), None)])])
     assert math.isnan(next(iter(parse(text))).samples[0].value)

@@ -15,7 +15,7 @@ import msgspec
 import yaml
 from msgspec import Struct, field
 
-from raft_exporter.cli.alert_path.server import Server, written
+from raft_exporter.cli.alert_path.server import HttpServer, written
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.runtime.errors import ClientError
 
@@ -94,7 +94,7 @@ class _Counters(NamedTuple):
     started: list[str]
 
 
-class _Peer(Server):
+class _Peer(HttpServer):
     """One Alertmanager. It counts requests from its creation on."""
 
     def __init__(self, url: str) -> None:

@@ -8,7 +8,7 @@ from typing import Final, Generic, TypeVar
 from msgspec import Struct
 
 from raft_exporter.cli.alert_path.scraping import Target
-from raft_exporter.cli.alert_path.server import Server
+from raft_exporter.cli.alert_path.server import HttpServer
 from raft_exporter.health.checks.node import TEST_ALERT
 
 _T = TypeVar("_T")
@@ -55,7 +55,7 @@ class _Alertmanagers(Struct, rename="camel"):
     active_alertmanagers: list[_Alertmanager]
 
 
-class Prometheus(Server):
+class Prometheus(HttpServer):
     """The Prometheus that evaluates the rules."""
 
     def has_earlier_test(self) -> bool:

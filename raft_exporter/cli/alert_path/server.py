@@ -21,7 +21,7 @@ _BUNDLES: Final = ("REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE")
 """The variables that requests reads only if it gets no CAs."""
 
 
-class Server:
+class HttpServer:
     """A server at the base URL ``url``, which can have a password. All methods can raise ClientError."""
 
     def __init__(self, url: str) -> None:

@@ -5,10 +5,13 @@ from __future__ import annotations
 from typing import Final
 
 from raft_exporter.health.checks import members, node, quorum
-from raft_exporter.health.checks.check import Check
+from raft_exporter.health.checks.check import HealthCheck
 
 CHECKS: Final = tuple(
-    each for module in (quorum, members, node) for each in vars(module).values() if isinstance(each, Check)
+    each
+    for module in (quorum, members, node)
+    for each in vars(module).values()
+    if isinstance(each, HealthCheck)
 )
 """The checks in the order of their definition, the most important first."""
 

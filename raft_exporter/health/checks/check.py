@@ -151,7 +151,7 @@ class Need(Struct, frozen=True):
     """Replaces ``setting`` for a sidecar that uses no API, and so no token."""
 
 
-class Check(Struct, frozen=True):
+class HealthCheck(Struct, frozen=True):
     """A kind of problem. It is active when its condition has been true for ``raise_after`` seconds."""
 
     name: str
@@ -210,7 +210,7 @@ class Check(Struct, frozen=True):
 class Problem(NamedTuple):
     """The condition of a check is true for a member, or for the cluster (``peer`` is empty)."""
 
-    check: Check
+    check: HealthCheck
     since: float
     raise_after: float
     """It is active when the condition has been true for so many seconds."""
@@ -262,7 +262,7 @@ def recovery_time(thresholds: Thresholds) -> float:
     return thresholds.rise_span + thresholds.suspect_after
 
 
-def problems(check: Check, seen: Seen) -> Iterable[Problem]:
+def problems(check: HealthCheck, seen: Seen) -> Iterable[Problem]:
     """Yield a problem for each member, or for the cluster, for which the check is true."""
     for found in check.condition(seen):
         peer = (seen.state.node.id or "") if check.subject is Subject.NODE else found.peer
@@ -282,6 +282,6 @@ def problems(check: Check, seen: Seen) -> Iterable[Problem]:
         )
 
 
-def summary_of(check: Check, cause: Cause | None, name: str) -> str:
+def summary_of(check: HealthCheck, cause: Cause | None, name: str) -> str:
     """Return what is wrong with the member ``name``, without details."""
     return ((cause and cause.summary) or check.summary).format(member=name)

@@ -11,8 +11,8 @@ from raft_exporter.health.checks import causes, connections, size
 from raft_exporter.health.checks.check import (
     NO_WRITES,
     Cause,
-    Check,
     Found,
+    HealthCheck,
     Seen,
     Severity,
     Subject,
@@ -75,7 +75,7 @@ def _snapshot(seen: Seen, peer: str) -> tuple[Cause | None, str]:
     return cause, " It can't catch up, and probably installs one snapshot after the other."
 
 
-PEER_OFFLINE: Final = Check(
+PEER_OFFLINE: Final = HealthCheck(
     "peer_offline",
     "RaftPeerOffline",
     _W,
@@ -93,7 +93,7 @@ PEER_OFFLINE: Final = Check(
     replaces=("peer_stalled", "peer_unreachable", "replication_stalled", "follower_lagging"),
     causes=causes.OFFLINE,
 )
-PEER_STALLED: Final = Check(
+PEER_STALLED: Final = HealthCheck(
     "peer_stalled",
     "RaftNodeStalled",
     _W,
@@ -124,7 +124,7 @@ def _replication_stalled(seen: Seen) -> Iterator[Found]:
             yield Found(summary + more, peer, since, cause=cause)
 
 
-REPLICATION_STALLED: Final = Check(
+REPLICATION_STALLED: Final = HealthCheck(
     "replication_stalled",
     "RaftReplicationStalled",
     _W,
@@ -150,7 +150,7 @@ def _commit_stalled(seen: Seen) -> Iterator[Found]:
         yield Found(f"The leader commits no entries: {waiting} are waiting.", progress=status.commit_index)
 
 
-COMMIT_STALLED: Final = Check(
+COMMIT_STALLED: Final = HealthCheck(
     "commit_stalled",
     "RaftCommitStalled",
     _W,
@@ -171,7 +171,7 @@ def _commit_slow(seen: Seen) -> Iterator[Found]:
         yield Found(seen.trends.slow_commits)
 
 
-COMMIT_SLOW: Final = Check(
+COMMIT_SLOW: Final = HealthCheck(
     "commit_slow",
     "RaftCommitSlow",
     _W,
@@ -186,7 +186,7 @@ COMMIT_SLOW: Final = Check(
 )
 
 
-VOTERS_MISSING: Final = Check(
+VOTERS_MISSING: Final = HealthCheck(
     "voters_missing",
     "RaftVotersMissing",
     _W,
@@ -206,7 +206,7 @@ def _flapping(seen: Seen) -> Iterator[Found]:
             yield Found(f"{seen.name(peer)} went offline four times in 15 minutes.", peer)
 
 
-PEER_FLAPPING: Final = Check(
+PEER_FLAPPING: Final = HealthCheck(
     "peer_flapping",
     "RaftPeerFlapping",
     _W,
@@ -226,7 +226,7 @@ def _peer_unreachable(seen: Seen) -> Iterator[Found]:
     yield from connections.broken(seen)
 
 
-PEER_UNREACHABLE: Final = Check(
+PEER_UNREACHABLE: Final = HealthCheck(
     "peer_unreachable",
     "RaftPartialPartition",
     _W,
@@ -258,7 +258,7 @@ def _follower_lagging(seen: Seen) -> Iterator[Found]:
             yield Found(f"{seen.name(peer)} is {behind:.0f} s behind the log of the leader.", peer)
 
 
-FOLLOWER_LAGGING: Final = Check(
+FOLLOWER_LAGGING: Final = HealthCheck(
     "follower_lagging",
     "RaftFollowerLagging",
     _W,
@@ -283,7 +283,7 @@ def _term_too_high(seen: Seen) -> Iterator[Found]:
             yield Found(f"{seen.name(peer)} has the term {member.term}, the leader has {status.term}.", peer)
 
 
-TERM_TOO_HIGH: Final = Check(
+TERM_TOO_HIGH: Final = HealthCheck(
     "term_too_high",
     "RaftTermRunaway",
     _W,
@@ -304,7 +304,7 @@ def _leader_unstable(seen: Seen) -> Iterator[Found]:
         yield Found(f"The leader changed {changes} times in the last 15 minutes.")
 
 
-LEADER_UNSTABLE: Final = Check(
+LEADER_UNSTABLE: Final = HealthCheck(
     "leader_unstable",
     "RaftLeaderChurn",
     _W,
@@ -329,7 +329,7 @@ def _certificate_expiring(seen: Seen) -> Iterator[Found]:
             )
 
 
-CERTIFICATE_EXPIRING: Final = Check(
+CERTIFICATE_EXPIRING: Final = HealthCheck(
     "certificate_expiring",
     "RaftCertificateExpiring",
     _W,

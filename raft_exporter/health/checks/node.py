@@ -10,8 +10,8 @@ from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.states import DOWN, Reason, State
 from raft_exporter.health.checks.check import (
     Cause,
-    Check,
     Found,
+    HealthCheck,
     Seen,
     Severity,
     Subject,
@@ -29,7 +29,7 @@ _UNSAVED: Final = 100_000
 _CLOCK_DIFFERENCE: Final = 10.0
 """Seconds. The sidecars know the difference to within a second or two."""
 
-NODE_ISOLATED: Final = Check(
+NODE_ISOLATED: Final = HealthCheck(
     "node_isolated",
     "RaftNodeIsolated",
     _W,
@@ -61,7 +61,7 @@ def _node_removed(seen: Seen) -> Iterator[Found]:
         yield Found()
 
 
-NODE_REMOVED: Final = Check(
+NODE_REMOVED: Final = HealthCheck(
     "node_removed",
     "RaftNotInConfiguration",
     _W,
@@ -106,7 +106,7 @@ def _address_changed(seen: Seen) -> Iterator[Found]:
         yield Found(summary)
 
 
-ADDRESS_CHANGED: Final = Check(
+ADDRESS_CHANGED: Final = HealthCheck(
     "address_changed",
     "RaftAddressChanged",
     _W,
@@ -130,7 +130,7 @@ def _log_growing(seen: Seen) -> Iterator[Found]:
         yield Found(summary, progress=status.snapshot_index)
 
 
-LOG_GROWING: Final = Check(
+LOG_GROWING: Final = HealthCheck(
     "log_growing",
     "RaftLogGrowing",
     _W,
@@ -142,7 +142,7 @@ LOG_GROWING: Final = Check(
     Subject.NODE,
     needs=(SNAPSHOTS,),
 )
-DISK_FULL: Final = Check(
+DISK_FULL: Final = HealthCheck(
     "disk_full",
     "RaftDiskFull",
     _W,
@@ -156,7 +156,7 @@ DISK_FULL: Final = Check(
     needs=(DISK,),
     replaces=("disk_full_soon",),
 )
-DISK_FULL_SOON: Final = Check(
+DISK_FULL_SOON: Final = HealthCheck(
     "disk_full_soon",
     "RaftDiskFullSoon",
     _W,
@@ -198,7 +198,7 @@ def _source_down(seen: Seen) -> Iterator[Found]:
         )
 
 
-SOURCE_DOWN: Final = Check(
+SOURCE_DOWN: Final = HealthCheck(
     "source_down",
     "RaftSourceDown",
     _W,
@@ -210,7 +210,7 @@ SOURCE_DOWN: Final = Check(
     Subject.NODE,
     causes=tuple(_API_FAILURES.values()),
 )
-TOKEN_REFUSED: Final = Check(
+TOKEN_REFUSED: Final = HealthCheck(
     "token_refused",
     "RaftTokenRefused",
     _W,
@@ -231,7 +231,7 @@ def _token_expiring(seen: Seen) -> Iterator[Found]:
         yield Found(f"The token of the sidecar {when}, and can't be renewed.")
 
 
-TOKEN_EXPIRING: Final = Check(
+TOKEN_EXPIRING: Final = HealthCheck(
     "token_expiring",
     "RaftTokenExpiring",
     _W,
@@ -269,7 +269,7 @@ def _state_unknown(seen: Seen) -> Iterator[Found]:
         yield Found(f"The state of {seen.state.names_of(unknown)} is unknown{why}.")
 
 
-STATE_UNKNOWN: Final = Check(
+STATE_UNKNOWN: Final = HealthCheck(
     "state_unknown",
     "RaftStateUnknown",
     _W,
@@ -294,7 +294,7 @@ def _clock_differs(seen: Seen) -> Iterator[Found]:
         yield Found(f"The clock of {name} is {how} those of the other hosts.")
 
 
-CLOCK_DIFFERS: Final = Check(
+CLOCK_DIFFERS: Final = HealthCheck(
     "clock_differs",
     "RaftClockDiffers",
     _W,
@@ -306,7 +306,7 @@ CLOCK_DIFFERS: Final = Check(
     _clock_differs,
     Subject.NODE,
 )
-OBSERVATIONS_DROPPED: Final = Check(
+OBSERVATIONS_DROPPED: Final = HealthCheck(
     "observations_dropped",
     "RaftObservationsDropped",
     _W,
@@ -317,7 +317,7 @@ OBSERVATIONS_DROPPED: Final = Check(
     lambda seen: [Found()] if seen.trends.dropped else [],
     Subject.NODE,
 )
-RELOAD_FAILED: Final = Check(
+RELOAD_FAILED: Final = HealthCheck(
     "reload_failed",
     "RaftExporterReloadFailed",
     _W,
@@ -328,7 +328,7 @@ RELOAD_FAILED: Final = Check(
     lambda seen: [Found()] if seen.sidecar.reload_failed else [],
     Subject.NODE,
 )
-STORE_FAILING: Final = Check(
+STORE_FAILING: Final = HealthCheck(
     "store_failing",
     "RaftExporterStoreFailing",
     _W,
@@ -339,7 +339,7 @@ STORE_FAILING: Final = Check(
     lambda seen: [Found()] if seen.trends.store_errors else [],
     Subject.NODE,
 )
-TEST_ALERT: Final = Check(
+TEST_ALERT: Final = HealthCheck(
     "test_alert",
     "RaftTestAlert",
     Severity.CRITICAL,

@@ -13,8 +13,8 @@ from raft_exporter.health.checks import causes, connections
 from raft_exporter.health.checks.check import (
     NO_WRITES,
     Cause,
-    Check,
     Found,
+    HealthCheck,
     Restart,
     Seen,
     Severity,
@@ -95,7 +95,7 @@ def _quorum_lost(seen: Seen) -> Iterator[Found]:
         )
 
 
-QUORUM_LOST: Final = Check(
+QUORUM_LOST: Final = HealthCheck(
     "quorum_lost",
     "RaftQuorumLost",
     Severity.CRITICAL,
@@ -132,7 +132,7 @@ def _two_clusters(seen: Seen) -> Iterator[Found]:
         yield Found(summary, own, cause=_BOOTSTRAPPED)
 
 
-TWO_CLUSTERS: Final = Check(
+TWO_CLUSTERS: Final = HealthCheck(
     "two_clusters",
     "RaftTwoClusters",
     Severity.CRITICAL,
@@ -180,7 +180,7 @@ def _no_leader(seen: Seen) -> Iterator[Found]:
     yield Found("This node has no contact with a leader.", since=since, cause=cause)
 
 
-NO_LEADER: Final = Check(
+NO_LEADER: Final = HealthCheck(
     "no_leader",
     "RaftNoLeader",
     Severity.CRITICAL,
@@ -208,7 +208,7 @@ def _leader_stalled(seen: Seen) -> Iterator[Found]:
         yield Found(peer=member.server.id, since=member.detected.since)
 
 
-LEADER_STALLED: Final = Check(
+LEADER_STALLED: Final = HealthCheck(
     "leader_stalled",
     "RaftLeaderStalled",
     Severity.CRITICAL,
@@ -260,7 +260,7 @@ def _leader_unresponsive(seen: Seen) -> Iterator[Found]:
         yield Found(peer=own.server.id, since=since, progress=since, cause=cause)
 
 
-LEADER_UNRESPONSIVE: Final = Check(
+LEADER_UNRESPONSIVE: Final = HealthCheck(
     "leader_unresponsive",
     "RaftLeaderUnresponsive",
     Severity.CRITICAL,
@@ -286,7 +286,7 @@ def _apply_stalled(seen: Seen) -> Iterator[Found]:
         yield Found(peer=seen.state.node.id or "", since=since)
 
 
-APPLY_STALLED: Final = Check(
+APPLY_STALLED: Final = HealthCheck(
     "apply_stalled",
     "RaftApplyStalled",
     Severity.CRITICAL,
@@ -303,7 +303,7 @@ APPLY_STALLED: Final = Check(
 )
 
 
-LEADER_DEPOSED: Final = Check(
+LEADER_DEPOSED: Final = HealthCheck(
     "leader_deposed",
     "RaftLeaderDeposed",
     Severity.CRITICAL,
@@ -342,7 +342,7 @@ def _quorum_at_risk(seen: Seen) -> Iterator[Found]:
         )
 
 
-QUORUM_AT_RISK: Final = Check(
+QUORUM_AT_RISK: Final = HealthCheck(
     "quorum_at_risk",
     "RaftQuorumAtRisk",
     Severity.CRITICAL,

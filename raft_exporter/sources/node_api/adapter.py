@@ -16,18 +16,18 @@ from msgspec.json import Decoder
 from raft_exporter.cluster.addresses import at_loopback
 from raft_exporter.cluster.evidence import Configuration, Evidence, NodeIdentity, Server, ServerOpinion
 from raft_exporter.config.addresses import parse_address, same_host_key
-from raft_exporter.config.schema import Kind, NodeConfig
+from raft_exporter.config.schema import ApiKind, NodeConfig
 from raft_exporter.health.checks import needs
 from raft_exporter.health.checks.check import Need
 from raft_exporter.health.checks.quorum import LEADER_DEPOSED
 from raft_exporter.runtime.errors import ConfigError, NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.this_host import is_this_host
-from raft_exporter.sources.http import Answer
+from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.pace import Situation
-from raft_exporter.sources.raft_stats import MAX_SERVERS, duration, is_configuration
+from raft_exporter.sources.raft_stats import MAX_SERVERS, is_configuration, parse_go_duration
 
 EVERY: Final = 10
 """In each tenth turn, an adapter requests and reports everything, also what did not change."""
@@ -72,7 +72,7 @@ class Adapter(ABC):
     An adapter sends only requests that the node answers itself. What the API does not report stays unknown.
     """
 
-    kind: ClassVar[Kind]
+    kind: ClassVar[ApiKind]
     names: ClassVar[tuple[str, ...]] = ()
     """The names of the system in messages."""
     detection_path: ClassVar[str] = ""
@@ -220,7 +220,7 @@ class Adapter(ABC):
         return next((each.secret for each in reversed(cls.variables) if each.secret), None)
 
     @staticmethod
-    def is_limited(answer: Answer) -> bool:
+    def is_limited(answer: HttpAnswer) -> bool:
         """Return whether an answer is the refusal of a rate limit."""
         return answer.is_limited
 
@@ -271,10 +271,10 @@ async def read(api: Api, path: str, decoder: Decoder[_T], *, types: Collection[s
     NodeError if that fails. Its message has no text from the response, since that can contain the token.
     """
     name = path or "the answer"
-    return decode(name, checked(name, await api.get(path), types), decoder)
+    return decode(name, successful(name, await api.get(path), types), decoder)
 
 
-def checked(name: str, answer: Answer, types: Collection[str]) -> Answer:
+def successful(name: str, answer: HttpAnswer, types: Collection[str]) -> HttpAnswer:
     """Return a response. NodeError unless it has the status 200 and one of the content ``types``."""
     if answer.status != 200:
         reason = _REASONS.get(answer.status, "status")
@@ -293,7 +293,7 @@ def basic_authentication(token: Secret | None) -> dict[str, str]:
     return {"Authorization": "Basic " + base64.b64encode(token.reveal().encode()).decode()}
 
 
-def decode(name: str, answer: Answer, decoder: Decoder[_T]) -> _T:
+def decode(name: str, answer: HttpAnswer, decoder: Decoder[_T]) -> _T:
     """Decode a JSON response. NodeError if it is too large or not valid."""
     if len(answer.body) > MAX_JSON:
         raise NodeError("too_large", f"{name}: expected at most {MAX_JSON} bytes of JSON, got more")
@@ -336,7 +336,7 @@ def address_of(server_id: str, servers: Sequence[Server]) -> str:
 
 def parse_heartbeat_timeout(name: str, text: str | None) -> float | None:
     """Parse a HeartbeatTimeout, a Go duration. Return seconds. NodeError if it is out of range."""
-    seconds = None if text is None else duration(text)
+    seconds = None if text is None else parse_go_duration(text)
     if seconds is not None and not _MIN_HEARTBEAT_TIMEOUT <= seconds <= _MAX_HEARTBEAT_TIMEOUT:
         expected = f"a HeartbeatTimeout of {_MIN_HEARTBEAT_TIMEOUT:g} to {_MAX_HEARTBEAT_TIMEOUT:g} s"
         raise NodeError("malformed", f"{name}: expected {expected}, got {seconds:g} s")

@@ -23,7 +23,7 @@ from raft_exporter.runtime.errors import NodeError, StartError, system_reason
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret, place, secret_lines
 from raft_exporter.runtime.watched_files import FileState, state_of
-from raft_exporter.sources.http import Answer, read_body
+from raft_exporter.sources.http import HttpAnswer, read_body
 from raft_exporter.sources.node_api.throttle import PATIENCE, Throttle
 from raft_exporter.sources.tls import tls_context
 
@@ -135,7 +135,7 @@ class Api:
         other.timeout, other._joins = timeout, True
         return other
 
-    async def get(self, path: str) -> Answer:
+    async def get(self, path: str) -> HttpAnswer:
         """Send a GET request. NodeError if it fails, or if the response is a redirect or too large."""
         if self.throttle is None:
             return await self._send("GET", path, self.timeout)
@@ -148,11 +148,11 @@ class Api:
                 "timeout", f"{without_query(path) or 'the request'}: no answer within {self.timeout:g} s"
             ) from error
 
-    async def post(self, path: str, body: object) -> Answer:
+    async def post(self, path: str, body: object) -> HttpAnswer:
         """Send a POST request with a JSON body. NodeError as for :meth:`get`."""
         return await self._send("POST", path, self.timeout, body)
 
-    async def _send(self, method: str, path: str, seconds: float, body: object = None) -> Answer:
+    async def _send(self, method: str, path: str, seconds: float, body: object = None) -> HttpAnswer:
         import aiohttp  # noqa: PLC0415 - slow to import, and `raft-exporter probe` does not need it
 
         name = without_query(path) or "the request"
@@ -174,7 +174,7 @@ class Api:
                     raise NodeError("too_large", f"{name}: expected at most {MAX_BODY} bytes, got more")
                 if response.status == 400 and body.startswith(_TLS_REQUIRED):
                     raise NodeError("tls", f"{name}: the server requires TLS: begin the URL with https:")
-                return Answer(response.status, response.content_type, body)
+                return HttpAnswer(response.status, response.content_type, body)
         except TimeoutError as error:
             raise NodeError("timeout", f"{name}: no answer within {seconds:g} s") from error
         except (aiohttp.ClientSSLError, ssl.SSLError) as error:
@@ -285,7 +285,7 @@ class Poller(ABC):
     async def _request(self) -> None:
         """Send the requests of one poll, and evaluate the responses. NodeError if that fails."""
 
-    def _is_limited(self, answer: Answer) -> bool:
+    def _is_limited(self, answer: HttpAnswer) -> bool:
         """Return whether an answer is the refusal of a rate limit."""
         return answer.is_limited
 

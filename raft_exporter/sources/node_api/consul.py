@@ -13,7 +13,7 @@ from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.gossip import GossipMember
 from raft_exporter.sources.node_api.hashicorp_agent import LEADER, SELF, Agent, OwnServer
-from raft_exporter.sources.raft_stats import Address, GoDuration, Id, RaftStats
+from raft_exporter.sources.raft_stats import GoDuration, Id, RaftAddress, RaftStats
 
 
 class _Config(Struct, frozen=True, rename={"node_id": "NodeID", "server": "Server"}):
@@ -22,7 +22,7 @@ class _Config(Struct, frozen=True, rename={"node_id": "NodeID", "server": "Serve
 
 
 class _Consul(Struct, frozen=True):
-    leader_addr: Address | None = None
+    leader_addr: RaftAddress | None = None
 
 
 class _Stats(Struct, frozen=True):

@@ -20,14 +20,14 @@ from raft_exporter.sources.node_api.adapter import (
     Adapter,
     Condition,
     address_of,
-    checked,
     configuration,
     decode,
     id_at,
+    successful,
 )
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.json_fields import Fields
-from raft_exporter.sources.raft_stats import Address, Id
+from raft_exporter.sources.raft_stats import Id, RaftAddress
 from raft_exporter.sources.telemetry.prometheus_parser import CONTENT_TYPES, samples
 
 _ANSWER: Final = "the answer"
@@ -80,7 +80,7 @@ class GaugeAdapter(DescribedAdapter):
         """Request the role of the node. NodeError if the response lacks the gauge."""
         gauge = self._node.api.leader_gauge or ""
         name, label = parse_gauge(gauge)
-        body = checked(_ANSWER, await api.get(""), CONTENT_TYPES).body
+        body = successful(_ANSWER, await api.get(""), CONTENT_TYPES).body
         lines = samples(body, re.compile(re.escape(name.encode())), Counter())
         series = [(labels, value) for each, labels, value in lines if each == name.encode()]
         if not series:
@@ -104,9 +104,11 @@ class JsonAdapter(DescribedAdapter):
         if answer.status == self._node.api.no_leader_status:
             self.readings = {"leader_id": f"status {answer.status}: no leader"}
             return [NodeStatus(role=Role.UNKNOWN, leader_id="", heartbeats=False)]
-        fields = Fields(decode(_ANSWER, checked(_ANSWER, answer, _JSON_TYPES), _ANY), self._node.api.fields)
+        fields = Fields(
+            decode(_ANSWER, successful(_ANSWER, answer, _JSON_TYPES), _ANY), self._node.api.fields
+        )
         self.hints = {}
-        own_id, own_address = fields.get("id", Id), fields.get("address", Address)
+        own_id, own_address = fields.get("id", Id), fields.get("address", RaftAddress)
         leader_id, leader_address = fields.leader("leader_id"), fields.leader("leader_address")
         members = _members(fields.servers(), own_address, leader_id, leader_address)
         servers = self.situation.servers if members is None else members.servers

@@ -13,13 +13,13 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import NodeIdentity
 from raft_exporter.config.programs import PROGRAMS, with_defaults
-from raft_exporter.config.schema import Kind, NodeConfig, TlsConfig
+from raft_exporter.config.schema import ApiKind, NodeConfig, TlsConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.sources.node_api.client import Api, socket_of
 from raft_exporter.sources.node_api.described import JsonAdapter
 from raft_exporter.sources.node_api.hashicorp_agent import Agent
-from raft_exporter.sources.node_api.registry import SYSTEMS, class_of, detect, headers_of, tls_of
+from raft_exporter.sources.node_api.registry import SYSTEMS, class_of, detect_system, headers_of, tls_of
 from raft_exporter.sources.tls import tls_context
 
 _TIMEOUT: Final = 1.0
@@ -31,7 +31,7 @@ _NOT_READY: Final = {"sealed", "not_initialized"}
 class _Server(NamedTuple):
     """A Raft server on this host."""
 
-    kind: Kind
+    kind: ApiKind
     url: str
     tls: TlsConfig
     id: str | None
@@ -104,7 +104,7 @@ class Finder:
         try:
             context = await asyncio.to_thread(tls_context, tls) if url.startswith("https:") else None
             connect = partial(Api, self._session(path), url, _TIMEOUT, tls=tls, context=context)
-            kind = await detect(connect(headers={}))
+            kind = await detect_system(connect(headers={}))
         except NodeError as error:
             if error.reason == "tls":
                 self.hint = f"{url}: {error}"

@@ -14,7 +14,7 @@ from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.text import is_text
 from raft_exporter.sources.node_api.adapter import EVERY, OPTIONAL_SHARE, OptionalHint, read
 from raft_exporter.sources.node_api.client import Api
-from raft_exporter.sources.raft_stats import MAX_SERVERS, Address, Id
+from raft_exporter.sources.raft_stats import MAX_SERVERS, Id, RaftAddress
 
 MEMBERS: Final = "/v1/agent/members"
 
@@ -33,7 +33,7 @@ class Tags(Struct, frozen=True):
 
     id: Id | None = None
     port: _Number = ""
-    rpc_addr: Address = ""
+    rpc_addr: RaftAddress = ""
     region: str = ""
     expect: _Number = ""
     bootstrap: str = ""
@@ -46,8 +46,8 @@ class Tags(Struct, frozen=True):
 class GossipMember(Struct, frozen=True, rename="pascal"):
     """A member of the gossip."""
 
-    name: Address = ""
-    addr: Address | None = None
+    name: RaftAddress = ""
+    addr: RaftAddress | None = None
     status: int | str = ""
     tags: Tags | None = None
 

@@ -42,7 +42,7 @@ from raft_exporter.sources.node_api.adapter import (
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.gossip import MEMBERS, Gossip, GossipMember
 from raft_exporter.sources.node_api.intervals import Intervals
-from raft_exporter.sources.raft_stats import Address, Id, RaftStats, number
+from raft_exporter.sources.raft_stats import Id, RaftAddress, RaftStats, number
 
 SELF: Final = "/v1/agent/self"
 LEADER: Final = "/v1/status/leader?stale=true"
@@ -79,9 +79,9 @@ class _Member(
     Struct, frozen=True, rename={"id": "ID", "address": "Address", "voter": "Voter", "name": "Node"}
 ):
     id: Id
-    address: Address
+    address: RaftAddress
     voter: bool
-    name: Address = ""
+    name: RaftAddress = ""
 
     def server(self) -> Server:
         suffrage = Suffrage.VOTER if self.voter else Suffrage.NONVOTER
@@ -93,7 +93,7 @@ class _Members(Struct, frozen=True, rename="pascal"):
     """None until the cluster has formed."""
 
 
-_LEADER: Final = Decoder(Address)
+_LEADER: Final = Decoder(RaftAddress)
 _PEERS: Final[Decoder[list[str] | None]] = Decoder(list[Id] | None)
 _CONFIGURATION: Final = Decoder(_Members)
 

@@ -16,12 +16,12 @@ from raft_exporter.runtime.text import one_line
 from raft_exporter.sources.node_api.adapter import OptionalHint
 from raft_exporter.sources.raft_stats import (
     MAX_SERVERS,
-    Address,
     Count,
     Id,
-    duration,
+    RaftAddress,
     has_contact,
     number,
+    parse_go_duration,
     parse_servers,
 )
 
@@ -80,7 +80,7 @@ class Fields:
 
     def leader(self, name: str) -> str | None:
         """Return the id or address of the leader. It is empty if the field is null."""
-        text: str = self.get(name, Address) or ""
+        text: str = self.get(name, RaftAddress) or ""
         return text if name in self.readings else None
 
     def count(self, name: str) -> int | None:
@@ -105,7 +105,7 @@ class Fields:
             return found
         if not has_contact(found):
             return None
-        seconds = duration(f"{found}s" if _PLAIN.fullmatch(found) else found)
+        seconds = parse_go_duration(f"{found}s" if _PLAIN.fullmatch(found) else found)
         if seconds is None:
             raise NodeError("malformed", "last_contact: expected seconds or a Go duration")
         return seconds
@@ -126,7 +126,7 @@ class Fields:
         if isinstance(value, str):
             return Server(_converted("servers", value, Id), value)
         entry = Fields(value, self._paths)
-        server_id, address = entry.get("server_id", Id), entry.get("server_address", Address)
+        server_id, address = entry.get("server_id", Id), entry.get("server_address", RaftAddress)
         suffrage: bool | int | str | None = entry.get("server_suffrage", bool | _Number | _Word)
         self.missing |= entry.missing
         if server_id is None or address is None:

@@ -11,7 +11,7 @@ import aiohttp
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.runtime.errors import NodeError
-from raft_exporter.sources.http import Answer
+from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import Adapter
 from raft_exporter.sources.node_api.client import TIMEOUT_SHARE, Poller, without_query
 from raft_exporter.sources.node_api.registry import SYSTEMS
@@ -100,7 +100,7 @@ class PrometheusTelemetry(Poller):
             self._telemetry.timed(timers.increase(before, self._timers))
             self._telemetry.main_loop(self._signs.since(signs_before), at)
 
-    def _check(self, answer: Answer) -> None:
+    def _check(self, answer: HttpAnswer) -> None:
         """Raise NodeError if the response has no metrics."""
         reason = prometheus_parser.refusal(answer.status, answer.body)
         if reason is not None:

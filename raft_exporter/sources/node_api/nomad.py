@@ -13,12 +13,12 @@ from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.gossip import GossipMember
 from raft_exporter.sources.node_api.hashicorp_agent import SELF, Agent, OwnServer
-from raft_exporter.sources.raft_stats import Address, RaftStats
+from raft_exporter.sources.raft_stats import RaftAddress, RaftStats
 
 
 class _Nomad(Struct, frozen=True):
     server: str
-    leader_addr: Address | None = None
+    leader_addr: RaftAddress | None = None
 
 
 class _Stats(Struct, frozen=True):

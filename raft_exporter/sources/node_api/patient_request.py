@@ -8,7 +8,7 @@ from typing import Final
 from raft_exporter.cluster.evidence import RequestServed
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.tasks import start_once
-from raft_exporter.sources.http import Answer
+from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.throttle import PATIENT
 
@@ -26,16 +26,16 @@ class PatientRequest:
 
     def __init__(self, path: str) -> None:
         self._path = path
-        self._sent: asyncio.Task[Answer] | None = None
+        self._sent: asyncio.Task[HttpAnswer] | None = None
         self._served: bool | None = None
         """Whether the server answered the last request. None if that is unknown, as with a closed port."""
         self._sent_at = 0.0
-        self._unread: tuple[Answer, float] | None = None
+        self._unread: tuple[HttpAnswer, float] | None = None
         self._waiting = 0.0
         """The time since the first request that was not served, at the time ``_counted_at``."""
         self._counted_at = 0.0
 
-    async def get(self, api: Api, now: float) -> Answer:
+    async def get(self, api: Api, now: float) -> HttpAnswer:
         """Return the answer to a request of the turn at ``now``. NodeError if the request fails.
 
         The caller limits the time. The request goes on after that, and :meth:`late` has its answer.
@@ -47,7 +47,7 @@ class PatientRequest:
         self._unread = None
         return answer
 
-    def send(self, api: Api, now: float) -> asyncio.Task[Answer]:
+    def send(self, api: Api, now: float) -> asyncio.Task[HttpAnswer]:
         """Send the request, unless the last one is not answered yet. Return its task."""
         self._count(now)
         if self._sent is None:
@@ -57,7 +57,7 @@ class PatientRequest:
             self._sent.add_done_callback(self._done)
         return self._sent
 
-    def late(self, now: float) -> tuple[Answer, float] | None:
+    def late(self, now: float) -> tuple[HttpAnswer, float] | None:
         """Return once the last answer that came too late for its turn, and the seconds since its request."""
         unread, self._unread = self._unread, None
         return None if unread is None else (unread[0], now - unread[1])
@@ -73,7 +73,7 @@ class PatientRequest:
         self._waiting += min(now - self._counted_at, _MAX_STEP)
         self._counted_at = now
 
-    def _done(self, sent: asyncio.Task[Answer]) -> None:
+    def _done(self, sent: asyncio.Task[HttpAnswer]) -> None:
         self._sent = None
         if sent.cancelled():
             return

@@ -16,7 +16,7 @@ from urllib.parse import urlsplit
 
 from msgspec.json import Decoder
 
-from raft_exporter.config.schema import ApiConfig, Kind, System, TlsConfig
+from raft_exporter.config.schema import ApiConfig, ApiKind, System, TlsConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.node_api.adapter import Adapter, basic_authentication, read
@@ -40,7 +40,7 @@ _OTHER_SYSTEM: Final = {"status", "not_found", "permission", "content_type", "ma
 """The reasons for a failed request that only mean that the node runs another system."""
 
 
-def headers_of(kind: Kind | None, token: Secret | None, *, basic: bool = False) -> dict[str, str]:
+def headers_of(kind: ApiKind | None, token: Secret | None, *, basic: bool = False) -> dict[str, str]:
     """Return the HTTP headers of each request. There are none while the system is unknown.
 
     Without a ``token``, the environment variables of the system can have one.
@@ -71,7 +71,7 @@ def class_of(kind: str | None) -> type[Adapter]:
     return next((each for each in adapters if each.kind == kind), JsonAdapter)
 
 
-async def detect(api: Api) -> System:
+async def detect_system(api: Api) -> System:
     """Detect which system a node runs. NodeError if it does not answer, or if the system is unknown."""
     refused: list[str] = []
     for system, adapter in SYSTEMS.items():

@@ -25,19 +25,19 @@ from raft_exporter.sources.node_api.adapter import (
     read,
 )
 from raft_exporter.sources.node_api.client import Api
-from raft_exporter.sources.raft_stats import SUFFRAGES, Address, GoDuration, Id, RaftStats
+from raft_exporter.sources.raft_stats import SUFFRAGES, GoDuration, Id, RaftAddress, RaftStats
 
 STATUS: Final = "/status"
 
 
 class _Leader(Struct, frozen=True):
-    node_id: Address = ""
-    addr: Address = ""
+    node_id: RaftAddress = ""
+    addr: RaftAddress = ""
 
 
 class _Node(Struct, frozen=True):
     id: Id
-    addr: Address
+    addr: RaftAddress
     suffrage: Annotated[str, Meta(pattern=r"\A(?i:Voter|Nonvoter|Staging)\Z")]
 
 
@@ -45,7 +45,7 @@ class _Store(Struct, frozen=True):
     """The fields of versions 7 to 10. ``open`` is not among them: some versions write an empty object."""
 
     node_id: Id | None = None
-    addr: Address = ""
+    addr: RaftAddress = ""
     dir: str = ""
     leader: _Leader | None = None
     raft: RaftStats | None = None

@@ -13,17 +13,17 @@ from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Evidence, NodeStatus, RequestServed, Role, StatusLost
 from raft_exporter.cluster.input_counters import InputCounters
-from raft_exporter.config.schema import ApiConfig, Kind, NodeConfig
+from raft_exporter.config.schema import ApiConfig, ApiKind, NodeConfig
 from raft_exporter.health.checks import needs
 from raft_exporter.runtime.errors import NodeError, SealedError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.http import Answer
+from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import Adapter, Condition
 from raft_exporter.sources.node_api.client import REASONS, TIMEOUT_SHARE, Api, Poller, TokenFile
 from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.node_api.patient_request import PatientRequest
-from raft_exporter.sources.node_api.registry import SYSTEMS, class_of, detect, headers_of
+from raft_exporter.sources.node_api.registry import SYSTEMS, class_of, detect_system, headers_of
 from raft_exporter.sources.node_api.vault_token import TokenKeeper
 
 _log = logging.getLogger(__name__)
@@ -95,7 +95,7 @@ class NodeSource(Poller):
             await self.keeper.run()
 
     @property
-    def kind(self) -> Kind | None:
+    def kind(self) -> ApiKind | None:
         """The system that the node runs. None if it is not known yet."""
         return self._node.api.kind if self.adapter is None else self.adapter.kind
 
@@ -107,7 +107,7 @@ class NodeSource(Poller):
     def _interval(self) -> float:
         return self._timing().interval
 
-    def _is_limited(self, answer: Answer) -> bool:
+    def _is_limited(self, answer: HttpAnswer) -> bool:
         return class_of(self.kind).is_limited(answer)
 
     async def _request(self) -> None:
@@ -144,7 +144,7 @@ class NodeSource(Poller):
         given = self.keeper.login or self._token_file.read()
         if self.adapter is None or given is not self._given:
             # A new adapter also requests the endpoints that refused the previous token.
-            kind = self.kind or await detect(await self._api(patience, {}))
+            kind = self.kind or await detect_system(await self._api(patience, {}))
             self.adapter = class_of(kind)(self._node)
             self._given, self.token = given, given or self.adapter.environment_token()
             self._detected.set()

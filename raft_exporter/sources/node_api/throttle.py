@@ -10,7 +10,7 @@ from typing import Any, Final
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.runtime.tasks import start_once
-from raft_exporter.sources.http import Answer
+from raft_exporter.sources.http import HttpAnswer
 
 PATIENT: Final = "patient request"
 """The name of the tasks that wait for an answer. They end with the event loop."""
@@ -28,15 +28,15 @@ _REMEMBERED: Final = 60.0
 _IS_SLOW: Final = "the server answers slowly"
 _IS_LIMITED: Final = "the server limits the rate of requests (status 429)"
 
-_Request = Callable[[], Coroutine[Any, Any, Answer]]
+_Request = Callable[[], Coroutine[Any, Any, HttpAnswer]]
 
 
 @dataclass
 class _Endpoint:
-    open: asyncio.Task[Answer] | None = None
+    open: asyncio.Task[HttpAnswer] | None = None
     late: int = 0
     """The number of successive answers that came after their caller had given up."""
-    refusal: Answer | None = None
+    refusal: HttpAnswer | None = None
     """The last answer, if it had the status 429."""
     refused_at: float = NEVER
     pause: float = 0.0
@@ -50,7 +50,7 @@ class Throttle:
     ``is_limited`` returns whether an answer is the refusal of a rate limit. ``inputs`` counts the requests.
     """
 
-    def __init__(self, is_limited: Callable[[Answer], bool], inputs: InputCounters) -> None:
+    def __init__(self, is_limited: Callable[[HttpAnswer], bool], inputs: InputCounters) -> None:
         self._inputs = inputs
         self._is_limited = is_limited
         self._endpoints: dict[Hashable, _Endpoint] = {}
@@ -61,7 +61,7 @@ class Throttle:
         """Why the sidecar asks less than usual, or an empty text."""
         return self._reason if self._reason and _now() - self._paused_at < _REMEMBERED else ""
 
-    async def send(self, key: Hashable, request: _Request, *, joins: bool = False) -> Answer:
+    async def send(self, key: Hashable, request: _Request, *, joins: bool = False) -> HttpAnswer:
         """Return the answer to a new request. In the pause after a refusal, return that refusal again.
 
         The caller limits the time. The request continues after that. A caller that ``joins`` also accepts
@@ -97,7 +97,7 @@ class Throttle:
             if endpoint.open is not None:
                 endpoint.open.cancel()
 
-    def _done(self, endpoint: _Endpoint, sent: asyncio.Task[Answer], late_after: float | None) -> None:
+    def _done(self, endpoint: _Endpoint, sent: asyncio.Task[HttpAnswer], late_after: float | None) -> None:
         now, endpoint.open = _now(), None
         answer = None if sent.cancelled() or sent.exception() else sent.result()
         endpoint.late = 0 if answer is None or late_after is None else endpoint.late + 1

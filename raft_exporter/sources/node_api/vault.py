@@ -43,7 +43,7 @@ from raft_exporter.health.checks.quorum import LEADER_DEPOSED
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.this_host import is_this_host
-from raft_exporter.sources.http import Answer
+from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import (
     EVERY,
     NO_CONFIG,
@@ -180,7 +180,7 @@ class VaultAdapter(Adapter):
         return isinstance(answer, dict) and "sealed" in answer and "storage_type" in answer
 
     @staticmethod
-    def is_limited(answer: Answer) -> bool:
+    def is_limited(answer: HttpAnswer) -> bool:
         """Return whether an answer is the refusal of a rate limit. A healthy standby has this status too."""
         return answer.is_limited and b'"standby"' not in answer.body
 

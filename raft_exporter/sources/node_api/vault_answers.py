@@ -13,10 +13,10 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Configuration, MemberLog, Role, Server, Suffrage
 from raft_exporter.runtime.errors import NodeError, SealedError
-from raft_exporter.sources.http import Answer
+from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import configuration, decode, read
 from raft_exporter.sources.node_api.client import Api
-from raft_exporter.sources.raft_stats import Address, GoDuration, Id, duration
+from raft_exporter.sources.raft_stats import GoDuration, Id, RaftAddress, parse_go_duration
 from raft_exporter.sources.telemetry.prometheus_parser import (
     integer,
     peer_id,
@@ -86,7 +86,7 @@ class RaftServer(Struct, frozen=True):
     """A member in the Raft configuration."""
 
     node_id: Id
-    address: Address
+    address: RaftAddress
     leader: bool
     voter: bool
     protocol_version: Annotated[str, Meta(pattern=r"\A[0-9]{0,3}\Z")] = ""
@@ -197,7 +197,7 @@ def member_logs(found: Autopilot, age: float) -> list[MemberLog]:
 
     After an election, the index of a member is 0 until its first report, which should come in five seconds.
     """
-    contacts = ((log, duration(log.last_contact) or 0.0) for log in found.servers.values())
+    contacts = ((log, parse_go_duration(log.last_contact) or 0.0) for log in found.servers.values())
     return [
         MemberLog(log.id, log.last_index, age + (0.0 if contact >= _MISSING else contact))
         for log, contact in contacts
@@ -205,7 +205,7 @@ def member_logs(found: Autopilot, age: float) -> list[MemberLog]:
     ]
 
 
-def servers_in(answer: Answer) -> Servers:
+def servers_in(answer: HttpAnswer) -> Servers:
     """Return the members in a response. NodeError if there are none."""
     if answer.status == 500 and b"active cluster node not found" in answer.body[:1024]:
         raise NodeError(NO_ACTIVE, f"{CONFIGURATION}: the cluster has no active node")

@@ -17,7 +17,7 @@ from raft_exporter.runtime.errors import NodeError, StartError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret, secret_lines
 from raft_exporter.runtime.text import one_line
-from raft_exporter.sources.http import Answer
+from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import decode
 from raft_exporter.sources.node_api.client import Api
 
@@ -185,7 +185,7 @@ class TokenKeeper:
             event(_log, logging.WARNING, "the token of the sidecar is not kept valid", error=error)
 
 
-def _refusal(answer: Answer) -> str:
+def _refusal(answer: HttpAnswer) -> str:
     """Return why a login failed. The server names the wrong role or claim, and never the signed token."""
     try:
         errors = ", ".join(_ERRORS.decode(answer.body).errors)

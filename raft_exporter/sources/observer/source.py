@@ -131,7 +131,7 @@ class ObserverSource:
         """Process one line. Return whether the hello message has been received."""
         try:
             message = stream.decode(line)
-            if isinstance(message, stream.Hello):
+            if isinstance(message, stream.Introduction):
                 self._greet(message, first=not greeted)
                 return True
             self._take_message(message, greeted)
@@ -141,7 +141,7 @@ class ObserverSource:
             self._reject(error)
         return greeted
 
-    def _greet(self, hello: stream.Hello, *, first: bool) -> None:
+    def _greet(self, hello: stream.Introduction, *, first: bool) -> None:
         identity = stream.identity(hello)
         self._take(identity)
         self._inputs.up[SOURCE] = True

@@ -51,7 +51,7 @@ REASONS: Final = (
 """The reasons to reject a line."""
 
 
-class Hello(Struct, tag="hello"):
+class Introduction(Struct, tag="hello"):
     """The message ``hello``."""
 
     stream_version: int
@@ -128,7 +128,7 @@ class Dropped(Struct, tag="dropped"):
     count: _Count
 
 
-Message = Hello | Stats | StreamConfiguration | Heartbeats | Observation | Dropped
+Message = Introduction | Stats | StreamConfiguration | Heartbeats | Observation | Dropped
 
 _DECODER: Final[msgspec.json.Decoder[Message]] = msgspec.json.Decoder(Message)
 _TIMERS: Final = {timer.value: timer for timer in Timer}
@@ -148,7 +148,7 @@ def decode(line: bytes) -> Message:
         raise StreamError("malformed", f"expected JSON: {error}") from None
 
 
-def identity(hello: Hello) -> NodeIdentity:
+def identity(hello: Introduction) -> NodeIdentity:
     """Return the identity of the node. StreamError if the version is not supported or the id is missing."""
     if hello.stream_version != STREAM_VERSION:
         raise StreamError(

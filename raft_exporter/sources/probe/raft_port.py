@@ -7,12 +7,12 @@ from typing import Final, get_args
 
 from msgspec import Struct
 
-from raft_exporter.config.schema import Port, TlsConfig
+from raft_exporter.config.schema import ProbePort, TlsConfig
 from raft_exporter.sources.node_api.registry import SYSTEMS, class_of
 from raft_exporter.sources.tls import TlsLayer, tls_context
 
-RAFT_PORTS: Final[tuple[Port, ...]] = tuple(
-    port for port in get_args(Port) if port != "tcp" and not class_of(port).answers_only_members
+RAFT_PORTS: Final[tuple[ProbePort, ...]] = tuple(
+    port for port in get_args(ProbePort) if port != "tcp" and not class_of(port).answers_only_members
 )
 """The ports that answer a Raft request."""
 
@@ -22,7 +22,7 @@ USUAL_PORTS: Final = ", ".join(
 """The default Raft port of each system, for the help."""
 
 
-def usual_port(number: int) -> Port:
+def usual_port(number: int) -> ProbePort:
     """Return the system whose default Raft port has this number."""
     found = (system for system, adapter in SYSTEMS.items() if adapter.raft_port == number)
     return next(found, "plain")
@@ -41,7 +41,7 @@ class PortProtocol(Struct, frozen=True):
     server_name: str | None = None
 
     @classmethod
-    def of(cls, port: Port, tls: TlsConfig | None) -> PortProtocol:
+    def of(cls, port: ProbePort, tls: TlsConfig | None) -> PortProtocol:
         """Return the protocol of a Raft port. NodeError if a file of ``tls`` is not valid."""
         prefix, before = class_of(port).raft_prefix, class_of(port).raft_tls_prefix
         if tls is None:

@@ -22,7 +22,7 @@ from raft_exporter.sources.probe.connection import Connection, connect
 from raft_exporter.sources.probe.prober import Channel, Prober
 from raft_exporter.sources.probe.raft_port import PLAIN, PortProtocol
 from raft_exporter.sources.probe.timing import Timing
-from raft_exporter.sources.probe.wire import PING, PROBE, Answer, AnswerReader
+from raft_exporter.sources.probe.wire import PING, PROBE, AnswerReader, RaftAnswer
 from raft_exporter.sources.tls import TlsLayer
 
 _MAX_ID: Final = 256
@@ -45,7 +45,7 @@ class Reply(Struct, frozen=True):
     ``certificate_end`` is the Unix time at which the certificate of the member expires, None if unknown.
     """
 
-    answer: Answer
+    answer: RaftAnswer
     round_trip: float
     certificate_end: float | None = None
 

@@ -15,7 +15,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config import Config
 from raft_exporter.config.addresses import parse_address
-from raft_exporter.config.schema import Kind, Port, TlsConfig
+from raft_exporter.config.schema import ApiKind, ProbePort, TlsConfig
 from raft_exporter.runtime.errors import ConfigError, NodeError, StartError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.watched_files import WatchedFiles
@@ -31,14 +31,14 @@ _log = logging.getLogger(__name__)
 _WITNESSED: Final = 2.5
 """As a multiple of T. Each sidecar asks its node once per T, and the others fetch its report as often."""
 
-_Protocols: TypeAlias = Mapping[Port, PortProtocol]
+_Protocols: TypeAlias = Mapping[ProbePort, PortProtocol]
 
 
 class _Target(Struct, frozen=True):
     """The address and protocol of a member's Raft port. A new target needs a new prober."""
 
     address: tuple[str, int]
-    port: Port
+    port: ProbePort
     protocol: PortProtocol | None
 
 
@@ -53,7 +53,7 @@ class ProbeSource:
         self,
         state: ClusterState,
         take: Callable[[Evidence], None],
-        kind: Callable[[], Kind | None],
+        kind: Callable[[], ApiKind | None],
         requires_tls: Callable[[], bool] = bool,
     ) -> None:
         self._state = state
@@ -128,7 +128,7 @@ class ProbeSource:
             return TlsProber(peer, target.address, self._timing(), self._take)
         return RaftProber(peer, target.address, self._timing(), self._take, protocol=target.protocol)
 
-    def _port(self) -> Port:
+    def _port(self) -> ProbePort:
         """Return the protocol of the Raft ports: the configured one, else the one of the node's system."""
         system = next((each for each in SYSTEMS if each == self._kind()), None)
         return self._config.probe.port or system or "plain"

@@ -33,7 +33,7 @@ _ALERT_BYTES: Final = 7
 _FATAL: Final = 2
 
 
-class Alert(Struct, frozen=True):
+class TlsAlert(Struct, frozen=True):
     """The TLS alert that answered a ClientHello, and its round trip in seconds."""
 
     number: int
@@ -54,7 +54,7 @@ class Alert(Struct, frozen=True):
         return f"TLS alert {self.number}: not the cluster port of Vault or OpenBao"
 
 
-class HelloConnection(Connection[Alert]):
+class HelloConnection(Connection[TlsAlert]):
     """A connection to a cluster port, for one ClientHello."""
 
     def __init__(self, sock: socket.socket) -> None:
@@ -79,7 +79,7 @@ class HelloConnection(Connection[Alert]):
         elif len(self._received) >= _ALERT_BYTES:
             level, number = self._received[5:_ALERT_BYTES]
             if level == _FATAL:
-                self._answer(Alert(number, round_trip))
+                self._answer(TlsAlert(number, round_trip))
             else:
                 self._abort(WireError(f"expected a fatal TLS alert, got alert {number} of level {level}"))
 
@@ -89,7 +89,7 @@ class HelloConnection(Connection[Alert]):
         self._transport.write(layer.outgoing())
 
 
-class TlsProber(Prober[Alert]):
+class TlsProber(Prober[TlsAlert]):
     """Probes the process of one member. The answer does not show its id, nor that its main loop runs."""
 
     kind = ProbeKind.TLS
@@ -97,7 +97,7 @@ class TlsProber(Prober[Alert]):
     async def _open(self) -> HelloConnection:
         return await HelloConnection.open(*self.address, self.timing)
 
-    async def _evaluate(self, reply: Alert) -> None:
+    async def _evaluate(self, reply: TlsAlert) -> None:
         await self._disconnect()
         if reply.serves_raft:
             self._report(Outcome.OK, round_trip=reply.round_trip, host_age=0.0)

@@ -35,7 +35,7 @@ _MAX_UINT64: Final = 2**64 - 1
 _MAX_TEXT: Final = 1024
 
 
-class Answer(Struct, frozen=True):
+class RaftAnswer(Struct, frozen=True):
     """The answer of a node to :data:`PROBE`.
 
     An answer with an ``error`` has no term, but also comes from the main loop. ``id`` and ``address`` are
@@ -63,7 +63,7 @@ class AnswerReader:
         )
         self._objects: deque[object] = deque()
 
-    def feed(self, data: bytes) -> list[Answer]:
+    def feed(self, data: bytes) -> list[RaftAnswer]:
         """Add received bytes. Return the answers that are complete now."""
         if _HTTP2_SETTINGS.match(data):
             raise GrpcError("the port speaks gRPC")
@@ -78,19 +78,19 @@ class AnswerReader:
         return answers
 
 
-def _answer(error: object, body: object) -> Answer:
+def _answer(error: object, body: object) -> RaftAnswer:
     if not isinstance(error, bytes):
         raise WireError(f"expected an error string, got {type(error).__name__}")
     message = _text(error, "error")
     if body is None:
         if not message:
             raise WireError("expected an answer or an error, got neither")
-        return Answer(error=message)
+        return RaftAnswer(error=message)
     if not isinstance(body, dict):
         raise WireError(f"expected a map as answer, got {type(body).__name__}")
     if message:
-        return Answer(error=message)
-    return Answer(
+        return RaftAnswer(error=message)
+    return RaftAnswer(
         error="",
         id=_text(body.get(b"ID"), "ID"),
         address=_text(body.get(b"Addr"), "Addr"),

@@ -16,7 +16,7 @@ from raft_exporter.config.addresses import parse_telemetry_listen
 from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.errors import StartError, system_reason
 
-Address: TypeAlias = tuple[Any, ...] | str
+SocketAddress: TypeAlias = tuple[Any, ...] | str
 
 _RECEIVE_BUFFER: Final = 4 * 1024 * 1024
 """The size in bytes, for bursts of packets. The kernel limits it to ``net.core.rmem_max``."""
@@ -40,7 +40,7 @@ class Place(Struct, frozen=True):
 class Relay:
     """Sends packets to one address. It never blocks."""
 
-    def __init__(self, sock: socket.socket, to: Address) -> None:
+    def __init__(self, sock: socket.socket, to: SocketAddress) -> None:
         self._sock = sock
         self.to = to
         self._send: Callable[[bytes], int] = sock.send
@@ -63,7 +63,7 @@ class Relay:
             return False
         return True
 
-    def reaches(self, own: Address) -> bool:
+    def reaches(self, own: SocketAddress) -> bool:
         """Return whether ``own``, an address of the exporter, would receive the packets."""
         if isinstance(own, str) or isinstance(self.to, str):
             return own == self.to

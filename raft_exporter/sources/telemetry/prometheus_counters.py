@@ -14,7 +14,7 @@ from typing import Final
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.histogram import BOUNDS
 from raft_exporter.sources.telemetry.heartbeats import Form, Telemetry
-from raft_exporter.sources.telemetry.prometheus_parser import MAX_LINES, Heartbeats, Scrape, Series
+from raft_exporter.sources.telemetry.prometheus_parser import MAX_LINES, HeartbeatTotals, Scrape, Series
 
 _MAX_SERIES: Final = 4 * MAX_LINES
 """The maximum number of series to remember."""
@@ -30,7 +30,7 @@ class Counters:
     def __init__(self, telemetry: Telemetry) -> None:
         self._telemetry = telemetry
         self._is_first = True
-        self._heartbeats: dict[Series, Heartbeats] = {}
+        self._heartbeats: dict[Series, HeartbeatTotals] = {}
         self._legacy: set[Series] = set()
         self._leader_heartbeats: dict[Series, int] = {}
         self._states: dict[Series, int] = {}
@@ -66,7 +66,7 @@ class Counters:
         self._is_first = False
         self._remember(scrape, heartbeats)
 
-    def _answered(self, series: Series, now: Heartbeats) -> tuple[int, float | None]:
+    def _answered(self, series: Series, now: HeartbeatTotals) -> tuple[int, float | None]:
         """Return the number of heartbeats since the last scrape, and the sum of their round trips."""
         before = self._heartbeats.get(series)
         if before is None and now.legacy is not None:
@@ -79,7 +79,7 @@ class Counters:
 
     def _report_heartbeats(
         self,
-        heartbeats: dict[Series, Heartbeats],
+        heartbeats: dict[Series, HeartbeatTotals],
         answered: dict[Series, tuple[int, float | None]],
         at: float,
     ) -> None:
@@ -90,7 +90,7 @@ class Counters:
                 buckets = () if total is None else _buckets(count, total)
                 self._telemetry.heartbeats(each.peer, count, total or 0.0, buckets, at, form=form)
 
-    def _remember(self, scrape: Scrape, heartbeats: dict[Series, Heartbeats]) -> None:
+    def _remember(self, scrape: Scrape, heartbeats: dict[Series, HeartbeatTotals]) -> None:
         if len(self._heartbeats) + len(self._legacy) + len(self._leader_heartbeats) > _MAX_SERIES:
             for each in (self._heartbeats, self._legacy, self._leader_heartbeats):
                 each.clear()

@@ -60,7 +60,7 @@ Series: TypeAlias = tuple[bytes, Labels]
 """A name, without ``_count`` or ``_sum``, and the labels."""
 
 
-class Heartbeats(Struct, frozen=True):
+class HeartbeatTotals(Struct, frozen=True):
     """The number of heartbeats that a peer answered, and the sum of their round trips in seconds.
 
     ``total`` is None if it is missing. ``legacy`` is the series that counts the same heartbeats, with the
@@ -82,7 +82,7 @@ class Scrape(Struct, frozen=True):
     """
 
     raft: bool
-    heartbeats: dict[Series, Heartbeats]
+    heartbeats: dict[Series, HeartbeatTotals]
     leader_heartbeats: dict[Series, int]
     states: dict[Series, tuple[Role, int]]
     rejected: Counter[str]
@@ -107,11 +107,11 @@ def parse(body: bytes) -> Scrape:
                 states[name, labels] = (role, integer(value))
         except ValueError:
             rejected["malformed"] += 1
-    heartbeats: dict[Series, Heartbeats] = {}
+    heartbeats: dict[Series, HeartbeatTotals] = {}
     for series, count in counts.items():
         try:
             if found := _peer(series):
-                heartbeats[series] = Heartbeats(
+                heartbeats[series] = HeartbeatTotals(
                     found[0], count, _seconds(series[0], sums.get(series)), found[1]
                 )
         except ValueError:

@@ -13,7 +13,7 @@ from raft_exporter.cluster.evidence import Timer
 
 Totals: TypeAlias = dict[Timer, tuple[int, float]]
 """The number of samples of each timer, and their sum as in ``Timed``."""
-Sample: TypeAlias = tuple[Timer, float]
+TimerSample: TypeAlias = tuple[Timer, float]
 """A timer and one of its values, in the unit of the node."""
 
 _TIMERS: Final = {
@@ -48,7 +48,7 @@ class Percentiles:
     def __init__(self) -> None:
         self._samples = {timer: deque[tuple[float, float]](maxlen=1000) for timer in Timer}
 
-    def add_samples(self, samples: Iterable[Sample], at: float) -> None:
+    def add_samples(self, samples: Iterable[TimerSample], at: float) -> None:
         """Add the samples of a statsd packet."""
         for timer, value in samples:
             self._samples[timer].append((at, value))
@@ -69,12 +69,12 @@ class Percentiles:
         return values[math.ceil(0.99 * len(values)) - 1] / timer.unit if values else None
 
 
-def in_packet(packet: bytes) -> list[Sample]:
+def in_packet(packet: bytes) -> list[TimerSample]:
     """Return the samples in a statsd packet."""
     return [(_TIMERS[name], float(value)) for name, value in _STATSD.findall(packet)]
 
 
-def totals_of(samples: Iterable[Sample]) -> Totals:
+def totals_of(samples: Iterable[TimerSample]) -> Totals:
     """Return the number and the sum of samples."""
     return _add((timer, 1, value) for timer, value in samples)
 

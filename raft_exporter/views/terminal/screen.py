@@ -26,7 +26,7 @@ from raft_exporter.views.terminal.members import (
 )
 from raft_exporter.views.terminal.plain_text import printable
 from raft_exporter.views.terminal.problems import problems
-from raft_exporter.views.wording import duration, index, leadership, margin, short_time
+from raft_exporter.views.wording import duration, index, leader_text, margin, short_time
 from raft_exporter.views.wording import names as names_of
 
 ENTRIES: Final = 10
@@ -187,7 +187,7 @@ def _head(view: ClusterView) -> Text:
     head = Text.assemble(
         (names_of(view).get(node.id or "", node.id or "unknown node"), "bold"),
         f": {role}, term {index(node.term)}, ",
-        (leadership(view), "bold red" if node.has_leader is False else ""),
+        (leader_text(view), "bold red" if node.has_leader is False else ""),
         f"\n{online}, ",
         (tolerance, _quorum_style(view.quorum)),
     )

@@ -12,7 +12,7 @@ from raft_exporter.cluster.evidence import Configuration, NodeIdentity, NodeStat
 from raft_exporter.config.schema import ApiConfig, NodeConfig, TlsConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.http import Answer
+from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.client import REASONS, Api
 from raft_exporter.sources.node_api.described import JsonAdapter
 from raft_exporter.sources.node_api.throttle import PATIENT
@@ -121,7 +121,9 @@ class Direct(Api):
         answer = self._answers[path]
         if isinstance(answer, NodeError):
             raise answer
-        return answer if isinstance(answer, Answer) else Answer(200, "application/json", encoded(answer))
+        return (
+            answer if isinstance(answer, HttpAnswer) else HttpAnswer(200, "application/json", encoded(answer))
+        )
 
 
 class Turn:

@@ -4,7 +4,7 @@ import pytest
 
 from raft_exporter.cluster.evidence import MainLoopWorked, TelemetryHeard
 from raft_exporter.runtime.errors import NodeError
-from raft_exporter.sources.http import Answer
+from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.intervals import Intervals
 from tests.sources.node_api.fake import Direct
 
@@ -55,9 +55,9 @@ async def test_a_restarted_node_gives_evidence_only_after_a_new_sign():
     "answer",
     [
         NodeError("redirect", ""),
-        Answer(403, "application/json", b"{}"),
-        Answer(200, "text/html", b"<html>"),
-        Answer(200, "", b"[]"),
+        HttpAnswer(403, "application/json", b"{}"),
+        HttpAnswer(200, "text/html", b"<html>"),
+        HttpAnswer(200, "", b"[]"),
     ],
     ids=["a Vault standby", "no permission", "a proxy", "another API"],
 )
@@ -78,7 +78,10 @@ async def test_failed_requests_are_repeated_at_once_for_five_seconds_after_a_nod
 
 
 async def test_an_endpoint_that_logs_an_error_each_time_gets_fewer_and_fewer_requests():
-    api, intervals = Direct({"/metrics": Answer(500, "text/plain", b"unsupported value: NaN")}), Intervals()
+    api, intervals = (
+        Direct({"/metrics": HttpAnswer(500, "text/plain", b"unsupported value: NaN")}),
+        Intervals(),
+    )
     for now in range(0, 3600, 10):
         await intervals.ask(api, "/metrics", now)
     assert len(api.requests) == len([0, 60, 180, 420, 900, 1860])

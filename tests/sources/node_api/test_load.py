@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from bench.fleet.cluster import SyntheticCluster
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.input_counters import InputCounters
-from raft_exporter.sources.http import Answer
+from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import Adapter
 from raft_exporter.sources.node_api.hashicorp_agent import SELF
 from raft_exporter.sources.node_api.pace import Situation
@@ -36,7 +36,7 @@ from tests.sources.node_api.test_vault import (
 )
 
 WELL = Situation("all online", is_well=True, sees_logs=True, sees_main_loop=True)
-OK, LIMITED = Answer(200, "", b""), Answer(429, "", b"")
+OK, LIMITED = HttpAnswer(200, "", b""), HttpAnswer(429, "", b"")
 
 
 def adapter_in(situation):
@@ -225,7 +225,7 @@ async def server(monkeypatch):
 async def test_a_request_continues_after_its_turn_and_is_not_repeated_meanwhile(server):
     assert [await server.turn() for _ in range(5)] == [None] * 5
     assert [each.done() for each in server.requests] == [False]
-    await server.answer(Answer(200, "", b"old"))
+    await server.answer(HttpAnswer(200, "", b"old"))
     assert await server.turn(OK) is OK
     assert (len(server.requests), server.throttle.reason) == (2, "")
 

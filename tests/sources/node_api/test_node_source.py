@@ -10,12 +10,12 @@ import pytest
 
 from raft_exporter.cluster.evidence import Configuration, NodeIdentity, NodeStatus, RequestServed, StatusLost
 from raft_exporter.cluster.input_counters import InputCounters
-from raft_exporter.config.schema import ApiConfig, Kind, NodeConfig
+from raft_exporter.config.schema import ApiConfig, ApiKind, NodeConfig
 from raft_exporter.config.urls import parse_api_url
 from raft_exporter.runtime.errors import ConfigError, NodeError
 from raft_exporter.sources.http import open_session
 from raft_exporter.sources.node_api.client import TokenFile
-from raft_exporter.sources.node_api.registry import class_of, detect, headers_of
+from raft_exporter.sources.node_api.registry import class_of, detect_system, headers_of
 from raft_exporter.sources.node_api.source import SOURCE, ApiTiming, NodeSource
 from tests.sources.fakes import rejected
 from tests.sources.node_api.bodies import CONSUL, captured, consul_self, rqlite_status
@@ -193,7 +193,7 @@ async def test_a_refused_endpoint_is_requested_at_once_when_the_token_changes(tm
 )
 async def test_each_system_is_detected(answers, kind):
     async with served(Node(answers)) as url, client(url) as api:
-        assert await detect(api) == kind
+        assert await detect_system(api) == kind
 
 
 @pytest.mark.parametrize(
@@ -213,14 +213,14 @@ async def test_each_system_is_detected(answers, kind):
 )
 async def test_an_unknown_system_is_an_error(answers, words):
     async with served(Node(answers)) as url, client(url) as api:
-        error = await failure(detect(api), "malformed", words)
+        error = await failure(detect_system(api), "malformed", words)
     assert "expected one of vault, nomad, consul, rqlite" in str(error)
 
 
 async def test_detection_fails_when_the_node_does_not_answer():
     node = Node({"/v1/sys/seal-status": hangs, "/status": returns(rqlite_status())})
     async with served(node) as url, client(url, within=HASTE) as api:
-        await failure(detect(api), "timeout", "no answer within")
+        await failure(detect_system(api), "timeout", "no answer within")
 
 
 async def test_the_wrong_scheme_is_explained():
@@ -229,9 +229,11 @@ async def test_the_wrong_scheme_is_explained():
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     async with served(Node({"/v1/sys/seal-status": tls_only})) as url:
         async with client(url) as api:
-            await failure(detect(api), "tls", "the server requires TLS: begin the URL with https:")
+            await failure(detect_system(api), "tls", "the server requires TLS: begin the URL with https:")
         async with client(url.replace("http:", "https:"), context=context) as api:
-            await failure(detect(api), "tls", "the server answers without TLS: begin the URL with http:")
+            await failure(
+                detect_system(api), "tls", "the server answers without TLS: begin the URL with http:"
+            )
 
 
 def test_the_url_can_be_that_of_a_unix_socket():
@@ -247,7 +249,7 @@ def test_the_url_of_a_unix_socket_has_an_absolute_path(url):
         parse_api_url(url)
 
 
-@pytest.mark.parametrize("kind", get_args(Kind))
+@pytest.mark.parametrize("kind", get_args(ApiKind))
 def test_every_kind_has_its_adapter(kind):
     adapter = class_of(kind)()
     assert adapter.kind == kind

@@ -7,11 +7,11 @@ import pytest
 
 from raft_exporter.cluster.evidence import RequestServed
 from raft_exporter.runtime.errors import NodeError
-from raft_exporter.sources.http import Answer
+from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.patient_request import PatientRequest
 from tests.sources.node_api.fake import Direct
 
-OK = Answer(200, "application/json", b"{}")
+OK = HttpAnswer(200, "application/json", b"{}")
 
 
 async def turn(request, server, now, answer=None):
@@ -20,7 +20,7 @@ async def turn(request, server, now, answer=None):
     await asyncio.sleep(0)
     while not server.requests or server.requests[-1].done():
         await asyncio.sleep(0)
-    if isinstance(answer, Answer):
+    if isinstance(answer, HttpAnswer):
         server.requests[-1].set_result(answer)
     elif answer is not None:
         server.requests[-1].set_exception(answer)
@@ -35,10 +35,10 @@ async def turn(request, server, now, answer=None):
     ("answer", "served"),
     [
         (OK, RequestServed(served=True)),
-        (Answer(500, "application/json", b"{}"), RequestServed(served=False, waiting=0.5)),
+        (HttpAnswer(500, "application/json", b"{}"), RequestServed(served=False, waiting=0.5)),
         (NodeError("timeout", ""), RequestServed(served=False, waiting=0.5)),
-        (Answer(403, "application/json", b"{}"), RequestServed(served=True)),
-        (Answer(429, "application/json", b"{}"), RequestServed(served=True)),
+        (HttpAnswer(403, "application/json", b"{}"), RequestServed(served=True)),
+        (HttpAnswer(429, "application/json", b"{}"), RequestServed(served=True)),
         (NodeError("redirect", ""), None),
         (NodeError("refused", ""), None),
     ],
@@ -82,7 +82,7 @@ async def test_an_answer_that_is_too_late_for_its_turn_is_kept_for_the_next():
 
 async def test_errors_in_a_row_add_up():
     request, server = PatientRequest("/"), Direct({})
-    failed = [await turn(request, server, now, Answer(500, "", b"")) for now in range(3)]
+    failed = [await turn(request, server, now, HttpAnswer(500, "", b"")) for now in range(3)]
     assert [each.waiting for each in failed if each is not None] == [0.5, 1.5, 2.5]
 
 

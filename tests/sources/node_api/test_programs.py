@@ -12,7 +12,7 @@ from raft_exporter.config.schema import ApiConfig, JsonFieldsConfig, NodeConfig
 from raft_exporter.health.checks import needs
 from raft_exporter.health.checks.check import Need
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.http import Answer
+from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import NO_SETTING, OptionalHint
 from raft_exporter.sources.node_api.described import GaugeAdapter
 from raft_exporter.sources.node_api.pace import Situation
@@ -35,7 +35,7 @@ HRAFTD = JsonFieldsConfig(
 def recorded(name, state, path):
     """Return an API with a recorded answer."""
     found = json.loads((CAPTURES / f"{name}.json").read_text())[state][path]
-    api = Direct({"": Answer(found["status"], found["content_type"], found["body"].encode())})
+    api = Direct({"": HttpAnswer(found["status"], found["content_type"], found["body"].encode())})
     api._url = f"http://{found['host']}"
     return api
 
@@ -149,11 +149,11 @@ async def test_the_readings_show_each_field_but_no_unknown_word():
 )
 async def test_a_gauge_can_have_a_label(body, role):
     adapter = GaugeAdapter(NodeConfig(api=ApiConfig(leader_gauge='raft_state{state="Leader"}')))
-    assert (await ask(adapter, Direct({"": Answer(200, "text/plain", body)}))).status.role is role
+    assert (await ask(adapter, Direct({"": HttpAnswer(200, "text/plain", body)}))).status.role is role
 
 
 async def test_an_answer_without_the_gauge_shows_no_role():
-    api = Direct({"": Answer(200, "text/plain", b"up 1\n")})
+    api = Direct({"": HttpAnswer(200, "text/plain", b"up 1\n")})
     await failure(adapter_of("dapr").ask(api), "malformed", "dapr_placement_raft_leader_status")
 
 

@@ -6,7 +6,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raft_exporter.cluster.evidence import Configuration, NodeStatus, Role, Server, Suffrage
-from raft_exporter.sources.raft_stats import MAX_SERVERS, Address, Id, RaftStats, duration
+from raft_exporter.sources.raft_stats import MAX_SERVERS, Id, RaftAddress, RaftStats, parse_go_duration
 
 COUNTS = {
     "term": 3,
@@ -93,7 +93,7 @@ def test_a_printed_configuration_is_read():
     assert printed("[]") == Configuration(())
 
 
-@pytest.mark.parametrize("kind", [Id, Address], ids=["id", "address"])
+@pytest.mark.parametrize("kind", [Id, RaftAddress], ids=["id", "address"])
 @pytest.mark.parametrize("character", ["\n", "\x00", "\x1b", "\x7f", "\x9b", "\u2028"], ids=ascii)
 def test_ids_and_addresses_have_no_control_characters(kind, character):
     assert msgspec.convert("my node-ü:1", kind) == "my node-ü:1"
@@ -168,4 +168,4 @@ def test_every_printed_configuration_without_spaces_is_read(servers):
     ],
 )
 def test_go_durations(text, seconds):
-    assert duration(text) == (None if seconds is None else pytest.approx(seconds))
+    assert parse_go_duration(text) == (None if seconds is None else pytest.approx(seconds))

@@ -5,7 +5,7 @@ import pytest
 
 from raft_exporter.cluster.evidence import Configuration, Role, Server
 from raft_exporter.config.schema import JsonFieldsConfig
-from raft_exporter.demo.cluster import Node, free_ports, raftnode, until
+from raft_exporter.demo.cluster import DemoNode, free_ports, raftnode, until
 from raft_exporter.sources.raft_stats import RaftStats
 from tests.sources.node_api.fake import client, json_adapter
 
@@ -28,7 +28,7 @@ def leader(need, tmp_path):
     ports = free_ports(6)
     others = [f"n{n}=127.0.0.1:{ports[3 * n - 3]}" for n in (1, 2)]
     flags = ["-bootstrap", "-peer", others[0], "-peer", others[1]]
-    nodes = [Node(f"n{n}", ports[3 * n - 3 : 3 * n], flags, tmp_path) for n in (1, 2)]
+    nodes = [DemoNode(f"n{n}", ports[3 * n - 3 : 3 * n], flags, tmp_path) for n in (1, 2)]
     for node in nodes:
         node.start()
     try:

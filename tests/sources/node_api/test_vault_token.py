@@ -7,10 +7,10 @@ import pytest
 from raft_exporter.config.schema import LoginConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.http import Answer
+from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.vault_token import TokenKeeper
 
-GRANTED = Answer(200, "application/json", b'{"auth": {"client_token": "t", "lease_duration": 172800}}')
+GRANTED = HttpAnswer(200, "application/json", b'{"auth": {"client_token": "t", "lease_duration": 172800}}')
 
 
 def keeper_with(login, api):
@@ -30,7 +30,7 @@ def keeper_with(login, api):
 )
 async def test_a_refused_login_is_reported_until_one_succeeds(tmp_path, status, body, refusal):
     (tmp_path / "jwt").write_text("signed")
-    api = Mock(post=AsyncMock(side_effect=[Answer(status, "application/json", body), GRANTED]))
+    api = Mock(post=AsyncMock(side_effect=[HttpAnswer(status, "application/json", body), GRANTED]))
     keeper = keeper_with(LoginConfig(role="r", jwt_file=str(tmp_path / "jwt")), api)
     with pytest.raises(NodeError):
         await keeper._keep(None)
@@ -47,7 +47,7 @@ async def test_a_missing_account_is_a_refusal(tmp_path):
 
 
 async def test_after_a_restart_the_lifetime_is_that_of_the_token_and_not_its_rest():
-    found = Answer(200, "application/json", b'{"data": {"ttl": 172800, "creation_ttl": 2764800}}')
+    found = HttpAnswer(200, "application/json", b'{"data": {"ttl": 172800, "creation_ttl": 2764800}}')
     api = Mock(post=AsyncMock(return_value=GRANTED), get=AsyncMock(return_value=found))
     keeper, token = keeper_with(LoginConfig(), api), Secret("t")
     for _ in range(2):

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from raft_exporter.runtime.errors import WireError
 from raft_exporter.sources.probe import wire
-from raft_exporter.sources.probe.wire import MAX_ANSWER, PING, PROBE, Answer, AnswerReader
+from raft_exporter.sources.probe.wire import MAX_ANSWER, PING, PROBE, AnswerReader, RaftAnswer
 
 BODY = {
     "Addr": b"127.0.0.1:17001",
@@ -39,7 +39,7 @@ def test_no_function_can_send_another_term():
 
 
 def test_an_answer_is_read_in_pieces_of_any_size():
-    expected = Answer(error="", id="n1", address="127.0.0.1:17001", term=2, last_log_index=7)
+    expected = RaftAnswer(error="", id="n1", address="127.0.0.1:17001", term=2, last_log_index=7)
     for size in range(1, len(REAL) + 1):
         reader, answers = AnswerReader(), []
         for start in range(0, len(REAL), size):
@@ -53,10 +53,10 @@ def test_several_answers_are_read_at_once():
 
 def test_an_error_is_an_answer_without_a_term():
     assert AnswerReader().feed(UNSUPPORTED) == [
-        Answer(error="operation not supported with current protocol version")
+        RaftAnswer(error="operation not supported with current protocol version")
     ]
     with_body = msgpack.packb("no", use_bin_type=False) + msgpack.packb(BODY, use_bin_type=False)
-    assert AnswerReader().feed(with_body) == [Answer(error="no")]
+    assert AnswerReader().feed(with_body) == [RaftAnswer(error="no")]
 
 
 def test_answers_before_version_1_3_7_have_no_id():

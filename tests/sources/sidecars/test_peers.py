@@ -17,7 +17,7 @@ from raft_exporter.config.schema import TlsConfig
 from raft_exporter.demo.cluster import free_ports
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.sidecars.peers import Peers, choose_reporters
+from raft_exporter.sources.sidecars.others import OtherSidecars, choose_reporters
 from raft_exporter.sources.sidecars.proof import verify_request
 from raft_exporter.sources.sidecars.report import Message, encode
 from raft_exporter.sources.sidecars.trust import ReportTrust
@@ -47,7 +47,7 @@ class PeersOfN1:
         self.heard = []
         self.overrides = []
         self.token = None
-        self.peers = Peers(self.table, self.heard.append, self.take, lambda: self.token)
+        self.peers = OtherSidecars(self.table, self.heard.append, self.take, lambda: self.token)
 
     def take(self, entries, *, fresh):
         self.overrides += entries
@@ -95,7 +95,7 @@ async def test_a_copied_report_does_not_bring_back_an_old_override(n1, copied):
     token = Secret("the-token-of-the-operators")
     log = EventRecorder(EventLog(10), time.time, lambda _: None)
     service = OverrideService(n1.table, log, time.time)
-    n1.peers = Peers(n1.table, n1.heard.append, service.take, lambda: token)
+    n1.peers = OtherSidecars(n1.table, n1.heard.append, service.take, lambda: token)
     old = replace(OVERRIDE, set_at=time.time() - 3600, expires_at=time.time() + 3600)
     body = encode(Report("n2", ()), (old,), token)
 

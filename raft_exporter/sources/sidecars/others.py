@@ -50,7 +50,7 @@ class TakeOverrides(Protocol):
         """Merge them. If they are not ``fresh``, they can be a copy of old ones."""
 
 
-class Peers:
+class OtherSidecars:
     """Fetches the reports of the other sidecars, and creates the report of this one.
 
     ``take`` receives the evidence, ``overrides`` the overrides of another sidecar. Overrides are exchanged
