@@ -2,31 +2,38 @@
 
 from __future__ import annotations
 
+from grafana_foundation_sdk.builders.common import VizTextDisplayOptions
 from grafana_foundation_sdk.builders.dashboard import AnnotationQuery, Dashboard
-from grafana_foundation_sdk.models.dashboard import DynamicConfigValue
 
-from grafana import latency, members, palette, panels, promql, states, variables
+from grafana import availability, latency, members, palette, panels, promql, states, variables
 from grafana.layout import collapsed, dashboard
 from grafana.panels import Built, Size, Words
 from grafana.problems import problems
 from grafana.promql import copied, label, member, of, where
 
 _NO_SIDECAR = "no sidecar answers"
+_NAME_SIZE = 18
+"""Pixels. Grafana's own choice breaks a long name before its last character."""
 
 
 def build() -> Dashboard:
-    """Build the dashboard. The panels above the first row fit on a screen of 1280 x 800 pixels."""
+    """Build the dashboard. The numbers, the problems and the members fit on a screen of 1280 x 800 pixels."""
     begun = dashboard(
         "cluster",
-        "One Raft cluster: its problems, failure tolerance, leader, writes and members.",
+        "One Raft cluster: its problems, failure tolerance, leader, writes, members and availability.",
         several_clusters=False,
     )
     for number in (_writes(), _tolerance(), _leader(), _commits()):
         begun.with_panel(number)
-    begun.with_panel(problems(Size(14, 7), one_cluster=True))
-    begun.with_panel(members.connectivity(Size(10, 7)))
-    begun.with_panel(members.states_over_time())
-    begun.with_row(collapsed("Members", *members.details()))
+    begun.with_panel(problems(Size(24, 6), one_cluster=True))
+    for panel in (
+        members.overview(),
+        members.connectivity(),
+        members.states_over_time(),
+        *availability.of_cluster(),
+    ):
+        begun.with_panel(panel)
+    begun.with_row(collapsed("Details", *members.details()))
     begun.with_row(collapsed("History", *members.history()))
     begun.with_row(collapsed("Latency", *latency.details()))
     begun.with_row(collapsed("Disks", *latency.disks()))
@@ -34,22 +41,29 @@ def build() -> Dashboard:
 
 
 def _writes() -> Built:
-    since = [DynamicConfigValue(id_val="unit", value="dateTimeFromNow")]
-    panel = panels.number(
-        Words("Writes", "Whether the cluster accepts writes. If not: since when.", _NO_SIDECAR),
-        Size(6, 3),
-        promql.WRITES,
-        mappings=states.yes_no(yes="accepted", no="blocked"),
+    texts = []
+    for unit, seconds, start in (("h", 3600, 7200), ("min", 60, 120), ("s", 1, 0)):
+        number = f'count_values by (cluster) ("n", floor(({promql.BLOCKED_FOR} >= {start}) / {seconds}))'
+        texts.append(f'0 * label_replace({number}, "text", "blocked for $1 {unit}", "n", "(.+)")')
+    texts += [
+        label(f"{promql.WRITES} == {value}", "text", text)
+        for value, text in enumerate(("blocked", "accepted"))
+    ]
+    texts.append(label(f"vector({states.UNKNOWN_WRITES})", "text", "unknown"))
+    return panels.number(
+        Words("Writes", "Whether the cluster accepts writes, and for how long it has not.", _NO_SIDECAR),
+        Size(8, 3),
+        " or on () ".join(texts),
+        mappings=states.writes(),
+        name="text",
     )
-    panel.with_target(panels.now(promql.WRITES_BLOCKED_SINCE, "B", "since"))
-    return panel.override_by_name("since", since)
 
 
 def _tolerance() -> Built:
     return panels.number(
         Words("Failure tolerance", "How many more voters can fail before the quorum is lost.", _NO_SIDECAR),
-        Size(6, 3),
-        f"min({promql.FAILURE_TOLERANCE})",
+        Size(5, 3),
+        f"min({promql.FAILURE_TOLERANCE}) or vector({states.NO_DATA_TOLERANCE})",
         mappings=states.tolerance(),
     )
 
@@ -58,32 +72,35 @@ def _leader() -> Built:
     stalled = f"max by (cluster, peer) ({of('raft_health_check', where('check', 'leader_stalled'))})"
     leader = member(f"group by (cluster, peer) ({copied(promql.LEADER, 'leader', 'peer')})")
     stalled_leader = f"{leader} and on (cluster, peer) {stalled} == 1"
-    none = f"group by (cluster) ({of('raft_up')})"
+    none = f"group by (cluster) ({of('raft_node_has_leader')} == 0)"
     return panels.number(
         Words(
             "Leader",
             "The leader that most sidecars report. Red: all writes block, because it is stalled or missing.",
             _NO_SIDECAR,
         ),
-        Size(6, 3),
+        Size(7, 3),
         f'0 * label_replace({stalled_leader}, "member", "$1, stalled", "member", "(.+)") '
         f"or on (cluster) {leader} or on (cluster) 0 * {label(none, 'member', 'none')} "
-        f"or on () {states.NO_DATA} * {label('vector(1)', 'member', 'unknown')}",
+        f"or on () {states.NO_DATA} * {label('vector(1)', 'member', 'no data')}",
         mappings=states.yes_no(yes="leads", no="no writes"),
         name="member",
-    )
+    ).text(VizTextDisplayOptions().value_size(_NAME_SIZE))
 
 
 def _commits() -> Built:
     # The highest index of all nodes does not start again when one of them restarts.
-    index = f"max by (cluster) ({of('raft_node_commit_index')})"
-    commits = f"clamp_min(deriv({index}[$__rate_interval:5s]), 0)"
-    return panels.trend(
-        Words("Commits per second", "Log entries that the cluster commits per second.", "not reported"),
-        Size(6, 3),
+    index = f"max by (cluster) ({of('raft_node_commit_index')} >= 0)"
+    commits = f"clamp_min(deriv({index}[1m:5s]), 0) and {index}"
+    return panels.number(
+        Words(
+            "Commits/s",
+            "Log entries that the cluster committed per second in the last minute.",
+            "not reported",
+        ),
+        Size(4, 3),
         commits,
-        unit="none",
-    )
+    ).decimals(1)
 
 
 def _new_leaders() -> AnnotationQuery:
@@ -97,8 +114,7 @@ def _new_leaders() -> AnnotationQuery:
 def _state_changes() -> AnnotationQuery:
     """Mark state changes in all panels with a time axis."""
     changes = of("raft_peer_transitions_total", 'to=~"online|offline|stalled|asymmetric"')
-    # A difference of two samples counts each change in exactly one step. rate() needs overlapping ranges.
-    changed = f"max by (cluster, peer, to) ({changes} - {changes} offset $__interval) > 0"
+    changed = f"max by (cluster, peer, to) {promql.events(changes)}"
     marks = _marks("State changes", f"({changed})").title_format("{{member}} is {{to}}")
     return marks.text_format("{{cluster}} {{member}} is {{to}}, reported by at least one sidecar")
 

@@ -1,4 +1,4 @@
-"""Raft / Exporter: problems, availability, sources and performance of the sidecars."""
+"""Raft / Exporter: whether the sidecars answer, their sources and their performance."""
 
 from __future__ import annotations
 
@@ -7,25 +7,30 @@ from grafana_foundation_sdk.builders.dashboard import Dashboard
 from grafana import panels, promql, states, tables
 from grafana.layout import collapsed, dashboard
 from grafana.panels import Built, Size, Words
-from grafana.problems import problems
-from grafana.promql import SIDECAR, named, of, reporter
+from grafana.problems import reported
+from grafana.promql import SIDECAR, by_sidecar, named, of, reporter
 from grafana.tables import Column
 
 _NO_SIDECAR = "no sidecar answers"
 _BY_SIDECAR = "{{cluster}} {{reporter}}"
 _VERSION = of("raft_exporter_build_info")
-_UP = f"({of('up')} and {SIDECAR} last_over_time({of('raft_up')}[{promql.REMEMBERED}]))"
+_UP = f"{of('up')} and {SIDECAR} {promql.TARGETS}"
+_OF_SIDECAR = (
+    "source_down|token_refused|token_expiring|state_unknown|observations_dropped|reload_failed|store_failing"
+)
 
 
 def build() -> Dashboard:
     """Build the dashboard."""
     begun = dashboard(
         "exporter",
-        "The sidecars themselves: problems, availability, sources, performance and rejected input.",
+        "The sidecars themselves: whether they answer, sources, performance and rejected input.",
     )
-    begun.with_panel(problems(Size(24, 6)))
     begun.with_panel(_sidecars())
     begun.with_panel(_sources())
+    begun.with_panel(
+        reported("The health checks that each sidecar reports about itself.", f'check=~"{_OF_SIDECAR}"')
+    )
     begun.with_row(
         collapsed(
             "Performance",
@@ -60,7 +65,7 @@ def build() -> Dashboard:
                 "Rejected input",
                 "raft_exporter_rejected_total",
                 "Invalid input that the sidecar ignores, by source and reason.",
-                "no rejected input",
+                "no rejected input was reported",
                 "source",
                 "reason",
             ),
@@ -75,10 +80,8 @@ def build() -> Dashboard:
 
 
 def _sidecars() -> Built:
-    def reported(expression: str) -> str:
-        return named(f"max by (cluster, instance, reporter) ({reporter(expression)})")
-
-    versions = f"max by (cluster, instance, reporter, version, python_version) ({reporter(_VERSION)})"
+    builds = f"last_over_time({_VERSION}[{promql.REMEMBERED}])"
+    versions = f"group by (cluster, instance, version) ({_VERSION} or {SIDECAR} {builds})"
     reloaded = of("raft_exporter_config_last_reload_success_timestamp_seconds")
     yes_no = states.yes_no(yes="yes", no="no")
     table = tables.rows(
@@ -87,20 +90,27 @@ def _sidecars() -> Built:
             "Sidecars that answered in the last hour. Loaded: when the configuration was loaded.",
             "no sidecar answered in the last hour",
         ),
-        Size(24, 8),
-        Column(reported(_UP), "Up", mappings=yes_no),
-        Column(reported(of("raft_exporter_config_last_reload_successful")), "Reload ok", mappings=yes_no),
-        Column(reported(f"(1000 * {reloaded})"), "Loaded", unit="dateTimeFromNow"),
-        Column(named(versions), ""),
+        Size(24, 10),
+        Column(promql.SIDECAR_NAMES, ""),
+        Column(by_sidecar(_UP), "Up", mappings=yes_no, width=80),
+        Column(
+            by_sidecar(of("raft_exporter_config_last_reload_successful")),
+            "Reload ok",
+            mappings=yes_no,
+            width=85,
+        ),
+        Column(by_sidecar(f"(1000 * {reloaded})"), "Loaded", unit="dateTimeAsIsoNoDateIfToday", width=155),
+        Column(named(f"topk by (cluster, instance) (1, {versions})"), ""),
         labels={
             "reporter": "Node",
             "instance": "Instance",
             "cluster": "Cluster",
             "namespace": "Namespace",
             "version": "Version",
-            "python_version": "Python",
         },
-        widths={"Instance": 130},
+        widths={"Node": tables.NAME_WIDTH, "Instance": 140, "Version": 80},
+        keys=by_sidecar(promql.TARGETS),
+        first=("Node", "Up"),
         sort_by="Up",
     )
     return tables.unlabelled(table)
@@ -114,7 +124,7 @@ def _sources() -> Built:
             "sidecar did not answer.",
             _NO_SIDECAR,
         ),
-        Size(24, 10),
+        Size(24, 12),
         (reporter(f"({of('raft_exporter_source_up')} >= 0)"), f"{_BY_SIDECAR} {{{{source}}}}"),
         mappings=states.yes_no(yes="connected", no="not connected"),
     )
@@ -128,6 +138,8 @@ def _seconds(title: str, metric: str, description: str) -> Built:
 def _rate(title: str, metric: str, description: str, no_data: str, *labels: str) -> Built:
     kept = ", ".join(("cluster", "job", "instance", *labels))
     rate = f"sum by ({kept}) (rate({of(metric)}[$__rate_interval]))"
+    if labels:  # most of these series are always 0
+        rate += " > 0"
     legend = " ".join((_BY_SIDECAR, *(f"{{{{{name}}}}}" for name in labels)))
     return panels.lines(
         Words(title, description, no_data), Size(12, 8), (reporter(f"({rate})"), legend), unit="ops"

@@ -1,4 +1,4 @@
-"""Raft / Fleet: the problems of all clusters. It stays readable with a thousand clusters."""
+"""Raft / Fleet: blocked writes and problems of all clusters. It stays readable with a thousand clusters."""
 
 from __future__ import annotations
 
@@ -7,15 +7,17 @@ from collections.abc import Iterator
 from grafana_foundation_sdk.builders.dashboard import Dashboard
 from grafana_foundation_sdk.builders.table import Panel as Table
 
-from grafana import palette, panels, promql, states, tables
+from grafana import availability, palette, panels, promql, states, tables
 from grafana.layout import collapsed, dashboard
 from grafana.panels import Built, Size, Words
 from grafana.problems import problems
-from grafana.promql import copied, member, named, of
+from grafana.promql import copied, events, label, member, named, of, where
 from grafana.tables import Column
 
 _TO_CLUSTER = "/d/raft-cluster?${datasource:queryparam}&var-cluster=${__value.raw}&${__url_time_range}"
 _TO_NAMESPACE = _TO_CLUSTER.replace("${__value.raw}", "${__data.fields.Cluster}&var-namespace=${__value.raw}")
+_CLUSTERS = f"({promql.KNOWN} or group by (cluster) ({promql.alerts(where('alertname', 'RaftNoReporters'))}))"
+_TARGETS = f"group by (cluster) ({of('raft_up')})"
 _STEPS = 30
 """Steps of a panel over time. With a thousand clusters, a query needs some milliseconds for each."""
 
@@ -24,63 +26,83 @@ def build() -> Dashboard:
     """Build the dashboard."""
     begun = dashboard(
         "fleet",
-        "All Raft clusters: their problems, and which have the lowest failure tolerance. Click a cluster for "
-        "details.",
+        "All Raft clusters: whether they accept writes, their problems and their availability.",
     )
-    begun.with_panel(_with_links(problems(Size(24, 7))))
     for number in _numbers():
         begun.with_panel(number)
     begun.with_panel(_table())
+    begun.with_panel(_with_links(problems(Size(24, 10))))
+    begun.with_row(collapsed("Availability", _with_links(availability.of_fleet())))
     return begun.with_row(collapsed("History", _by_tolerance(), _leader_changes(), _reduced_tolerance()))
 
 
 def _numbers() -> Iterator[Built]:
     tolerance = promql.FAILURE_TOLERANCE
-    words = Words(
-        "Clusters",
-        "Clusters with a sidecar that answered in the last hour.",
-        "no sidecar answered in the last hour",
-    )
-    yield panels.number(words, Size(6, 4), f"count({promql.KNOWN})")
-    for title, description, expression in (
+    for title, description, expression, colour in (
+        (
+            "Writes blocked",
+            "Clusters that accept no writes, for any reason.",
+            f"sum(1 - {promql.WRITES})",
+            palette.BAD,
+        ),
         (
             "Quorum lost",
             "Clusters with fewer voters online than a quorum needs. They accept no writes.",
             f"sum({tolerance} < bool 0)",
+            palette.BAD,
         ),
         (
             "At risk",
             "Clusters of more than one voter that lose the quorum with the next failure.",
             f"sum(({tolerance} == bool 0) * ({promql.VOTERS} > bool 1))",
+            palette.IN_DANGER,
         ),
         (
-            "No data",
-            "Clusters without a sidecar that answers. Their state is unknown.",
-            f"sum(0 * group by (cluster) ({tolerance}) or {promql.KNOWN})",
+            "Unknown",
+            "No sidecar knows whether these clusters accept writes, for example because none answers.",
+            f"sum(0 * {promql.WRITES} or {_CLUSTERS})",
+            palette.STATES["unknown"],
         ),
     ):
-        words = Words(title, description, "no sidecar answers")
-        yield panels.number(words, Size(6, 4), expression, mappings=states.none_is_good())
+        words = Words(title, description, "no sidecar knows")
+        yield panels.number(words, Size(5, 3), expression, mappings=states.count(colour))
+    words = Words(
+        "Clusters", "Clusters with a sidecar that answered in the last hour, or with an alert.", "none known"
+    )
+    yield panels.number(words, Size(4, 3), f"count({_CLUSTERS})")
 
 
 def _table() -> Built:
     leader = copied(promql.LEADER, "leader", "peer")
     named_leader = f"{member(leader, remembered=False)} or on (cluster) {copied(leader, 'peer', 'member')}"
+    none = label(_TARGETS, "member", states.DASH)
     table = tables.rows(
         Words(
             "All clusters",
-            "The lowest failure tolerance first, then blocked writes. Click a cluster for details.",
+            "Blocked writes first, then unknown ones, then the lowest failure tolerance. Click a cluster "
+            "for details.",
             "no sidecar answered in the last hour",
         ),
-        Size(24, 10),
-        Column(named(promql.TOLERANCE_OR_NO_DATA), "Failure tolerance", mappings=states.tolerance()),
-        Column(named(f"({promql.WRITES})"), "Writes", mappings=states.yes_no(yes="accepted", no="blocked")),
-        Column(named(f"({promql.WRITES_BLOCKED_SINCE})"), "Blocked since", unit="dateTimeFromNow"),
-        Column(named(f"max by (cluster, member) ({named_leader})"), ""),
-        Column(named(f"count by (cluster) ({promql.SIDECAR_DOWN})"), "Sidecars down"),
+        Size(24, 6),
+        Column(
+            named(f"{promql.WRITES} or {states.UNKNOWN_WRITES} * {_CLUSTERS}"),
+            "Writes",
+            mappings=states.writes(),
+            width=90,
+        ),
+        Column(named(promql.BLOCKED_FOR), "Blocked for", unit="dthms", width=100),
+        Column(named(promql.FAILURE_TOLERANCE), "Failure tolerance", mappings=states.tolerance(), width=150),
+        Column(
+            named(f"max by (cluster, member) ({named_leader} or on (cluster) {none})"),
+            "",
+        ),
+        Column(named(f"count by (cluster) ({promql.SIDECAR_DOWN})"), "Sidecars down", width=120),
         labels={"cluster": "Cluster", "namespace": "Namespace", "member": "Leader"},
-        sort_by="Failure tolerance",
-        then_by="Writes",
+        widths={"Leader": tables.NAME_WIDTH},
+        keys=named(_TARGETS),
+        first=("Cluster", "Namespace", "Writes", "Blocked for", "Failure tolerance"),
+        sort_by="Writes",
+        then_by="Failure tolerance",
     )
     return tables.unlabelled(_with_links(table))
 
@@ -110,21 +132,20 @@ def _by_tolerance() -> Built:
         (counts, "{{tolerance}}"),
         unit="none",
     )
-    return panels.with_colours(panel.decimals(0).max_data_points(_STEPS), dict(groups.values()))
+    return panels.with_colours(panel, dict(groups.values()))
 
 
 def _leader_changes() -> Built:
-    changes = f"increase({of('raft_node_leader_changes_total')}[$__rate_interval])"
     return panels.bars(
         Words(
             "Leader changes",
             "Number of new leaders per cluster. Highest count of all sidecars.",
-            "no leader changes",
+            "no leader changes were reported",
         ),
         Size(12, 8),
-        (f"max by (cluster) ({changes}) > 0", "cluster {{cluster}}"),
+        (f"max by (cluster) {events(of('raft_node_leader_changes_total'))}", "cluster {{cluster}}"),
         unit="none",
-    ).max_data_points(_STEPS)
+    )
 
 
 def _reduced_tolerance() -> Built:
@@ -133,9 +154,9 @@ def _reduced_tolerance() -> Built:
             "Clusters with reduced failure tolerance",
             "Lowest failure tolerance in each interval, of the clusters in which a voter was unknown or not "
             "online at some time of the range. Gap: no credible sidecar answered.",
-            "all voters of all clusters were online",
+            "nothing reported",
         ),
         Size(24, 8),
         (promql.REDUCED_FAILURE_TOLERANCE, "cluster {{cluster}}"),
-        mappings=states.tolerance(),
+        mappings=states.reduced_tolerance(),
     ).max_data_points(_STEPS)

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from grafana import panels
 from grafana.panels import Built, Size, Words
-from grafana.promql import member, of, reporter, where
+from grafana.promql import SIDECAR, member, of, reporter, where
 
 _RANGE = "[$__rate_interval]"
+_SILENT = 5
+"""Seconds without an answer of the main loop, after which its last report is too old."""
 
 
 def details() -> tuple[Built, ...]:
@@ -22,7 +24,7 @@ def details() -> tuple[Built, ...]:
         _latency(
             "Main loop latency",
             "Round-trip time of requests to the Raft port, which the member's main loop answers: median and "
-            "99th percentile. A stall shows here first.",
+            "99th percentile. Only answered requests count: during a stall, the line has a gap.",
             of("raft_peer_probe_duration_seconds_bucket", where("probe", "raft")),
             "no answered probes, or the probe is disabled",
         ),
@@ -44,7 +46,7 @@ def _free_space() -> Built:
             "unknown: set node.data_dir, or use --data-dir",
         ),
         Size(12, 8),
-        (reporter(of("raft_node_disk_free_bytes")), "{{reporter}}"),
+        (reporter(f"({of('raft_node_disk_free_bytes')} >= 0)"), "{{reporter}}"),
         unit="bytes",
     )
 
@@ -78,14 +80,18 @@ def _operations() -> Built:
 
 
 def _saturation() -> Built:
+    # The sidecar repeats the last value that the node has sent.
+    silent = f"({of('raft_up')} == 0 or {of('raft_node_main_loop_silence_seconds')} > {_SILENT})"
+    busy = f"({of('raft_node_thread_saturation')} >= 0 unless {SIDECAR} {silent})"
     return panels.lines(
         Words(
             "Busy threads",
-            "Share of time that the main loop and the state machine of each node work.",
+            "Share of time that the main loop and the state machine of each node work. Gap: the node is down, "
+            "or its main loop does not answer.",
             "neither observer nor telemetry is connected",
         ),
         Size(24, 8),
-        (reporter(of("raft_node_thread_saturation")), "{{reporter}} {{thread}}"),
+        (reporter(busy), "{{reporter}} {{thread}}"),
         unit="percentunit",
     )
 
@@ -106,16 +112,17 @@ def _failed_heartbeats() -> Built:
 
 
 def _failed_probes() -> Built:
-    failures = f"sum by (cluster, peer, reason) (rate({of('raft_peer_probe_failures_total')}{_RANGE}))"
-    probes = f"sum by (cluster, peer) (rate({of('raft_peer_probes_total')}{_RANGE}))"
+    failures = f"sum by (cluster, peer, probe, reason) (rate({of('raft_peer_probe_failures_total')}{_RANGE}))"
+    probes = f"sum by (cluster, peer, probe) (rate({of('raft_peer_probes_total')}{_RANGE}))"
+    share = f"({failures} / on (cluster, peer, probe) group_left () {probes} > 0)"
     return panels.lines(
         Words(
             "Failed probes",
-            "Share of the probes that fail, by reason. refused: the process does not run. timeout: no answer "
-            "from the process or its host.",
-            "no probes",
+            "Share of the probes that fail, by kind and reason. refused: the process does not run. "
+            "timeout: no answer from the process or its host.",
+            "no failed probes were reported",
         ),
         Size(12, 8),
-        (member(f"({failures} / on (cluster, peer) group_left () {probes})"), "{{member}} {{reason}}"),
+        (member(share), "{{member}} {{probe}} {{reason}}"),
         unit="percentunit",
     )

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from grafana import panels, promql, states, tables
 from grafana.panels import Built, Size, Words
-from grafana.promql import copied, credible, member, of, reporter, where
+from grafana.promql import copied, credible, label, member, of, reporter, where
 from grafana.tables import Column
+from raft_exporter.health.checks import CHECKS
 
 _TO_NODE = (
     "/d/raft-node?${datasource:queryparam}&${cluster:queryparam}&${namespace:queryparam}&var-instance=${__value.raw}"
@@ -13,9 +14,74 @@ _TO_NODE = (
 )
 _NO_SIDECAR = "no sidecar answers"
 _BY_MEMBER = "by (cluster, peer)"
+_CAUSES = {
+    "none": states.DASH,
+    "sidecar_down": "its sidecar does not answer",
+    "node_isolated": "isolated: it reaches no majority",
+    "leader_stalled": "its main loop does not answer",
+    "peer_stalled": "its main loop does not answer",
+    "refused": "the Raft port refuses connections",
+    "refused_with_seal": "the Raft port refuses connections",
+    "host_silent": "its host does not answer",
+    "frozen": "its process does not answer",
+    "proxy": "another program has its Raft port",
+    "stranger": "another server has its address",
+    "expired": "its certificate has expired",
+    "returning": "it answers again",
+    "snapshot": "it installs a snapshot",
+}
+"""The texts that differ from the name of their check or cause."""
 
 
-def connectivity(size: Size) -> Built:
+def overview() -> Built:
+    """Show one row for each member."""
+    itself = f"{promql.REPORTED_ROLE} * {promql.SIDECAR} group_left (peer) {promql.ITSELF}"
+    leader = f"group {_BY_MEMBER} ({copied(promql.LEADER, 'leader', 'peer')})"
+    role = f"max {_BY_MEMBER} ({itself}) or {states.ROLE_NUMBERS['leader']} * {leader}"
+    ends = f"max {_BY_MEMBER} ({of('raft_peer_override_expiry_timestamp_seconds')} > 0)"
+    roles = states.plain({str(number): word for word, number in states.ROLE_NUMBERS.items()})
+    table = tables.rows(
+        Words(
+            "Members",
+            "State: what a majority of the sidecars detects. Role: what the node reports. Lag: log entries "
+            "that the leader has and the member lacks. Maintenance: an override mutes its alerts.",
+            _NO_SIDECAR,
+        ),
+        Size(24, 7),
+        Column(_cause(), ""),
+        Column(role, "Role", texts=roles, width=85),
+        Column(promql.STATE, "State", mappings=states.states(), width=95),
+        Column(promql.LOG_LAG, "Lag", width=80),
+        Column(f"1000 * {ends}", "Maintenance until", unit="dateTimeAsIsoNoDateIfToday", width=155),
+        labels={"member": "Member", "check": "Cause", "peer": "", "cluster": "", "namespace": ""},
+        widths={"Member": tables.NAME_WIDTH},
+        keys=promql.MEMBERS,
+        first=("Member", "Role", "State", "Cause"),
+        sort_by="Member",
+    )
+    return tables.with_texts(table, "Cause", states.plain(_causes()))
+
+
+def _cause() -> str:
+    """Return a series for each member, whose label ``check`` has the most telling report about it."""
+    checks = [
+        of(promql.SINCE, 'check=~"node_isolated|leader_stalled"'),
+        copied(of("raft_cluster_check_cause", 'step!=""'), "step", "check"),
+        credible(of(promql.SINCE)),
+        label(promql.MEMBER_WITHOUT_SIDECAR, "check", "sidecar_down"),
+        label(promql.MEMBERS, "check", "none"),
+    ]
+    first = " or on (cluster, peer) ".join(f"count by (cluster, peer, check) ({each})" for each in checks)
+    return member(f"topk {_BY_MEMBER} (1, {first})") + f" and on (cluster, peer) {promql.MEMBERS}"
+
+
+def _causes() -> dict[str, str]:
+    """Return a short text for each check and each known cause."""
+    names = {check.name for check in CHECKS} | {cause.name for check in CHECKS for cause in check.causes}
+    return {name: name.removeprefix("peer_").replace("_", " ") for name in sorted(names)} | _CAUSES
+
+
+def connectivity() -> Built:
     """Show the state of each member as each sidecar detects it."""
     return tables.matrix(
         Words(
@@ -25,7 +91,7 @@ def connectivity(size: Size) -> Built:
             "rows: that member has a problem.",
             _NO_SIDECAR,
         ),
-        size,
+        Size(24, 8),
         _detected_by_each(),
         row="from",
         column="to",
@@ -47,7 +113,7 @@ def states_over_time() -> Built:
             "no other sidecar answers: 'no data' for one hour.",
             _NO_SIDECAR,
         ),
-        Size(24, 6),
+        Size(24, 7),
         (member(f"({promql.STATE})"), "{{member}}"),
         mappings=states.states(),
     )
@@ -61,18 +127,16 @@ def details() -> tuple[Built, ...]:
 def _members() -> Built:
     votes = f"sum by (cluster, peer, state) {credible(of('raft_peer_judged_state'))}"
     voters = f"group {_BY_MEMBER} ({of('raft_peer_info', where('suffrage', 'voter'))})"
-    ends = f"max {_BY_MEMBER} ({of('raft_peer_override_expiry_timestamp_seconds')} > 0)"
-    overridden = f"max {_BY_MEMBER} ({of('raft_peer_override')}) == 1"
     age = f"quantile {_BY_MEMBER} (0.5, {credible(of('raft_peer_judged_state_age_seconds'))})"
     columns = (
-        Column(f"({promql.STATE})", "State", mappings=states.states()),
+        Column(member(promql.MEMBERS), ""),
         Column(f"max {_BY_MEMBER} ({votes})", "Sidecars"),
-        Column(f"1000 * (time() - {age})", "Since", unit="dateTimeAsIsoNoDateIfToday", width=125),
+        Column(f"1000 * (time() - {age})", "State since", unit="dateTimeAsIsoNoDateIfToday", width=155),
         Column(
             f"1000 * max {_BY_MEMBER} ({of('raft_peer_last_contact_timestamp_seconds')} > 0)",
             "Last contact",
-            unit="dateTimeFromNow",
-            width=140,
+            unit="dateTimeAsIsoNoDateIfToday",
+            width=155,
         ),
         Column(
             f"({voters} or 0 * group {_BY_MEMBER} ({of('raft_peer_info')}))",
@@ -80,60 +144,55 @@ def _members() -> Built:
             texts=states.plain({"1": "voter", "0": "nonvoter"}),
         ),
         Column(f"max {_BY_MEMBER} ({of('raft_peer_term')} >= 0)", "Term"),
-        Column(promql.LOG_LAG, "Behind"),
         Column(
             f"max {_BY_MEMBER} ({of('raft_peer_flapping')})",
             "Flapping",
             texts=states.plain({"1": "yes", "0": "no"}),
         ),
-        Column(
-            f"(1000 * {ends} and on (cluster, peer) {overridden})",
-            "Override ends",
-            unit="dateTimeFromNow",
-            width=125,
-        ),
     )
     return tables.rows(
         Words(
-            "Members",
-            "The state that a majority of the sidecars detects. Sidecars: how many detect it. Behind: log "
-            "entries that the leader has and the member lacks. An override mutes the alerts of the member.",
+            "Details of each member",
+            "Sidecars: how many detect the state of the member. Last contact: of any sidecar.",
             _NO_SIDECAR,
         ),
         Size(24, 7),
-        *(column._replace(expression=member(column.expression)) for column in columns),
+        *columns,
         labels={"member": "Member", "peer": "", "cluster": "", "namespace": ""},
-        widths={"Member": 95},
+        widths={"Member": tables.NAME_WIDTH},
+        keys=promql.MEMBERS,
         sort_by="Member",
     )
 
 
 def _reporters() -> Built:
     def reported(metric: str, *matchers: str) -> str:
-        # The comparison drops NaN, which stands for unknown.
-        expression = reporter(f"({of(metric, *matchers)} > {states.NO_DATA_TOLERANCE})")
-        return f"max by (cluster, instance, reporter) ({expression})"
+        return promql.by_sidecar(of(metric, *matchers))
 
     yes_no = states.yes_no(yes="yes", no="no")
     table = tables.rows(
         Words(
             "View of each sidecar",
-            "Quorum and failure tolerance as each sidecar counts them. Config: log index of the Raft "
-            "configuration. Sidecars of isolated nodes and of "
-            "non-members have no vote. Click an instance to open its node.",
+            "Leader: whether the node has one. Quorum and failure tolerance as each sidecar counts them. "
+            "Config: log index of the Raft configuration. Sidecars of isolated nodes and of non-members have "
+            "no vote. Click an instance to open its node.",
             _NO_SIDECAR,
         ),
         Size(24, 7),
-        Column(reported("raft_node_isolated"), "Isolated", mappings=states.none_is_good("no")),
+        Column(promql.SIDECAR_NAMES, ""),
+        Column(reported("raft_node_isolated"), "Isolated", mappings=states.isolated()),
         Column(reported("raft_node_in_configuration"), "Member", mappings=yes_no),
-        Column(reported("raft_node_has_leader"), "Has leader", mappings=yes_no),
-        Column(reported("raft_cluster_failure_tolerance"), "Tolerance", mappings=states.tolerance()),
+        Column(reported("raft_node_has_leader"), "Leader", mappings=yes_no),
+        Column(
+            reported("raft_cluster_failure_tolerance"), "Tolerance", mappings=states.tolerance(), width=95
+        ),
         Column(reported("raft_cluster_voters_online"), "Online"),
         Column(reported("raft_cluster_quorum"), "Quorum"),
         Column(reported("raft_cluster_members", where("suffrage", "voter")), "Voters"),
         Column(reported("raft_configuration_index"), "Config"),
         labels={"reporter": "Node", "instance": "Instance", "cluster": "", "namespace": ""},
-        widths={"Instance": 130},
+        widths={"Node": tables.NAME_WIDTH, "Instance": 130},
+        keys=promql.by_sidecar(promql.TARGETS),
         sort_by="Node",
     )
     return tables.linked(table, "Instance", "Show this node", _TO_NODE)

@@ -1,4 +1,4 @@
-"""Raft / Node: problems, role, log and main loop of single nodes, as their own sidecars report them."""
+"""Raft / Node: state, role, log and main loop of single nodes, as their own sidecars report them."""
 
 from __future__ import annotations
 
@@ -7,8 +7,8 @@ from grafana_foundation_sdk.builders.dashboard import Dashboard
 from grafana import panels, promql, states, tables
 from grafana.layout import collapsed, dashboard
 from grafana.panels import Built, Size, Words
-from grafana.problems import problems
-from grafana.promql import SIDECAR, copied, member, named, of, reporter
+from grafana.problems import reported
+from grafana.promql import SIDECAR, by_sidecar, events, member, of, reporter
 from grafana.tables import Column
 
 _BY_NODE = "{{cluster}} {{reporter}}"
@@ -19,11 +19,15 @@ def build() -> Dashboard:
     """Build the dashboard."""
     begun = dashboard(
         "node",
-        "Problems, role, log and main loop of Raft nodes, as their own sidecars report them.",
+        "State, role, log and main loop of Raft nodes, as their own sidecars report them.",
     )
-    begun.with_panel(problems(Size(24, 6)))
     begun.with_panel(_nodes())
     begun.with_panel(_roles())
+    begun.with_panel(
+        reported(
+            "The health checks that each sidecar reports about its own node. Raft / Cluster has all problems."
+        )
+    )
     begun.with_row(
         collapsed(
             "Main loop and leader",
@@ -46,28 +50,31 @@ def build() -> Dashboard:
 
 
 def _nodes() -> Built:
-    def reported(expression: str) -> str:
-        return named(f"max by (cluster, instance, reporter) ({reporter(expression)})")
-
-    itself = copied(f"group by (cluster, job, instance, id) ({of('raft_node_info')})", "id", "peer")
-    own_state = f"({promql.STATE_BY_SIDECAR} and on (cluster, job, instance, peer) {itself})"
+    own_state = f"{promql.STATE_BY_SIDECAR} and on (cluster, job, instance, peer) {promql.ITSELF}"
     yes_no = states.yes_no(yes="yes", no="no")
     table = tables.rows(
         Words(
             "Nodes",
-            "Each node as its own sidecar sees it. Main loop: time since it answered a probe.",
+            "Each node as its own sidecar sees it. An isolated node can be online here and offline for the "
+            "others. Main loop: time since it answered a probe.",
             "no sidecar answers",
         ),
-        Size(24, 7),
-        Column(reported(own_state), "State", mappings=states.states()),
-        Column(reported(of("raft_node_main_loop_silence_seconds")), "Main loop", unit="s", decimals=1),
-        Column(reported(of("raft_node_has_leader")), "Has leader", mappings=yes_no),
-        Column(reported(of("raft_node_isolated")), "Isolated", mappings=states.none_is_good("no")),
-        Column(reported(of("raft_node_in_configuration")), "Member", mappings=yes_no),
-        Column(reported(of("raft_node_voter")), "Voter", texts=states.plain({"1": "yes", "0": "no"})),
-        Column(reported(of("raft_node_term")), "Term"),
-        labels={"reporter": "Node", "instance": "Instance", "cluster": "Cluster", "namespace": "Namespace"},
-        widths={"Instance": 130},
+        Size(24, 10),
+        Column(promql.SIDECAR_NAMES, ""),
+        Column(by_sidecar(own_state), "State", mappings=states.states(), width=90),
+        Column(
+            by_sidecar(of("raft_node_main_loop_silence_seconds")), "Main loop", unit="s", decimals=1, width=85
+        ),
+        Column(by_sidecar(of("raft_node_has_leader")), "Has leader", mappings=yes_no, width=90),
+        Column(by_sidecar(of("raft_node_isolated")), "Isolated", mappings=states.isolated(), width=80),
+        Column(by_sidecar(of("raft_node_in_configuration")), "Member", mappings=yes_no, width=80),
+        Column(
+            by_sidecar(of("raft_node_voter")), "Voter", texts=states.plain({"1": "yes", "0": "no"}), width=55
+        ),
+        Column(by_sidecar(of("raft_node_term")), "Term", width=55),
+        labels={"reporter": "Node", "instance": "", "cluster": "Cluster", "namespace": "Namespace"},
+        widths={"Node": tables.NAME_WIDTH},
+        keys=by_sidecar(promql.TARGETS),
         sort_by="Node",
     )
     return tables.unlabelled(table)
@@ -80,7 +87,7 @@ def _roles() -> Built:
             "As the node reports it. If its sidecar does not answer: 'no data' for one hour.",
             _NOT_REPORTED,
         ),
-        Size(24, 7),
+        Size(24, 8),
         (promql.ROLE, _BY_NODE),
         mappings=states.roles(),
     )
@@ -99,15 +106,22 @@ def _last_contact(title: str, metric: str, description: str) -> Built:
 
 
 def _elections() -> Built:
-    elections = f"increase({of('raft_node_elections_total')}[$__rate_interval])"
-    words = Words("Elections", "How often the node became a candidate. Pre-votes count.", "no elections")
-    return panels.bars(words, Size(12, 8), (reporter(f"({elections} > 0)"), _BY_NODE), unit="none")
+    words = Words(
+        "Elections", "How often the node became a candidate. Pre-votes count.", "no elections were reported"
+    )
+    return panels.bars(
+        words, Size(12, 8), (reporter(events(of("raft_node_elections_total"))), _BY_NODE), unit="none"
+    )
 
 
 def _leader_changes() -> Built:
-    changes = f"increase({of('raft_node_leader_changes_total')}[$__rate_interval])"
-    words = Words("Leader changes", "Number of new leaders that each node saw.", "no leader changes")
-    return panels.bars(words, Size(12, 8), (reporter(f"({changes} > 0)"), _BY_NODE), unit="none")
+    words = Words(
+        "Leader changes",
+        "Number of new leaders. Highest count of the selected nodes.",
+        "no leader changes were reported",
+    )
+    changes = f"max by (cluster) {events(of('raft_node_leader_changes_total'))}"
+    return panels.bars(words, Size(12, 8), (changes, "cluster {{cluster}}"), unit="none")
 
 
 def _indices() -> Built:

@@ -1,25 +1,26 @@
 """The colours of all dashboards.
 
-Most are from the colour-blind safe palette of Okabe and Ito (https://jfly.uni-koeln.de/color/). Orange is
-lighter, because Grafana writes white on the original.
+They follow the colour-blind safe palette of Okabe and Ito (https://jfly.uni-koeln.de/color/). Each one is
+light or dark enough that the text which Grafana writes on it has a contrast of 4.5.
 tests/grafana/test_colours.py checks that they differ enough under simulated protanopia and deuteranopia.
-Panels always show the state as text, too.
+Panels always show the state as text or in a legend, too.
 """
 
 from __future__ import annotations
 
 from typing import Final
 
-GREEN: Final = "#009068"
+GREEN: Final = "#008060"
 YELLOW: Final = "#F0E442"
 ORANGE: Final = "#FFB055"
 VERMILION: Final = "#C24A00"
-SKY: Final = "#56B4E9"
+SKY: Final = "#80C8FF"
 BLUE: Final = "#0072B2"
 PURPLE: Final = "#992288"
-PINK: Final = "#CC79A7"
-PALE: Final = "#C7C7C7"
+PINK: Final = "#FF9CA0"
+PALE: Final = "#D8D8D8"
 DARK: Final = "#404040"
+NONE: Final = "#00000000"
 
 STATES: Final[dict[str, str]] = {
     "online": GREEN,

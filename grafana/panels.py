@@ -1,6 +1,6 @@
 """One function for each type of panel. Each panel has a title, description, unit, legend and "no data" text.
 
-They use only what Grafana 9.4 supports (:mod:`grafana.release_9_4`).
+Grafana 9.4 can read all of them (:mod:`grafana.release_9_4`).
 """
 
 from __future__ import annotations
@@ -48,6 +48,7 @@ from grafana import palette
 from grafana.variables import DATASOURCE
 
 Built: TypeAlias = Builder[Panel]
+_BARS: Final = 30
 SAMPLES: Final = 90
 """Samples in a panel of states. Grafana 9.4 shows an error if there are too many."""
 
@@ -137,29 +138,11 @@ def number(
         .mappings(mappings or [])
         .thresholds(neutral())
         .color_scheme(FieldColor().mode(FieldColorModeId.THRESHOLDS))
-        .color_mode(BigValueColorMode.BACKGROUND if mappings else BigValueColorMode.NONE)
+        .color_mode(BigValueColorMode.BACKGROUND_SOLID if mappings else BigValueColorMode.NONE)
         .graph_mode(BigValueGraphMode.NONE)
         .text_mode(shown)
         .reduce_options(common.ReduceDataOptions().calcs(["lastNotNull"]).values(False))
         .with_target(now(expression, "A", f"{{{{{name}}}}}" if name else words.title))
-    )
-
-
-def trend(
-    words: Words, size: Size, expression: str, *, unit: str, mappings: list[ValueMapping] | None = None
-) -> stat.Panel:
-    """Show the last value of a query, over a graph of its history."""
-    return (
-        begun(stat.Panel(), words, size, unit)
-        .mappings(mappings or [])
-        .decimals(1)
-        .min(0)
-        .color_scheme(FieldColor().mode(FieldColorModeId.FIXED).fixed_color(palette.BLUE))
-        .color_mode(BigValueColorMode.NONE)
-        .graph_mode(BigValueGraphMode.AREA)
-        .text_mode(BigValueTextMode.VALUE)
-        .reduce_options(common.ReduceDataOptions().calcs(["last"]).values(False))
-        .with_target(_over_time(expression, "A", words.title))
     )
 
 
@@ -202,6 +185,8 @@ def bars(words: Words, size: Size, *queries: tuple[str, str], unit: str) -> time
         lines(words, size, *queries, unit=unit)
         .draw_style(GraphDrawStyle.BARS)
         .fill_opacity(80)
+        .decimals(0)
+        .max_data_points(_BARS)
         .show_points(VisibilityMode.NEVER)
         .stacking(common.StackingConfig().mode(StackingMode.NORMAL).group("A"))
     )
@@ -232,7 +217,7 @@ def samples(
 ) -> statushistory.Panel:
     """Draw the state at each sample. Missing samples are gaps."""
     panel = _states(statushistory.Panel(), words, size, queries, mappings)
-    return panel.max_data_points(SAMPLES).col_width(0.95).legend(_legend())
+    return panel.max_data_points(SAMPLES).col_width(0.95)
 
 
 def timeline(
@@ -254,9 +239,8 @@ def _states(
     begun(panel, words, size, "none").mappings(mappings).thresholds(neutral())
     # With the colour mode "thresholds", merged values show the range of a threshold instead of their text.
     panel.color_scheme(FieldColor().mode(FieldColorModeId.FIXED).fixed_color(palette.NEUTRAL))
-    panel.fill_opacity(90).line_width(0).row_height(0.85).show_value(VisibilityMode.AUTO)
-    # The bars contain the texts.
-    panel.legend(_legend().show_legend(False))
+    # Grafana cuts off the texts in short bars, so they are in the legend.
+    panel.fill_opacity(100).line_width(0).row_height(0.85).show_value(VisibilityMode.NEVER).legend(_legend())
     panel.tooltip(common.VizTooltipOptions().mode(TooltipDisplayMode.SINGLE).sort(SortOrder.NONE))
     return _with_queries(panel, queries)
 

@@ -1,152 +1,203 @@
-"""The table "Problems": all active health checks, with links to the runbook. It needs no alert rules."""
+"""The table "Problems": what is wrong, why, and the first step.
+
+It counts the votes as the rules do, so it works without them. With them, it also has each alert that fires.
+"""
 
 from __future__ import annotations
 
 from typing import Final
 
 from grafana_foundation_sdk.builders import table
-from grafana_foundation_sdk.models.dashboard import ValueMap, ValueMapping, ValueMappingResult
 
-from grafana import palette, states, tables
+from grafana import palette, problem_texts, promql, states, tables
 from grafana.panels import Size, Words
-from grafana.promql import LEADERS_TERM, SIDECAR_DOWN, copied, label, member, node, of
+from grafana.problem_texts import ABANDONED, CANNOT_TELL, ENDING, NO_ANSWER, NO_PROBLEM
+from grafana.promql import SIDECAR, SINCE, alerts, copied, credible, label, member, of, where
 from grafana.tables import Column
 from raft_exporter.cli.site_rules import RUNBOOK_LINK
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.check import Severity
+from raft_exporter.health.checks.check import Subject
 
-_PROBLEMS: Final = {check.name: (check.alert, check.severity) for check in CHECKS} | {
-    # No sidecar can detect these.
-    "split_brain": ("RaftSplitBrain", Severity.CRITICAL),
-    "sidecar_down": ("RaftExporterDown", Severity.WARNING),
+_KEY: Final = "(cluster, check, peer)"
+_NO_AGE: Final = -1
+"""Not NaN: VictoriaMetrics would drop the row."""
+_OF_CLUSTER: Final = "|".join(check.name for check in CHECKS if check.subject is Subject.CLUSTER)
+_ONE_SIDECAR: Final = "|".join(check.name for check in CHECKS if check.needs_one_sidecar)
+_SEVERITIES: Final = {
+    "critical": palette.BAD,
+    "warning": palette.IN_DANGER,
+    "ok": palette.GOOD,
+    "unknown": palette.STATES["unknown"],
 }
-"""The alert and the severity of each problem, by name."""
-
-_QUORUM_LOST: Final = f"sum by (cluster) (1 + ln({of('raft_node_isolated')})) > 0"
-"""The number of sidecars, if all are isolated. ln(0) is -Inf, so one selector is enough."""
-_SPLIT_BRAIN: Final = f'max by (cluster) (count_values by (cluster) ("term", {LEADERS_TERM})) - 1 > 0'
 
 
-_CHECKS: Final = f"sum by (cluster, check, peer) ({of('raft_health_check')} == 1)"
-_SINCE: Final = of("raft_health_check_since_timestamp_seconds")
+def _by_problem(aggregation: str, expression: str, labels: str = _KEY) -> str:
+    return f'{aggregation} by {labels} (label_replace({expression}, "peer", "", "check", "{_OF_CLUSTER}"))'
 
 
-def _reports(*, one_cluster: bool) -> str:
-    """Return the number of sidecars that report each problem, with the label ``member``.
-
-    For many clusters, only the health checks have the names of members: this is several times faster.
-    """
-    down = (
-        copied(node(SIDECAR_DOWN), "id", "peer") if one_cluster else copied(SIDECAR_DOWN, "instance", "peer")
-    )
-    others = " or ".join(
-        (
-            label(_QUORUM_LOST, "check", "quorum_lost"),
-            label(_SPLIT_BRAIN, "check", "split_brain"),
-            label(f"count by (cluster, peer) ({down})", "check", "sidecar_down"),
-        )
-    )
-    if one_cluster:
-        return _named(f"({others} or {_CHECKS})", remembered=True)
-    # Each sidecar has a series for node_isolated, so only one operand reads that check.
-    # _SINCE has it while it is active, but sidecars of older versions do not export _SINCE.
-    few = of("raft_health_check", 'check!="node_isolated"')
-    named = member(f"count by (cluster, check, peer) ({few} == 1 or {_SINCE})", remembered=False)
-    return f"{named} or on (cluster, check, peer) {copied(f'({_CHECKS} or {others})', 'peer', 'member')}"
+def _active(*matchers: str) -> str:
+    return f"{of('raft_health_check', *matchers)} == 1"
 
 
-def _named(expression: str, *, remembered: bool) -> str:
+def _voted(reports: str) -> str:
+    """Return the problems that a majority of the credible sidecars reports."""
+    votes = _by_problem("count", credible(reports))
+    return f"({votes} / on (cluster) group_left () count by (cluster) ({promql.CREDIBLE}) > 0.5)"
+
+
+def _row(expression: str, name: str) -> str:
+    return label(expression, "check", name)
+
+
+def _causes() -> str:
+    """Return one cause for each problem, with the value 1: the one that most sidecars report."""
+    labels = "(cluster, check, peer, cause, step)"
+    abandoned = label(of("raft_peer_abandoned"), "step", ABANDONED)
+    instead = " or ".join(_row(abandoned, check.name) for check in CHECKS if check.abandoned_action)
+    reported = _by_problem("sum", of("raft_cluster_check_cause"), labels)
+    return f"topk by {_KEY} (1, {_by_problem('group', instead, labels)} or on {_KEY} {reported}) ^ 0"
+
+
+def _checks() -> str:
+    """Return the active health checks with their causes. The value is the age in seconds."""
+    ages = f"(time() - {_by_problem('min', of(SINCE))})"
+    explained = f"({ages} * on {_KEY} group_left (cause, step) {_causes()} or on {_KEY} {ages})"
+    single = _by_problem("group", of(SINCE, f'check=~"{_ONE_SIDECAR}"'))
+    return f"{explained} and on {_KEY} ({_voted(of(SINCE))} or {single})"
+
+
+def _alerts(*matchers: str) -> str:
+    """Return the firing alerts. Those that are no health check have their name in the label ``check``."""
+    firing = f'label_join({alerts(*matchers)}, "key", "/", "check", "alertname")'
+    return f'label_replace({firing}, "check", "$1", "key", "/(.+)")'
+
+
+def _others(*, one_cluster: bool) -> str:
+    """Return the problems without an age."""
+    rows = [
+        _voted(_active()),  # sidecars of older versions export no age
+        _row(promql.ALL_ISOLATED, "quorum_lost"),
+        _alerts('check=""', 'alertname!~"RaftNoReporters|RaftExporterDown"'),
+        f"{_alerts(where('alertname', 'RaftNoReporters'))} unless on (cluster) {promql.ANSWERING}",
+        f"{_alerts(where('alertname', 'RaftExporterDown'))} and {SIDECAR} {of('up')} == 0",
+    ]
+    if one_cluster:  # with many clusters, these take too long, and only their alerts show them
+        leaders = f'count_values by (cluster) ("term", {promql.LEADERS_TERM}) > 1'
+        down = f"{promql.MEMBER_WITHOUT_SIDECAR} unless on (cluster, peer) {promql.OVERRIDDEN}"
+        rows += [_row(leaders, "RaftSplitBrain"), _row(down, "RaftExporterDown")]
+    return f"group by {_KEY} ({' or '.join(rows)})"
+
+
+def _with_members(rows: str, *, one_cluster: bool) -> str:
     """Add the label ``member``: the name, or else the id."""
-    named = member(expression, remembered=remembered)
-    return f"({named} or on (cluster, check, peer) {copied(expression, 'peer', 'member')})"
+    return f"({member(rows, remembered=one_cluster)} or on {_KEY} {copied(rows, 'peer', 'member')})"
 
 
-_BEGAN: Final = f"min by (cluster, check, peer) ({_SINCE})"
+def _without(rows: str, names: str, clusters: str) -> str:
+    """Remove some problems in the clusters of an expression."""
+    marked = f'label_replace({label(rows, "minor", "")}, "minor", "yes", "check", "{names}")'
+    return f"({marked} unless on (cluster, minor) {label(clusters, 'minor', 'yes')})"
 
 
-def _described(problem: str) -> str:
-    """Replace the labels ``check`` and ``peer`` by ``severity``, ``runbook`` and ``step``."""
-    problem = f"({problem})"
-    for severity in Severity:
-        names = "|".join(name for name, (_, other) in _PROBLEMS.items() if other is severity)
-        problem = f'label_replace({problem}, "severity", "{severity}", "check", "{names}")'
-    for name, (alert, _) in _PROBLEMS.items():
-        problem = f'label_replace({problem}, "runbook", "{alert.lower()}", "check", "{name}")'
-    return f"max by (cluster, severity, runbook, step, member) ({copied(problem, 'check', 'step')})"
+def _without_consequences(rows: str) -> str:
+    """Remove the problems that are part of a worse one, or of a maintenance. They send no notification."""
+    lost = f"{_voted(_active(where('check', 'quorum_lost')))} or {promql.ALL_ISOLATED}"
+    rows = _without(rows, "quorum_at_risk|no_leader|peer_offline|peer_stalled|node_isolated", lost)
+    stalled = _voted(_active(where("check", "leader_stalled")))
+    rows = _without(rows, "quorum_at_risk|peer_stalled|leader_unresponsive|commit_stalled", stalled)
+    rows = _without(rows, "RaftExporterDown", f"{of('up')} == 0 unless on (cluster) {promql.ANSWERING}")
+    failed = _active('check=~"peer_(offline|stalled|flapping)|(leader|replication)_stalled|disk_full"')
+    planned = (
+        f"{promql.OVERRIDDEN} unless on (cluster) ({failed} or {alerts(where('check', 'quorum_at_risk'))})"
+    )
+    return _without(rows, "quorum_at_risk", planned)
 
 
-def _otherwise(severity: str, runbook: str, expression: str) -> str:
-    return f" or on () {label(label(expression, 'severity', severity), 'runbook', runbook)}"
-
-
-_SECTION_WITHOUT_PROBLEMS: Final = "alerts"
-_SECTION_WITHOUT_SIDECARS: Final = "raftnoreporters"
-
-
-def _texts() -> list[ValueMapping]:
-    """Show the name of the problem instead of its section of the runbook."""
-    texts = {alert.lower(): name.removeprefix("peer_") for name, (alert, _) in _PROBLEMS.items()}
-    texts |= {_SECTION_WITHOUT_PROBLEMS: "no problems", _SECTION_WITHOUT_SIDECARS: "no sidecar answers"}
-    return states.plain({section: text.replace("_", " ") for section, text in texts.items()})
-
-
-def _steps() -> list[ValueMapping]:
-    """Show the beginning of the advice instead of the name of the check."""
-    advice = {check.name: check.action.format(member="the member") for check in CHECKS}
-    steps = {name: f"{text.partition('. ')[0].strip('.')}." for name, text in advice.items()}
-    for check in CHECKS:
-        if check.abandoned_action:
-            steps[check.name] += " After a recovery, add new servers instead."
-    return states.plain(steps)
+def _rows(*, one_cluster: bool) -> str:
+    """Return a series for each row. "No problems" needs sidecars that report that writes are accepted."""
+    inhibited = label(alerts(where("check", "quorum_lost")), "severity", "warning")
+    ending = label(f"group by {_KEY} ({_alerts()} unless on (cluster, severity) {inhibited})", "step", ENDING)
+    others = f"({_others(one_cluster=one_cluster)} or on {_KEY} {ending})"
+    rows = f"({_checks()} or on {_KEY} {_NO_AGE} * {others})"
+    rows = _without_consequences(_with_members(rows, one_cluster=one_cluster))
+    unknown = f"group by (cluster) ({promql.CREDIBLE}) unless on (cluster) {promql.WRITES}"
+    # One row stands for all clusters. It has a label wherever they have one, so that the columns stay.
+    fine = label(f"topk(1, {promql.WRITES} == 1)", "cluster", ".*")
+    fine = f'label_replace({fine}, "namespace", ".*", "namespace", ".+")'
+    return (
+        f"{rows} or on {_KEY} {_NO_AGE} * {_row(promql.SILENT, 'RaftNoReporters')} "
+        f"or on (cluster) {_NO_AGE} * {_row(unknown, CANNOT_TELL)} "
+        f"or on () {_NO_AGE} * {_row(fine, NO_PROBLEM)} "
+        f"or on () {_row(f'vector({_NO_AGE})', NO_ANSWER)}"
+    )
 
 
 def problems(size: Size, *, one_cluster: bool = False) -> table.Panel:
-    """List all problems, critical ones first."""
-    reports = (
-        _described(_reports(one_cluster=one_cluster))
-        + _otherwise("ok", _SECTION_WITHOUT_PROBLEMS, f"count({of('raft_up')})")
-        + _otherwise("unknown", _SECTION_WITHOUT_SIDECARS, "vector(0)")
-    )
-    since = _described(_named(f"(1000 * {_BEGAN})", remembered=one_cluster))
+    """List all problems, critical ones first. The table has the same columns in all states."""
+    rows = problem_texts.described(problem_texts.classified(_rows(one_cluster=one_cluster)))
     panel = tables.rows(
         Words(
             "Problems",
-            "Active health checks. Sidecars: how many report the problem. Click a problem to open its "
-            "section of the runbook.",
+            "Each problem that a majority of the sidecars reports, and each alert that fires, with the "
+            "severity of the alert. Consequences of a lost quorum or of a stalled leader are not listed.",
             "no sidecar answers",
         ),
         size,
-        Column(since, "Since", unit="dateTimeFromNow", width=115),
-        Column(reports, "Sidecars", width=75),
+        Column(
+            f"sort_desc(max by (cluster, severity, problem, advice, runbook) ({promql.named(rows)}))",
+            "For",
+            unit="dthms",
+            texts=states.plain({str(_NO_AGE): states.DASH}),
+            width=85,
+        ),
         labels={
             "severity": "Severity",
             "cluster": "" if one_cluster else "Cluster",
             "namespace": "" if one_cluster else "Namespace",
-            "member": "Member",
-            "runbook": "Problem",
-            "step": "First step",
+            "problem": "Problem and cause",
+            "advice": "First step",
+            "runbook": "Runbook",
         },
-        widths={"Severity": 75, "Member": 110, "Problem": 130},
+        widths={"Severity": 100, "Cluster": 130, "Namespace": 100, "Runbook": 75},
+        first=("Severity", "For"),
+        wrapped=("Problem and cause", "First step", *(() if one_cluster else ("Cluster", "Namespace"))),
         sort_by="Severity",
     )
-    tables.coloured(panel, "Severity", _severities())
-    tables.with_texts(panel, "Problem", _texts())
-    tables.with_texts(panel, "First step", _steps())
-    return tables.linked(panel, "Problem", "Open the runbook", f"{RUNBOOK_LINK}#${{__value.raw}}")
+    for heading in () if one_cluster else ("Cluster", "Namespace"):
+        tables.with_texts(panel, heading, states.plain({".*": states.DASH}))
+    tables.with_texts(
+        panel, "Runbook", states.plain({each.section: "open" for each in problem_texts.PROBLEMS})
+    )
+    return _with_severity_and_runbook(panel, "Runbook")
 
 
-def _severities() -> list[ValueMapping]:
-    colours = {
-        "critical": palette.BAD,
-        "warning": palette.IN_DANGER,
-        "ok": palette.GOOD,
-        "unknown": palette.STATES["unknown"],
-    }
-    return [
-        ValueMap(
-            options={
-                word: ValueMappingResult(text=word, color=colour, index=place)
-                for place, (word, colour) in enumerate(colours.items())
-            }
-        )
-    ]
+def reported(description: str, *matchers: str) -> table.Panel:
+    """List the health checks that each sidecar reports about its own node. Nothing is counted."""
+    own = f"{of(SINCE, *matchers)} and on (cluster, job, instance, peer) {promql.ITSELF}"
+    ages = problem_texts.classified(promql.reporter(f"(time() - ({own}))"))
+    panel = tables.rows(
+        Words("Own reports", description, "no reports"),
+        Size(24, 6),
+        Column(
+            f"max by (cluster, severity, reporter, runbook) ({promql.named(ages)})",
+            "For",
+            unit="dthms",
+        ),
+        labels={
+            "severity": "Severity",
+            "reporter": "Node",
+            "cluster": "Cluster",
+            "namespace": "Namespace",
+            "runbook": "Check",
+        },
+        widths={"Severity": 100, "Node": tables.NAME_WIDTH},
+        sort_by="Severity",
+    )
+    names = {check.alert.lower(): check.name.replace("_", " ") for check in CHECKS}
+    tables.with_texts(panel, "Check", states.plain(names))
+    return _with_severity_and_runbook(tables.unlabelled(panel), "Check")
+
+
+def _with_severity_and_runbook(panel: table.Panel, heading: str) -> table.Panel:
+    tables.coloured(panel, "Severity", states.coloured(_SEVERITIES))
+    return tables.linked(panel, heading, "Open the runbook", f"{RUNBOOK_LINK}#${{__value.raw}}")

@@ -9,10 +9,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from grafana.states import NO_DATA, NO_DATA_TOLERANCE, ROLE_NUMBERS, STATE_NUMBERS
+from grafana.states import ALL_ONLINE, NO_DATA, ROLE_NUMBERS, STATE_NUMBERS
 from raft_exporter.health.checks import CHECKS
 
-SCOPE: Final = 'cluster=~"$cluster", namespace=~"$namespace", job=~"$job", instance=~"$instance"'
+_CLUSTERS: Final = 'cluster=~"$cluster", namespace=~"$namespace"'
+SCOPE: Final = f'{_CLUSTERS}, job=~"$job", instance=~"$instance"'
+SINCE: Final = "raft_health_check_since_timestamp_seconds"
 SIDECAR: Final = "on (cluster, job, instance)"
 IDENTIFIED: Final = 'id!=""'
 REMEMBERED: Final = "1h"
@@ -24,11 +26,19 @@ def of(metric: str, *matchers: str) -> str:
     return f"{metric}{{{', '.join([*matchers, SCOPE])}}}"
 
 
+def alerts(*matchers: str) -> str:
+    """Select the alerts of the shipped rules that fire, and send a notification."""
+    firing = 'alertname=~"Raft.+", alertstate="firing", severity=~"critical|warning"'
+    return f"ALERTS{{{', '.join([firing, *matchers, _CLUSTERS])}}}"
+
+
 def where(label: str, value: str) -> str:
     """Return a label matcher."""
     return f'{label}="{value}"'
 
 
+ANSWERING: Final = f'raft_node_isolated{{{_CLUSTERS}, job=~"$job"}}'
+"""All sidecars that answer. A statement about all of them must not depend on the variable ``instance``."""
 CREDIBLE: Final = (
     f"({of('raft_node_isolated')} == 0 unless {SIDECAR} {of('raft_node_in_configuration')} == 0)"
 )
@@ -53,6 +63,11 @@ def label(expression: str, name: str, value: str) -> str:
 def copied(expression: str, source: str, target: str) -> str:
     """Copy a label if it is not empty."""
     return f'label_replace({expression}, "{target}", "$1", "{source}", "(.+)")'
+
+
+def events(counter: str) -> str:
+    """Return the growth of a counter in each step. Unlike increase(), it counts each event once."""
+    return f"({counter} - {counter} offset $__interval > 0)"
 
 
 _INFO: Final = of("raft_peer_info")
@@ -81,18 +96,32 @@ def node(expression: str) -> str:
 
 
 _NAMED_NODES: Final = member(copied(_NODES, "id", "peer"))
-_TARGETS: Final = f"last_over_time({of('up')}[{REMEMBERED}])"
+TARGETS: Final = f"last_over_time({of('raft_up')}[{REMEMBERED}])"
+"""Sidecars that answered in the last hour."""
 _REPORTERS: Final = (
     "group by (cluster, job, instance, reporter) ("
     f"topk by (cluster, job, instance) (1, {copied(_NAMED_NODES, 'member', 'reporter')}) or {SIDECAR} "
     f"topk by (cluster, job, instance) (1, {copied(_NODES, 'id', 'reporter')}) or {SIDECAR} "
-    f"{copied(_TARGETS, 'instance', 'reporter')})"
+    f"{copied(TARGETS, 'instance', 'reporter')})"
 )
+
+
+ITSELF: Final = copied(f"group by (cluster, job, instance, id) ({of('raft_node_info')})", "id", "peer")
+"""Each sidecar with its node as ``peer``."""
 
 
 def reporter(expression: str) -> str:
     """Add the label ``reporter``: the name of the sidecar's node, or the instance if it is unknown."""
     return f"{expression} * {SIDECAR} group_left (reporter) {_REPORTERS}"
+
+
+def by_sidecar(expression: str) -> str:
+    """Keep only the labels of a row in a table of sidecars."""
+    return named(f"max by (cluster, instance) ({expression})")
+
+
+SIDECAR_NAMES: Final = named(f"group by (cluster, instance, reporter) ({_REPORTERS})")
+"""Adds the label ``reporter`` to such a table."""
 
 
 # --- Votes of the credible sidecars ------------------------------------------------------------------
@@ -106,10 +135,10 @@ def _majority(metric: str, state: str) -> str:
 _STATE_BY_MAJORITY: Final = " + ".join(
     f"{number} * {_majority('raft_peer_judged_state', state)}" for state, number in STATE_NUMBERS.items()
 )
-STATE: Final = (
-    f"{_STATE_BY_MAJORITY} or on (cluster, peer) "
-    f"{NO_DATA} * group by (cluster, peer) (last_over_time({of('raft_peer_info')}[{REMEMBERED}]))"
-)
+_REMEMBERED_MEMBERS: Final = f"group by (cluster, peer) (last_over_time({_INFO}[{REMEMBERED}]))"
+MEMBERS: Final = f"(group by (cluster, peer) ({_INFO}) or on (cluster) {_REMEMBERED_MEMBERS})"
+"""The members that any sidecar lists. If none answers: those of the last hour."""
+STATE: Final = f"{_STATE_BY_MAJORITY} or on (cluster, peer) {NO_DATA} * {MEMBERS}"
 """The state of each member that a majority detects, as a number of :mod:`grafana.states`."""
 
 STATE_BY_SIDECAR: Final = (
@@ -122,7 +151,7 @@ STATE_BY_SIDECAR: Final = (
 )
 """The state of each member that each sidecar detects."""
 
-_REPORTED_ROLE: Final = (
+REPORTED_ROLE: Final = (
     "sum without (role) ("
     + " or ".join(
         f"{number} * {of('raft_node_role', where('role', role))}" for role, number in ROLE_NUMBERS.items()
@@ -130,7 +159,7 @@ _REPORTED_ROLE: Final = (
     + ")"
 )
 ROLE: Final = (
-    f"max by (cluster, reporter) ({reporter(_REPORTED_ROLE)}) or on (cluster, reporter) "
+    f"max by (cluster, reporter) ({reporter(REPORTED_ROLE)}) or on (cluster, reporter) "
     f"{NO_DATA} * group by (cluster, reporter) ({_REPORTERS})"
 )
 """The role of each node, as a number of :mod:`grafana.states`."""
@@ -145,44 +174,57 @@ _VOTERS: Final = of("raft_cluster_members", where("suffrage", "voter"))
 _ONLINE: Final = of("raft_cluster_voters_online")
 _TOLERANCE: Final = of("raft_cluster_failure_tolerance")
 VOTERS: Final = _median(_VOTERS)
-VOTERS_ONLINE: Final = _median(_ONLINE)
-_ALL_ISOLATED: Final = f"(min by (cluster) ({of('raft_node_isolated')}) == 1)"
-FAILURE_TOLERANCE: Final = f"(-1 * {_ALL_ISOLATED} or on (cluster) {_median(_TOLERANCE)})"
+ALL_ISOLATED: Final = (
+    f"(max by (cluster) ({of('raft_node_isolated')} == 1) unless on (cluster) {ANSWERING} != 1)"
+)
+FAILURE_TOLERANCE: Final = f"(-1 * {ALL_ISOLATED} or on (cluster) {_median(_TOLERANCE)})"
 """Voters that can fail before the quorum is lost. It is lost if all sidecars that answer are isolated."""
 _LOWEST: Final = _median(f"min_over_time({_TOLERANCE}[$__rate_interval])")
-LOWEST_FAILURE_TOLERANCE: Final = f"(-1 * {_ALL_ISOLATED} or on (cluster) {_LOWEST})"
+LOWEST_FAILURE_TOLERANCE: Final = f"(-1 * {ALL_ISOLATED} or on (cluster) {_LOWEST})"
 """The same since the last step of a panel, so that it also shows short failures."""
 # `@ end()` selects the same clusters at every step. The mean also differs if a failed voter was removed.
 _LOST_A_VOTER: Final = (
     f"(quantile by (cluster) (0.5, avg_over_time({_ONLINE}[$__range] @ end())) "
     f"!= {_median(f'{_VOTERS} @ end()')})"
 )
+_FEWEST_ONLINE: Final = _median(f"min_over_time({_ONLINE}[$__rate_interval])")
 REDUCED_FAILURE_TOLERANCE: Final = (
-    f"(-1 * {_ALL_ISOLATED} or on (cluster) ({_LOWEST} and on (cluster) {_LOST_A_VOTER}))"
+    f"(-1 * {ALL_ISOLATED} or on (cluster) ({ALL_ONLINE} * ({_FEWEST_ONLINE} == {VOTERS}) ^ 0 "
+    f"or on (cluster) sgn({_LOWEST} > -Inf)) and on (cluster) {_LOST_A_VOTER})"
 )
-"""The same, only of the clusters in which a voter was unknown or not online at some time of the range."""
+"""Its sign, or ``ALL_ONLINE``, of the clusters in which a voter was not online at some time of the range."""
 WRITES: Final = (
-    f"(avg by (cluster) ({of('raft_cluster_writes_possible')} >= 0) >= bool 0.5 "
-    f"or on (cluster) 0 * {_ALL_ISOLATED})"
+    f"((avg by (cluster) ({of('raft_cluster_writes_possible')} >= 0) != 0.5) > bool 0.5 "
+    f"or on (cluster) 0 * {ALL_ISOLATED})"
 )
-"""Whether the cluster accepts writes, by a majority of the sidecars that can tell."""
-_BLOCKING: Final = "|".join(check.name for check in CHECKS if check.stops_writes)
-WRITES_BLOCKED_SINCE: Final = "1000 * min by (cluster) ({})".format(
-    of("raft_health_check_since_timestamp_seconds", f'check=~"{_BLOCKING}"')
+"""Whether the cluster accepts writes, by a majority of the sidecars that can tell. Otherwise, no series."""
+_BLOCKING: Final = of(
+    SINCE, 'check=~"{}"'.format("|".join(each.name for each in CHECKS if each.stops_writes))
 )
-"""In milliseconds, as Grafana expects a time."""
-KNOWN: Final = f"group by (cluster) (last_over_time({of('raft_up')}[{REMEMBERED}]))"
+_ISOLATED_SINCE: Final = of(SINCE, where("check", "node_isolated"))
+BLOCKED_FOR: Final = (
+    f"(time() - (min by (cluster) ({_BLOCKING}) or on (cluster) max by (cluster) ({_ISOLATED_SINCE})) "
+    f"and on (cluster) {WRITES} == 0)"
+)
+"""Seconds since writes are blocked."""
+KNOWN: Final = f"group by (cluster) ({TARGETS})"
 """Clusters with a sidecar that answered in the last hour."""
-TOLERANCE_OR_NO_DATA: Final = f"({FAILURE_TOLERANCE} or on (cluster) {NO_DATA_TOLERANCE} * {KNOWN})"
+SILENT: Final = f"({KNOWN} unless on (cluster) {ANSWERING})"
+"""The same, if none answers now."""
+OVERRIDDEN: Final = f"group by (cluster, peer) ({of('raft_peer_override')} == 1)"
 
 _NAMED_LEADER: Final = of("raft_node_leader_info", 'leader!=""')
 LEADER: Final = f"topk by (cluster) (1, count by (cluster, leader) ({_NAMED_LEADER} == 1))"
 LEADERS_TERM: Final = (
     f"{of('raft_node_term')} and {SIDECAR} {of('raft_node_role', where('role', 'leader'))} == 1"
 )
-SIDECAR_DOWN: Final = f"({of('up')} == 0 and {SIDECAR} last_over_time({of('raft_up')}[{REMEMBERED}]))"
+SIDECAR_DOWN: Final = f"({of('up')} == 0 and {SIDECAR} {TARGETS})"
 """Sidecars that answered in the last hour, but do not answer now."""
-ISOLATED: Final = f"sum by (cluster) ({of('raft_node_isolated')})"
+MEMBER_WITHOUT_SIDECAR: Final = (
+    f"(group by (cluster, peer) ({copied(node(SIDECAR_DOWN), 'id', 'peer')}) "
+    f"and on (cluster, peer) {_INFO} unless on (cluster, peer) {ITSELF})"
+)
+"""Their members, unless they were removed or have a new sidecar."""
 LOG_LAG: Final = (
     f"max by (cluster, peer) (clamp_min(({of('raft_node_last_log_index')} and {SIDECAR} "
     f"{of('raft_node_role', where('role', 'leader'))} == 1) - {SIDECAR} group_right () "

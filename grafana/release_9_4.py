@@ -1,7 +1,8 @@
 """Convert dashboards to JSON that Grafana 9.4 and later versions read.
 
 The SDK targets a later version and adds fields that 9.4 does not know. Schema version 37 is the newest that
-9.4 reads. Later versions migrate it. tests/grafana/test_release_9_4.py checks the fields.
+9.4 reads. Later versions migrate it. tests/grafana/test_release_9_4.py checks the fields. Only wrapped text
+and solid tiles need a later version.
 """
 
 from __future__ import annotations
@@ -46,6 +47,7 @@ def document(dashboard: Dashboard) -> str:
         link.pop("placement", None)
     for annotation in data["annotations"]["list"]:
         annotation.pop("placement", None)
-    text = json.dumps(data, indent=2, sort_keys=True, ensure_ascii=False) + "\n"
+    # With more indentation, Raft / Cluster is too large for `kubectl apply`.
+    text = json.dumps(data, indent=1, sort_keys=True, ensure_ascii=False) + "\n"
     # The queries name only `cluster`, but clusters in two namespaces can have the same name.
     return re.sub(r"\(cluster(?=[,)])", GROUPING, text)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Final
 
 from grafana_foundation_sdk.models.dashboard import (
@@ -39,11 +40,16 @@ ROLE_NUMBERS: Final[dict[str, int]] = {
 }
 
 NO_DATA_TOLERANCE: Final = -1000
-"""Replaces the failure tolerance if no credible sidecar answers. It sorts before all other values."""
+"""Replaces the failure tolerance if no credible sidecar answers."""
+UNKNOWN_WRITES: Final = 0.5
+"""No sidecar knows whether writes are accepted. It sorts between blocked and accepted."""
+ALL_ONLINE: Final = 2
+"""Replaces the sign of the failure tolerance if all voters are online."""
+DASH: Final = "–"  # noqa: RUF001 - the text of an empty cell
 _LARGE: Final = 1e12
 
 
-def _by_number(numbers: dict[str, int], colours: dict[str, str]) -> list[ValueMapping]:
+def _by_number(numbers: Mapping[str, float | str], colours: dict[str, str]) -> list[ValueMapping]:
     return [
         ValueMap(
             options={
@@ -93,17 +99,47 @@ def tolerance() -> list[ValueMapping]:
     ]
 
 
-def none_is_good(word: str = "0") -> list[ValueMapping]:
-    """Show a number of problems: 0 is green, all other values are red."""
+def reduced_tolerance() -> list[ValueMapping]:
+    """Show the sign of a failure tolerance, or ``ALL_ONLINE``."""
+    return _by_number(
+        {"all voters online": ALL_ONLINE, "reduced": 1, "0, at risk": 0, "quorum lost": -1},
+        {
+            "all voters online": palette.GOOD,
+            "reduced": palette.DOUBTFUL,
+            "0, at risk": palette.IN_DANGER,
+            "quorum lost": palette.BAD,
+        },
+    )
+
+
+def writes() -> list[ValueMapping]:
+    """Show whether a cluster accepts writes."""
+    return _by_number(
+        {"accepted": 1, "blocked": 0, "unknown": UNKNOWN_WRITES},
+        {"accepted": palette.GOOD, "blocked": palette.BAD, "unknown": palette.STATES["unknown"]},
+    )
+
+
+def count(colour: str) -> list[ValueMapping]:
+    """Show a number of problems in a colour. 0 is not green: the state of some clusters can be unknown."""
     return [
-        ValueMap(options={"0": ValueMappingResult(text=word, color=palette.GOOD, index=0)}),
+        ValueMap(options={"0": ValueMappingResult(color=palette.NONE, index=0)}),
         RangeMap(
             options=DashboardRangeMapOptions(
-                from_val=0.5, to=_LARGE, result=ValueMappingResult(color=palette.BAD, index=1)
+                from_val=0.5, to=_LARGE, result=ValueMappingResult(color=colour, index=1)
             )
         ),
-        _unknown(2),
     ]
+
+
+def isolated() -> list[ValueMapping]:
+    """Show whether a node is isolated."""
+    return [*_by_number({"no": 0, "yes": 1}, {"no": palette.GOOD, "yes": palette.BAD}), _unknown(2)]
+
+
+def coloured(colours: dict[str, str]) -> list[ValueMapping]:
+    """Show words in colours."""
+    return _by_number({word: word for word in colours}, colours)
 
 
 def yes_no(*, yes: str, no: str) -> list[ValueMapping]:

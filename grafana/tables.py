@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping, Sequence
 from types import MappingProxyType
 from typing import Final, NamedTuple
 
@@ -17,7 +17,10 @@ from grafana_foundation_sdk.models.dashboard import (
 from grafana_foundation_sdk.models.prometheus import PromQueryFormat
 
 from grafana.panels import Size, Words, begun, letter, neutral, now
-from grafana.states import plain
+from grafana.states import DASH, nan, plain
+
+NAME_WIDTH: Final = 215
+"""Pixels for a name of 25 characters."""
 
 
 class Column(NamedTuple):
@@ -43,15 +46,21 @@ def rows(
     sort_by: str,
     then_by: str = "",
     widths: Mapping[str, int] = MappingProxyType({}),
+    wrapped: Collection[str] = (),
+    keys: str = "",
+    first: Sequence[str] = (),
 ) -> table.Panel:
-    """Show a table with a column for each label, then one for each query.
+    """Show a table with a column for each label, then one for each query, but the headings ``first`` first.
 
     Labels without a heading are hidden. ``widths`` are in pixels, by the heading of a label.
+    Each series of ``keys`` has a cell in each column. Without it, a column without data disappears.
     """
     only = len(columns) == 1
     values = ["Value" if only else f"Value #{letter(place)}" for place in range(len(columns))]
-    order = [*labels, *values]
     headings = labels | {value: column.heading for value, column in zip(values, columns, strict=True)}
+    order = sorted(
+        headings, key=lambda name: first.index(headings[name]) if headings[name] in first else len(first)
+    )
     hidden = ["Time", *(name for name, heading in headings.items() if not heading)]
     panel = _table(words, size).with_transformation(DataTransformerConfig(id_val="merge", options={}))
     panel.with_transformation(
@@ -65,12 +74,15 @@ def rows(
         )
     )
     for heading in filter(None, labels.values()):
-        panel.override_by_name(heading, [_NOTHING, *_width(widths.get(heading))])
+        panel.override_by_name(
+            heading, [_NOTHING, *_width(widths.get(heading)), *([_WRAP] if heading in wrapped else [])]
+        )
     panel.sort_by(
         [common.TableSortByFieldState().display_name(each).desc(False) for each in (sort_by, then_by) if each]
     )
     for place, column in enumerate(columns):
-        query = now(column.expression, letter(place), column.heading or "present")
+        filled = f"({column.expression}) or NaN * {keys}" if keys and column.heading else column.expression
+        query = now(filled, letter(place), column.heading or f"labels {letter(place)}")
         panel.with_target(query.format(PromQueryFormat.TABLE))
         if not column.heading:
             continue
@@ -79,8 +91,10 @@ def rows(
             properties.append(DynamicConfigValue(id_val="decimals", value=column.decimals))
         if column.mappings:
             properties += _coloured(column.mappings)
-        if column.texts:
-            properties.append(DynamicConfigValue(id_val="mappings", value=column.texts))
+        else:
+            properties.append(
+                DynamicConfigValue(id_val="mappings", value=[*(column.texts or []), *nan(DASH)])
+            )
         panel.override_by_name(column.heading, properties)
     return panel
 
@@ -101,7 +115,8 @@ def matrix(
         .with_transformation(DataTransformerConfig(id_val="groupingToMatrix", options=options))
         .mappings(mappings)
         .color_scheme(FieldColor().mode(FieldColorModeId.THRESHOLDS))
-        .override_by_regexp(r"/^(?!.*\\).*$/", [_BACKGROUND])
+        .override_by_regexp(r"/^(?!.*\\).*$/", [_BACKGROUND, _WRAP_HEADING])
+        .override_by_name(f"{row}\\{column}", _width(NAME_WIDTH))
         .sort_by([common.TableSortByFieldState().display_name(f"{row}\\{column}").desc(False)])
         .with_target(now(expression, "A", f"{{{{{column}}}}}").format(PromQueryFormat.TABLE))
     )
@@ -129,10 +144,12 @@ def coloured(panel: table.Panel, heading: str, mappings: list[ValueMapping]) -> 
     return panel.override_by_name(heading, _coloured(mappings))
 
 
-_NOTHING: Final = DynamicConfigValue(id_val="noValue", value="–")  # noqa: RUF001 - a dash
+_NOTHING: Final = DynamicConfigValue(id_val="noValue", value=DASH)
 """Text of empty cells. Without it, they show the "no data" text of the panel."""
 _MIN_WIDTH: Final = 50
 """Of a column, in pixels. Grafana's default of 150 cuts off the last columns."""
+_WRAP: Final = DynamicConfigValue(id_val="custom.cellOptions", value={"type": "auto", "wrapText": True})
+_WRAP_HEADING: Final = DynamicConfigValue(id_val="custom.wrapHeaderText", value=True)
 _BACKGROUND: Final = DynamicConfigValue(id_val="custom.displayMode", value="color-background-solid")
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Final
 
 from grafana_foundation_sdk.builders.dashboard import DatasourceVariable, QueryVariable
@@ -13,7 +14,9 @@ from grafana_foundation_sdk.models.dashboard import (
     VariableSort,
 )
 
-from grafana.promql import label
+from grafana.promql import REMEMBERED, SINCE, label
+from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.checks.check import Severity
 
 DATASOURCE: Final = DataSourceRef(type_val="prometheus", uid="${datasource}")
 
@@ -30,9 +33,22 @@ def clusters() -> QueryVariable:
 
 
 def cluster() -> QueryVariable:
-    """Select one cluster. The first one, and default, has the most reported problems."""
-    problems = 'sum by (cluster) (last_over_time(raft_health_check{job=~".+"}[1h]))'
-    variable = _query("cluster", f"query_result(sort_desc({problems}))").regex('/cluster="([^"]*)"/')
+    """Select one cluster. The first one, and default, has the worst problem."""
+
+    def active(names: Iterable[str]) -> str:
+        return f'raft_health_check{{check=~"{"|".join(names)}", job=~".+"}} == 1'
+
+    answering = 'raft_node_role{role="leader", job=~".+"}'
+    remembered = f"last_over_time({answering}[{REMEMBERED}])"
+    worst_first = (
+        active(check.name for check in CHECKS if check.stops_writes),
+        f'{remembered} unless on (cluster) {answering} or ALERTS{{alertname="RaftNoReporters"}}',
+        active(check.name for check in CHECKS if check.severity is Severity.CRITICAL),
+        f'{SINCE}{{job=~".+"}}',
+        answering,
+    )
+    ranks = " or ".join(f"{rank} * group by (cluster) ({each})" for rank, each in enumerate(worst_first))
+    variable = _query("cluster", f"query_result(sort({ranks}))").regex('/cluster="([^"]*)"/')
     return variable.sort(VariableSort.DISABLED).label("Cluster")
 
 
@@ -43,12 +59,19 @@ def namespace() -> QueryVariable:
 
 
 def sidecar() -> QueryVariable:
-    """Find the base URL of one of the sidecars, for the links to its runbook."""
+    """Find the base URL of a sidecar, for the links to its runbook.
+
+    If no selected sidecar answers, it is one of another cluster, or else one that answered in the last hour.
+    """
+
+    def targets(scope: str, series: str = "{}") -> str:
+        tls = label(series.format(f"raft_exporter_https{{{scope}}}") + " == 1", "scheme", "https")
+        return f"{tls} or on () {label(series.format(f'raft_up{{{scope}}}'), 'scheme', 'http')}"
+
     scope = 'cluster=~"$cluster", namespace=~"$namespace", job=~"$job"'
-    tls = label(f"raft_exporter_https{{{scope}}} == 1", "scheme", "https")
-    plain = label(f"raft_up{{{scope}}}", "scheme", "http")
+    found = (targets(scope), targets('job=~".+"'), targets(scope, f"last_over_time({{}}[{REMEMBERED}])"))
     with_port = (
-        f'label_replace(topk(1, {tls} or on () {plain}), "instance", "$1:19641", "instance", "([^:]+)")'
+        f'label_replace(topk(1, {" or on () ".join(found)}), "instance", "$1:19641", "instance", "([^:]+)")'
     )
     query = f'query_result(label_join({with_port}, "url", "://", "scheme", "instance"))'
     return _query("sidecar", query).regex('/[{ ]url="([^"]*)"/').hide(VariableHide.HIDE_VARIABLE)

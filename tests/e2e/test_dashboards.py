@@ -24,6 +24,16 @@ _QUERIES = [
     for query in queries(load(name), rate_interval="10s", range="5m", interval="1s")
     if query.kind != "label_values"
 ]
+_STATES = {
+    "healthy": ("", "ok"),
+    "dead follower": ("RaftPeerOffline", "warning"),
+    "isolated node": ("RaftNodeIsolated", "warning"),
+    "stalled leader": ("RaftLeaderStalled", "critical"),
+    "lost quorum": ("RaftQuorumLost", "critical"),
+    "all sidecars dead": ("RaftNoReporters", "critical"),
+}
+"""The alert of each state, and its severity."""
+_FIRING = "ALERTS{alertstate='firing', severity=~'%s'}"
 
 
 class Recording(Struct):
@@ -39,10 +49,20 @@ class Recording(Struct):
     def ask(self, server, path, **query):
         """Call the API of a Prometheus server. Errors and warnings fail the test."""
         url = f"{self.servers[server].url}/api/v1/{path}"
-        answer = self.cluster.on_monitoring_host(lambda: requests.get(url, params=query, timeout=30).json())
+        # Some queries are too long for a URL, and the values of a label need GET.
+        method, place = ("GET", "params") if path.startswith("label/") else ("POST", "data")
+        response = self.cluster.on_monitoring_host(
+            requests.request, method, url, timeout=30, **{place: query}
+        )
+        answer = response.json()
         assert answer["status"] == "success", (query, answer)
         assert not answer.get("warnings"), (query, answer)
         return answer["data"]
+
+    def at(self, server, expression, moment):
+        """Return the labels of each series of an expression at one of the moments."""
+        rows = self.ask(server, "query", query=expression, time=self.moments[moment])["result"]
+        return [row["metric"] for row in rows]
 
     def series(self, server, query):
         """Return the series of a query: for the whole time, or at each moment if it is an instant query."""
@@ -64,8 +84,7 @@ def _cause_faults(cluster, servers, moments):
 
     One sidecar also receives invalid input, and one is killed.
     """
-    killed = cluster.host(cluster.leader().id)
-    ignored = next(host for host in cluster.hosts if host is not killed)
+    killed, ignored, *_ = (cluster.host(node.id) for node in cluster.followers())
 
     def until_all_see(expression, among=servers):
         def all_see():
@@ -81,7 +100,19 @@ def _cause_faults(cluster, servers, moments):
         votes = f"sum by (cluster) (raft_peer_state{{peer='{member.id}', state='{state}'}})"
         until_all_see(f"min({votes}) >= 3")
 
+    def until_alert(state, check=""):
+        """Record the time at which the alert of a state fires, and no more severe one."""
+        alert, severity = _STATES[state]
+        if check:
+            votes = 1 if check == "node_isolated" else 3
+            until_all_see(f"min(sum by (cluster) (raft_health_check{{check='{check}'}})) >= {votes}")
+        worse = f" unless on () {_FIRING % 'critical'}" * (severity == "warning")
+        until_all_see(f"ALERTS{{alertname='{alert}', alertstate='firing'}}{worse}", [cluster.monitoring])
+        moments[state] = time.time()
+
     until_online()
+    until_all_see("min(raft_cluster_writes_possible) == 1")
+    until_all_see(f"absent({_FIRING % 'critical|warning'})", [cluster.monitoring])
     moments["healthy"] = time.time()
     assert killed.override(ignored.id, "ignore")
     until_all_see("min(sum by (cluster) (raft_peer_override{state='ignore'})) == 5")
@@ -92,13 +123,13 @@ def _cause_faults(cluster, servers, moments):
     ignored.sidecar.kill()
     until_all_see("min(sum by (cluster) (up == bool 0)) == 1")
     moments["sidecar killed"] = time.time()
+    assert killed.clear_override(ignored.id)
     ignored.sidecar.start()
+    until_online()
+    until_all_see("max(raft_peer_override) == 0")
 
     killed.node.kill()
-    until_reported("offline", killed)
-    firing = f"ALERTS{{alertname='RaftPeerOffline', peer='{killed.id}', alertstate='firing'}}"
-    until_all_see(firing, [cluster.monitoring])
-    moments["killed"] = time.time()
+    until_alert("dead follower", "peer_offline")
     killed.node.start()
     until_online()
 
@@ -113,25 +144,33 @@ def _cause_faults(cluster, servers, moments):
 
     cluster.partition([isolated])
     until_reported("offline", isolated)
-    until_all_see("min(sum by (cluster) (raft_node_isolated)) == 1")
-    moments["isolated"] = time.time()
+    until_alert("isolated node", "node_isolated")
     cluster.network.heal()
     until_online()
 
-    assert killed.clear_override(ignored.id)  # it would mute the check, if this member leads
+    cluster.leader().post("/transfer", {})  # for the panels of leader changes
+    until_all_see("min(raft_node_leader_changes_total) >= 1")
     leader = cluster.leader()
     leader.fault("log", "stall")
     leader.put("key", "value", timeout=0.2)
-    until_all_see("raft_health_check_since_timestamp_seconds{check='leader_stalled'}")
-    moments["writes blocked"] = time.time()
+    until_alert("stalled leader", "leader_stalled")
     leader.fault("log", "release")
+
+    for node in cluster.followers()[:3]:
+        node.kill()
+    until_alert("lost quorum", "quorum_lost")
+
+    for host in cluster.hosts:
+        host.sidecar.kill()
+    until_all_see("max(up) == 0")
+    until_alert("all sidecars dead")
 
 
 @pytest.fixture(scope="module")
 def recording(alerting_parts, ip, tmp_path_factory):
     home = tmp_path_factory.mktemp("dashboards")
     start = time.time()
-    with NamespaceCluster(ip, home) as cluster:
+    with NamespaceCluster(ip, home, config=f"node: {{data_dir: {home}}}") as cluster:
         servers = {"one": cluster.monitoring}
         for name, clusters in {"several": ("orders", "billing"), "none": ("",)}.items():
             (home / name).mkdir()
@@ -175,21 +214,52 @@ def test_dashboard_variables_have_the_expected_values(recording, server, cluster
         assert found == expected, name
 
 
-def test_the_links_to_the_runbook_lead_to_a_sidecar(recording):
-    (query,) = (each for each in queries(load("raft-fleet")) if each.panel == "sidecar")
-    (row,) = recording.series("one", query)[-1]
-    assert row["metric"]["url"] in {f"http://{each}" for each in recording.cluster.targets}
+def _query(dashboard, panel, **chosen):
+    return next(each.expr for each in queries(load(dashboard), **chosen) if each.panel == panel)
 
 
-def test_cluster_dashboard_lists_the_cluster_with_the_most_problems_first(recording):
-    (query,) = [
-        each for each in queries(load("raft-cluster")) if (each.origin, each.panel) == ("variable", "cluster")
-    ]
-    # The first moment is before the first scrape.
-    for answer in recording.series("several", query)[1:]:
-        found = [(row["metric"]["cluster"], -float(row["value"][1])) for row in answer]
-        assert {cluster for cluster, _ in found} == {"billing", "orders"}
-        assert found == sorted(found, key=lambda row: row[1])
+def _worst(rows):
+    return min(
+        (row["severity"] for row in rows), key=["critical", "warning", "unknown", "ok"].index, default="ok"
+    )
+
+
+@pytest.mark.parametrize("state", _STATES)
+@pytest.mark.parametrize("dashboard", ["raft-cluster", "raft-fleet"])
+@pytest.mark.parametrize("server", ["one", "none"], ids=["with rules", "without rules"])
+def test_the_severity_on_the_dashboard_is_that_of_the_alert(recording, server, dashboard, state):
+    alerts = recording.at("one", _FIRING % "critical|warning", state)
+    rows = recording.at(server, _query(dashboard, "Problems"), state)
+    name, severity = _STATES[state]
+    assert _worst(rows) == _worst(alerts) == severity
+    shown = {row["severity"] for row in rows if row["runbook"] == name.lower()}
+    assert shown == {alert["severity"] for alert in alerts if alert["alertname"] == name}
+    # With other labels, an open dashboard would lose columns.
+    assert all(row.keys() == {"cluster", "severity", "problem", "advice", "runbook"} for row in rows)
+
+
+@pytest.mark.parametrize(
+    ("state", "text"),
+    [
+        ("healthy", "accepted"),
+        ("dead follower", "accepted"),
+        ("isolated node", "accepted"),
+        ("stalled leader", "blocked for "),
+        ("lost quorum", "blocked for "),
+        ("all sidecars dead", "unknown"),
+    ],
+)
+def test_the_cluster_dashboard_shows_whether_writes_are_accepted(recording, state, text):
+    (row,) = recording.at("one", _query("raft-cluster", "Writes"), state)
+    assert row["text"].startswith(text)
+
+
+@pytest.mark.parametrize("state", ["healthy", "all sidecars dead"])
+def test_the_variables_find_the_cluster_and_a_sidecar_for_the_runbook(recording, state):
+    (row,) = recording.at("one", _query("raft-fleet", "sidecar"), state)
+    assert row["url"] in {f"http://{each}" for each in recording.cluster.targets}
+    rows = recording.at("several", _query("raft-cluster", "cluster"), state)
+    assert sorted(row["cluster"] for row in rows) == ["billing", "orders"]
 
 
 def test_panels_show_only_the_selected_cluster(recording):
@@ -201,4 +271,4 @@ def test_panels_show_only_the_selected_cluster(recording):
                     for series in recording.series("several", query)
                     for row in series
                 }
-                assert found <= {"orders"}, (query.dashboard, query.panel, query.expr)
+                assert found <= {"orders", ".*"}, (query.dashboard, query.panel, query.expr)

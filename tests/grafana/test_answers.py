@@ -1,6 +1,7 @@
 """Results of panel queries for simulated clusters, evaluated by promtool."""
 
 import json
+import math
 import shutil
 import subprocess
 from collections.abc import Mapping
@@ -10,7 +11,7 @@ from typing import NamedTuple
 import pytest
 import yaml
 
-from grafana.states import NO_DATA, NO_DATA_TOLERANCE, NO_MAJORITY, STATE_NUMBERS
+from grafana.states import ALL_ONLINE, NO_DATA, NO_MAJORITY, STATE_NUMBERS, UNKNOWN_WRITES
 from tests.grafana.queries import load, queries
 
 MEMBERS = ("n1", "n2", "n3")
@@ -44,10 +45,14 @@ class Cluster:
     """Sidecars of a released version, which export no names and no start of a problem."""
     past: Mapping[str, str] = field(default_factory=dict)
     """The first samples of some metrics, in the notation of promtool."""
+    reporting: tuple[str, ...] = MEMBERS
+    """The sidecars that report the checks."""
+    more: tuple[str, ...] = ()
+    """Other series with the value 1, such as alerts."""
 
     def series(self):
         """Return all series with their values."""
-        found = {}
+        found = dict.fromkeys(self.more, 1)
         for node in MEMBERS:
             target = {"instance": f"{node}:19641", "job": "raft"}
             if self.name:
@@ -68,9 +73,10 @@ class Cluster:
             for role in ("leader", "follower", "candidate", "shutdown", "unknown"):
                 export("raft_node_role", float(role == ("leader" if node == "n2" else "follower")), role=role)
             export("raft_exporter_threshold_seconds", 5.5, threshold="gone_after")
-            for check, subject in self.checks:
+            checks = self.checks if node in self.reporting else ()
+            for check, subject in checks:
                 export("raft_health_check", 1, check=check, peer=subject)
-            for check, subject in () if node in self.older else self.checks:
+            for check, subject in () if node in self.older else checks:
                 export("raft_health_check_since_timestamp_seconds", 120, check=check, peer=subject)
             for peer in () if node in self.older else self.named:
                 export("raft_peer_name", 1, peer=peer, name=f"web-{peer}")
@@ -78,9 +84,10 @@ class Cluster:
             export("raft_cluster_members", 3, suffrage="voter")
             export("raft_cluster_voters_online", online)
             export("raft_cluster_failure_tolerance", online - 2)
-            blocked = {"quorum_lost", "leader_stalled"}.intersection(check for check, _ in self.checks)
+            blocked = {"quorum_lost", "leader_stalled"}.intersection(check for check, _ in checks)
             if node not in self.isolated:
                 export("raft_cluster_writes_possible", float(not blocked))
+            export("raft_node_has_leader", 1)
             for peer in MEMBERS:
                 state = self.views.get(node, {}).get(peer, "online")
                 export("raft_peer_info", 1, peer=peer, address=f"{peer}:7000", suffrage="voter")
@@ -158,6 +165,19 @@ def by(label, answers):
     return {answer.labels[label]: answer.value for answer in answers}
 
 
+def rows(problems):
+    return sorted((each.labels["severity"], each.labels["problem"]) for each in problems)
+
+
+def of_n1(metric, labels):
+    return f'{metric}{{cluster="orders", job="raft", instance="n1:19641", {labels}}}'
+
+
+def firing(name, severity, labels=""):
+    labels = f'alertname="{name}", alertstate="firing", severity="{severity}", {labels}'
+    return f'ALERTS{{cluster="orders", {labels}}}'
+
+
 KILLED = {
     "n2": {"n1": "offline"},
     "n3": {"n1": "offline"},
@@ -176,12 +196,10 @@ def test_healthy_cluster(ask, name):
     shown = {"cluster": name or ".*"}
     table = {"dashboard": "raft-fleet", "panel": "All clusters"}
     assert ask(cluster, **table, ref="A") == [Answer(shown, 1)]
-    assert ask(cluster, **table, ref="B") == [Answer(shown, 1)]
-    assert ask(cluster, **table, ref="C") == []
+    assert ask(cluster, **table, ref="C") == [Answer(shown, 1)]
     assert ask(cluster, **table, ref="D") == [Answer(shown | {"member": "n2"}, 3)]
     assert ask(cluster, dashboard="raft-fleet", panel="Quorum lost") == [Answer({}, 0)]
-    assert ask(cluster, **PROBLEMS, ref="A") == []
-    assert ask(cluster, **PROBLEMS, ref="B") == [Answer({"severity": "ok", "runbook": "alerts"}, 3)]
+    assert rows(ask(cluster, **PROBLEMS)) == [("ok", "No problems.")]
     leader = ask(cluster, dashboard="raft-cluster", panel="Leader")
     assert by("member", leader) == {"n2": 1}
     states = ask(cluster, dashboard="raft-cluster", panel="State of each member")
@@ -195,56 +213,126 @@ def test_killed_member_reduces_the_failure_tolerance(ask, name):
     assert ask(cluster, dashboard="raft-fleet", panel="At risk") == [Answer({}, 1)]
 
 
-def test_problems_have_severity_member_since_and_runbook(ask):
-    cluster = Cluster("orders", checks=(("replication_stalled", "n3"), ("quorum_at_risk", "")))
-    problems = ask(cluster, **PROBLEMS, ref="B")
-    at_risk = {"severity": "critical", "runbook": "raftquorumatrisk", "step": "quorum_at_risk"}
-    stalled = {"severity": "warning", "runbook": "raftreplicationstalled", "step": "replication_stalled"}
-    assert problems == [
-        Answer({"cluster": "orders", "member": "n3"} | stalled, 3),
-        Answer({"cluster": "orders"} | at_risk, 3),
+def test_a_problem_has_its_severity_age_cause_and_the_whole_step_for_this_cause(ask):
+    cause = of_n1(
+        "raft_cluster_check_cause",
+        'check="peer_offline", peer="n3", step="sealed", cause="n3 is offline: sealed."',
+    )
+    assert ask(Cluster("orders", checks=(("peer_offline", "n3"),), more=(cause,)), **PROBLEMS) == [
+        Answer(
+            {
+                "cluster": "orders",
+                "severity": "warning",
+                "problem": "n3 is offline: sealed.",
+                "advice": "Unseal n3. A restart does not help.",
+                "runbook": "raftpeeroffline",
+            },
+            180,
+        )
     ]
-    since = ask(cluster, **PROBLEMS, ref="A")
-    assert [answer.labels for answer in since] == [answer.labels for answer in problems]
-    assert [answer.value for answer in since] == [120_000, 120_000]
+
+
+def test_an_abandoned_member_must_not_be_started(ask):
+    more = (
+        of_n1("raft_cluster_check_cause", 'check="peer_offline", peer="n3", step="refused"'),
+        of_n1("raft_peer_abandoned", 'peer="n3"'),
+    )
+    problems = ask(
+        Cluster("orders", checks=(("peer_offline", "n3"), ("quorum_at_risk", "")), more=more), **PROBLEMS
+    )
+    assert ["must never run with" in each.labels["advice"] for each in problems] == [True, True]
+
+
+@pytest.mark.parametrize(
+    ("cluster", "expected"),
+    [
+        (Cluster("orders", checks=(("quorum_at_risk", ""),), reporting=("n1",)), ["alerts"]),
+        (Cluster("orders", checks=(("disk_full", "n1"),), reporting=("n1",)), ["raftdiskfull"]),
+        (Cluster("orders", checks=(("leader_stalled", "n2"), ("quorum_at_risk", ""))), ["raftleaderstalled"]),
+        (Cluster("orders", checks=(("quorum_lost", ""), ("peer_offline", "n1"))), ["raftquorumlost"]),
+        (Cluster("orders", checks=(("quorum_at_risk", ""),)), ["raftquorumatrisk"]),
+        (Cluster("orders", checks=(("quorum_at_risk", ""),), overridden="n1"), ["alerts"]),
+        (Cluster("orders", more=(firing("RaftQuorumUnknown", "critical"),)), ["raftquorumunknown"]),
+        (Cluster("orders", past={"raft_cluster_writes_possible": "NaN " * 61}), ["raftstateunknown"]),
+    ],
+    ids=["minority", "one is enough", "stalled", "lost", "at risk", "maintenance", "other alert", "unknown"],
+)
+def test_problems_are_those_of_the_pager(ask, cluster, expected):
+    assert [each.labels["runbook"] for each in ask(cluster, **PROBLEMS)] == expected
+
+
+def test_an_alert_that_outlasts_its_problem_is_shown_in_the_past_tense(ask):
+    alert = firing("RaftQuorumLost", "critical", 'check="quorum_lost"')
+    assert rows(ask(Cluster("orders", more=(alert,)), **PROBLEMS)) == [
+        ("critical", "The cluster had lost its quorum. Its alert still fires.")
+    ]
 
 
 def test_the_fleet_shows_names_of_members_and_otherwise_their_ids(ask):
     cluster = Cluster("orders", checks=(("peer_offline", "n3"), ("disk_full", "n1")), named=("n2", "n3"))
-    problems = {"dashboard": "raft-fleet", "panel": "Problems"}
-    assert by("member", ask(cluster, **problems, ref="A")) == {"web-n3": 120_000, "n1": 120_000}
-    assert by("member", ask(cluster, **problems, ref="B")) == {"web-n3": 3, "n1": 3}
+    problems = ask(cluster, dashboard="raft-fleet", panel="Problems")
+    assert by("problem", problems) == {"web-n3 is offline.": 180, "The disk of n1 is full.": 180}
     assert by("member", ask(cluster, dashboard="raft-fleet", panel="All clusters", ref="D")) == {"web-n2": 3}
 
 
 @pytest.mark.parametrize(("older", "shown"), [(MEMBERS[1:], "web-n3"), (MEMBERS, "n3")])
 def test_the_fleet_also_counts_sidecars_of_an_older_version(ask, older, shown):
     cluster = Cluster("orders", checks=(("peer_offline", "n3"),), named=("n3",), older=older)
-    assert by("member", ask(cluster, dashboard="raft-fleet", panel="Problems", ref="B")) == {shown: 3}
-
-
-def test_the_fleet_shows_the_name_of_an_isolated_node(ask):
-    cluster = Cluster("orders", checks=(("node_isolated", "n3"),), named=("n3",))
-    for ref in "AB":
-        assert by("member", ask(cluster, dashboard="raft-fleet", panel="Problems", ref=ref)).keys() == {
-            "web-n3"
-        }
+    assert rows(ask(cluster, dashboard="raft-fleet", panel="Problems")) == [
+        ("warning", f"{shown} is offline.")
+    ]
 
 
 @pytest.mark.parametrize(("at", "silent"), [(ALIVE, 0), ("8m", 2)])
 def test_the_fleet_counts_the_clusters_without_data(ask, at, silent):
     clusters = (Cluster("orders"), Cluster("stock", isolated=MEMBERS))
-    assert ask(*clusters, dashboard="raft-fleet", panel="No data", at=at) == [Answer({}, silent)]
+    assert ask(*clusters, dashboard="raft-fleet", panel="Unknown", at=at) == [Answer({}, silent)]
 
 
-def test_writes_are_accepted_or_blocked_since_a_time(ask):
-    writes = {"dashboard": "raft-cluster", "panel": "Writes"}
-    assert [each.value for each in ask(Cluster("orders"), **writes)] == [1]
-    assert ask(Cluster("orders"), **writes, ref="B") == []
-    blocked = Cluster("orders", checks=(("leader_stalled", "n2"),))
-    assert [each.value for each in ask(blocked, **writes)] == [0]
-    assert [each.value for each in ask(blocked, **writes, ref="B")] == [120_000]
-    assert [each.value for each in ask(Cluster("orders", isolated=MEMBERS), **writes)] == [0]
+def test_a_stalled_leader_counts_as_blocked_writes_and_is_the_default_cluster(ask):
+    clusters = (
+        Cluster("a"),
+        Cluster("b", checks=(("peer_offline", "n1"),)),
+        Cluster("c", checks=(("leader_stalled", "n2"),)),
+    )
+    assert ask(*clusters, dashboard="raft-fleet", panel="Writes blocked") == [Answer({}, 1)]
+    ranks = by("cluster", ask(*clusters, dashboard="raft-cluster", panel="cluster", ref="cluster"))
+    assert ranks["c"] < ranks["b"] < ranks["a"]
+
+
+@pytest.mark.parametrize(
+    ("cluster", "at", "shown"),
+    [
+        (Cluster("orders"), ALIVE, {"accepted": 1}),
+        (Cluster("orders"), "8m", {"unknown": UNKNOWN_WRITES}),
+        (Cluster("orders", checks=(("leader_stalled", "n2"),)), "150s", {"blocked for 30 s": 0}),
+        (Cluster("orders", checks=(("leader_stalled", "n2"),)), ALIVE, {"blocked for 3 min": 0}),
+        (Cluster("orders", isolated=MEMBERS), ALIVE, {"blocked": 0}),
+    ],
+)
+def test_writes_are_accepted_or_blocked_for_a_time(ask, cluster, at, shown):
+    assert by("text", ask(cluster, dashboard="raft-cluster", panel="Writes", at=at)) == shown
+
+
+def test_availability_counts_outages_and_keeps_unknown_time_apart(ask):
+    # 5 s per sample: accepted, blocked for 50 s, unknown for 20 s, accepted, blocked for 10 s until the end.
+    cluster = Cluster("orders", past={"raft_cluster_writes_possible": "1x20 0x9 NaN NaN NaN NaN 1x23 0 0"})
+    figures = {
+        title: ask(cluster, dashboard="raft-cluster", panel=title, at="302s", range="5m")[0].value
+        for title in ("Availability", "Outages", "Time blocked", "Time unknown")
+    }
+    assert figures == {
+        "Availability": pytest.approx(44 / 56),
+        "Outages": 2,
+        "Time blocked": 60,
+        "Time unknown": 20,
+    }
+
+
+def test_time_in_which_prometheus_did_not_scrape_is_unknown(ask):
+    cluster = Cluster("orders", past={"raft_cluster_writes_possible": "1 _x60"})
+    (unknown,) = ask(cluster, dashboard="raft-cluster", panel="Time unknown", at="302s", range="5m")
+    assert unknown.value >= 230
 
 
 def test_stalled_leader_is_shown(ask):
@@ -257,11 +345,14 @@ def test_stalled_leader_is_shown(ask):
 def test_quorum_is_lost_if_all_sidecars_are_isolated(ask):
     cluster = Cluster("orders", isolated=MEMBERS)
     assert ask(cluster, dashboard="raft-cluster", panel="Failure tolerance") == [Answer({}, -1)]
-    assert by("runbook", ask(cluster, **PROBLEMS, ref="B")) == {"raftquorumlost": 3}
+    assert by("runbook", ask(cluster, **PROBLEMS)).keys() == {"raftquorumlost"}
 
 
-def test_quorum_is_not_lost_while_one_sidecar_is_not_isolated(ask):
-    assert by("runbook", ask(Cluster("orders", isolated=MEMBERS[1:]), **PROBLEMS, ref="B")) == {"alerts": 3}
+@pytest.mark.parametrize(("instance", "severity"), [(".*", "ok"), ("n3:19641", "unknown")])
+def test_quorum_is_not_lost_while_any_sidecar_is_not_isolated(ask, instance, severity):
+    cluster = Cluster("orders", isolated=MEMBERS[1:])
+    problems = ask(cluster, dashboard="raft-fleet", panel="Problems", instance=instance)
+    assert by("severity", problems).keys() == {severity}
 
 
 def test_isolated_node_has_no_vote(ask):
@@ -288,33 +379,33 @@ def test_different_reports_give_no_majority(ask):
 def test_ended_series_show_no_data_for_one_hour(ask, name):
     cluster = Cluster(name)
     fleet = {"dashboard": "raft-fleet", "panel": "All clusters"}
-    assert ask(cluster, **fleet, at="8m") == [Answer({"cluster": name or ".*"}, NO_DATA_TOLERANCE)]
+    assert ask(cluster, **fleet, at="8m") == [Answer({"cluster": name or ".*"}, UNKNOWN_WRITES)]
     assert ask(cluster, **fleet, at="70m") == []
     states = ask(cluster, dashboard="raft-cluster", panel="State of each member", at="8m")
     assert by("peer", states) == dict.fromkeys(MEMBERS, NO_DATA)
     roles = ask(cluster, dashboard="raft-node", panel="Role", at="8m")
     assert by("reporter", roles) == dict.fromkeys(MEMBERS, NO_DATA)
-    wrong = ask(cluster, **PROBLEMS, ref="B", at="8m")
-    assert {(each.labels["member"], each.labels["runbook"], each.value) for each in wrong} == {
-        (node, "raftexporterdown", 1) for node in MEMBERS
-    }
+    assert rows(ask(cluster, **PROBLEMS, at="8m")) == [
+        ("critical", "No sidecar of the cluster answers Prometheus.")
+    ]
 
 
 def test_nothing_is_known_without_sidecars(ask):
-    answer = Answer({"severity": "unknown", "runbook": "raftnoreporters"}, 0)
-    assert ask(Cluster("orders"), **PROBLEMS, ref="B", cluster="stock") == [answer]
+    assert by("severity", ask(Cluster("orders"), **PROBLEMS, cluster="stock")).keys() == {"unknown"}
 
 
-def test_override_is_shown_with_its_end(ask):
-    members = {"dashboard": "raft-cluster", "panel": "Members", "ref": "I"}
-    ends = ask(Cluster("orders", KILLED, overridden="n1"), **members)
-    assert by("member", ends) == {"n1": 7_200_000}
-    assert ask(Cluster("orders", KILLED), **members) == []
+def test_each_member_has_a_cause_and_the_end_of_its_maintenance(ask):
+    cluster = Cluster("orders", checks=(("peer_offline", "n3"), ("node_isolated", "n3")), overridden="n1")
+    members = {"dashboard": "raft-cluster", "panel": "Members"}
+    causes = {each.labels["member"]: each.labels["check"] for each in ask(cluster, **members)}
+    assert causes == {"n1": "none", "n2": "none", "n3": "node_isolated"}
+    ends = by("peer", ask(cluster, **members, ref="E"))
+    assert ends == pytest.approx({"n1": 7_200_000, "n2": math.nan, "n3": math.nan}, nan_ok=True)
 
 
 def test_several_clusters_are_separate_and_selectable(ask):
     clusters = (Cluster("orders", KILLED), Cluster("stock"))
-    tolerances = {"dashboard": "raft-fleet", "panel": "All clusters"}
+    tolerances = {"dashboard": "raft-fleet", "panel": "All clusters", "ref": "C"}
     assert by("cluster", ask(*clusters, **tolerances)) == {"orders": 0, "stock": 1}
     assert by("cluster", ask(*clusters, **tolerances, cluster="stock")) == {"stock": 1}
     states = ask(*clusters, dashboard="raft-cluster", panel="State of each member", cluster="orders")
@@ -334,7 +425,9 @@ def test_several_clusters_are_separate_and_selectable(ask):
 )
 def test_the_history_of_the_fleet_has_the_clusters_that_lost_a_voter_earlier(ask, past):
     reduced = {"dashboard": "raft-fleet", "panel": "Clusters with reduced failure tolerance"}
-    assert by("cluster", ask(Cluster("orders", past=past), Cluster("stock"), **reduced)) == {"orders": 1}
+    assert by("cluster", ask(Cluster("orders", past=past), Cluster("stock"), **reduced)) == {
+        "orders": ALL_ONLINE
+    }
 
 
 def test_the_history_of_the_fleet_has_each_failure_tolerance(ask):

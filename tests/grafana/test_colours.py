@@ -77,6 +77,21 @@ def test_state_colours_differ_enough(sight):
         assert contrast >= LEAST_DISTANCE, f"{one} and {other}: {contrast:.1f}"
 
 
+def _luminance(rgb):
+    return sum(
+        weight * _linear(each / 255) for weight, each in zip((0.2126, 0.7152, 0.0722), rgb, strict=True)
+    )
+
+
+@pytest.mark.parametrize("colour", sorted({*palette.STATES.values(), *palette.ROLES.values()}))
+def test_text_on_each_colour_has_enough_contrast(colour):
+    """The ratio is that of WCAG 2. Grafana chooses dark or light text by the brightness of the background."""
+    red, green, blue = background = bytes.fromhex(colour[1:])
+    text = (32, 34, 38) if 0.299 * red + 0.587 * green + 0.114 * blue > 180 else (247, 248, 250)
+    dark, light = sorted((_luminance(background), _luminance(text)))
+    assert (light + 0.05) / (dark + 0.05) >= 4.5
+
+
 def test_distance_is_calculated_in_cielab():
     assert distance("#000000", "#FFFFFF", "full") == pytest.approx(100, abs=0.1)
     assert distance("#FF0000", "#00FF00", "full") == pytest.approx(170.6, abs=0.5)
@@ -122,7 +137,8 @@ def test_coloured_values_have_a_text():
     for name in names():
         for panel in panels(load(name)):
             if panel["type"] in {"status-history", "state-timeline"}:
-                assert panel["options"]["showValue"] == "auto"
+                assert panel["options"]["legend"]["showLegend"]
             if panel["type"] == "stat":
+                assert panel["options"]["colorMode"] != "background", "a gradient has too little contrast"
                 assert panel["options"]["textMode"] in {"value", "name"}
             assert all(result.get("text") != "" for result in results(panel))

@@ -13,7 +13,7 @@ LABELS = {
     for suffix in (("_bucket", "_sum", "_count") if metric.kind is Kind.HISTOGRAM else ("",))
 }
 TARGET = {"cluster", "namespace", "job", "instance"}
-OTHERS = {"up": TARGET}
+OTHERS = {"up": TARGET, "ALERTS": {"alertname", "alertstate", "severity", "check"}}
 
 
 def used(query):
@@ -26,10 +26,8 @@ ON_NO_PANEL = {
     "raft_peer_override_active",  # the panels show raft_peer_override
     "raft_peer_override_end_timestamp_seconds",
     "raft_cluster_check_active",
-    "raft_cluster_check_cause",
     "raft_exporter_https",
     "raft_exporter_api_requests_total",  # it is for a comparison with the limits of the server
-    "raft_peer_abandoned",
     "raft_peer_transitions_total",  # it draws the marks of the state changes
     "raft_health_check_blind",  # raft-exporter doctor explains it
     "raft_exporter_log_messages_total",
@@ -37,7 +35,7 @@ ON_NO_PANEL = {
 }
 
 
-def test_every_metric_of_a_query_exists_without_the_rules(dashboard):
+def test_every_metric_of_a_query_exists_without_the_recording_rules(dashboard):
     for query in queries(dashboard):
         unknown = used(query) - set(LABELS) - set(OTHERS)
         assert unknown == set(), f"{query.panel} {query.ref}"

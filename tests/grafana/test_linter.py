@@ -8,12 +8,12 @@ test_panels.py that all panels have a title and a description.
 from datetime import timedelta
 
 import pytest
-from promql_parser import Call, MatchOp, MatrixSelector
+from promql_parser import BinaryExpr, Call, MatchOp, MatrixSelector
 
 from tests.grafana.queries import panels, queries
 from tests.grafana.tree import nodes, selectors
 
-UNITS = {"none", "bytes", "percentunit", "s", "ops", "dateTimeFromNow", "dateTimeAsIsoNoDateIfToday"}
+UNITS = {"none", "bytes", "percentunit", "s", "ops", "dthms", "dateTimeAsIsoNoDateIfToday"}
 """Units that the dashboards use."""
 
 
@@ -27,6 +27,10 @@ def of_panels(dashboard, **chosen):
 
 def is_rate(node):
     return isinstance(node, Call) and node.func.name in {"rate", "irate", "increase"}
+
+
+def is_difference(node):
+    return isinstance(node, BinaryExpr) and str(node.op) == "-" and node.rhs.offset is not None
 
 
 def test_dashboard_is_not_editable(dashboard):
@@ -51,7 +55,12 @@ def test_every_selector_has_the_variable(dashboard, label):
     for query in of_panels(dashboard, **{label: "chosen"}):
         for selector, _ in selectors(query.expr):
             found = [(each.op, each.value) for each in selector.matchers.matchers if each.name == label]
-            assert found == [(MatchOp.Re, "chosen")], query
+            # Alerts are about clusters. Whether all sidecars are isolated must not depend on the selection.
+            optional = selector.name == "ALERTS" or (selector.name, label) == (
+                "raft_node_isolated",
+                "instance",
+            )
+            assert found == [(MatchOp.Re, "chosen")] or (optional and not found), query
 
 
 def test_variables_are_reloaded_when_the_time_range_changes(dashboard):
@@ -73,9 +82,9 @@ def test_rates_use_the_rate_interval(dashboard):
                 assert node.range == timedelta(seconds=9001), query
 
 
-def test_counters_are_shown_as_rates(dashboard):
+def test_counters_are_shown_as_rates_or_differences(dashboard):
     for query in of_panels(dashboard):
         for selector, above in selectors(query.expr):
-            if selector.name.endswith("_total"):
+            if selector.name.endswith("_total") and not is_difference(above[-1]):
                 assert isinstance(above[-1], MatrixSelector), query
                 assert is_rate(above[-2]), query

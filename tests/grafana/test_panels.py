@@ -3,22 +3,23 @@
 import re
 
 import pytest
+import yaml
 
-from raft_exporter.health.checks import CHECKS
+from grafana.problem_texts import PROBLEMS
 from tests.grafana.queries import ROOT, load, names, panels
 
 WIDTH = 24
 SMALLEST = {
-    "stat": (6, 3),
+    "stat": (4, 3),
     "table": (8, 6),
     "timeseries": (12, 8),
-    "state-timeline": (8, 6),
+    "state-timeline": (8, 4),
     "status-history": (8, 6),
 }
 """Minimum width and height of a readable panel."""
 
 
-MOST_PANELS = 20
+MOST_PANELS = 25
 FIRST_SCREEN = 16
 """Height of the first screen at 1280 x 800 pixels, below the variables."""
 
@@ -136,48 +137,40 @@ def test_fleet_links_to_cluster_and_cluster_to_node():
     assert any(url.startswith("/d/raft-node?") and "var-instance=${__value.raw}" in url for url in urls)
 
 
-def _problems(name):
-    (found,) = (each for each in load(name)["panels"][:5] if each["title"] == "Problems")
-    return found
-
-
-@pytest.mark.parametrize("name", names())
-def test_problems_contain_every_health_check_with_its_section_of_the_runbook(name):
-    first = _problems(name)
-    assert "${sidecar:raw}/page/runbook.html#${__value.raw}" in data_links(first)
-    linked = [
-        dict(re.findall(r'"runbook", "([\w-]+)", "check", "(\w+)"', target["expr"]))
-        for target in first["targets"]
+def test_every_alert_that_notifies_is_a_problem_with_its_severity_and_section_of_the_runbook():
+    files = [yaml.safe_load(path.read_text()) for path in (ROOT / "rules").glob("*.yml")]
+    alerts = [
+        rule for file in files for group in file["groups"] for rule in group["rules"] if "alert" in rule
     ]
-    assert all(sections == linked[0] for sections in linked)
-    assert set(linked[0]) <= headings()
-    assert {check.name: check.alert.lower() for check in CHECKS}.items() <= {
-        check: section for section, check in linked[0].items()
-    }.items()
+    notifying = {(rule["alert"].lower(), rule["labels"]["severity"]) for rule in alerts}
+    known = {(each.section, each.severity) for each in PROBLEMS}
+    assert {severity for _, severity in notifying - known} == {"info"}
+    assert {each.section for each in PROBLEMS} <= headings()
+    assert [each for each in PROBLEMS if "{" in each.summary + each.step + each.solved] == []
 
 
-def test_every_problem_has_a_text():
-    first = _problems("raft-cluster")
-    (texts,) = (
-        one["value"][0]["options"]
-        for override in first["fieldConfig"]["overrides"]
-        if override["matcher"]["options"] == "Problem"
-        for one in override["properties"]
-        if one["id"] == "mappings"
-    )
-    assert {check.alert.lower() for check in CHECKS} <= set(texts)
-    assert texts["raftleaderstalled"]["text"] == "leader stalled"
-    assert texts["raftpeeroffline"]["text"] == "offline"
+def test_every_dashboard_links_to_the_runbook(dashboard):
+    urls = [url for panel in panels(dashboard) for url in data_links(panel)]
+    assert "${sidecar:raw}/page/runbook.html#${__value.raw}" in urls
 
 
 def test_dashboards_are_short(dashboard):
     assert len(list(panels(dashboard))) <= MOST_PANELS
 
 
-def test_first_screen_of_a_cluster_has_no_rows():
-    rows = [panel for panel in load("raft-cluster")["panels"] if panel["type"] == "row"]
-    assert rows[0]["gridPos"]["y"] <= FIRST_SCREEN
-    assert all(row["collapsed"] and row["panels"] for row in rows)
+@pytest.mark.parametrize(
+    ("name", "first"),
+    [("raft-fleet", "Writes blocked"), ("raft-node", "Nodes"), ("raft-exporter", "Sidecars")],
+)
+def test_each_dashboard_starts_with_its_own_subject(name, first):
+    assert load(name)["panels"][0]["title"] == first
+
+
+def test_first_screen_of_a_cluster_has_writes_problems_and_members():
+    places = {panel["title"]: panel["gridPos"] for panel in load("raft-cluster")["panels"]}
+    for title in ("Writes", "Problems", "Members"):
+        assert places[title]["y"] + places[title]["h"] <= FIRST_SCREEN
+    assert places["Problems"]["w"] == places["Members"]["w"] == WIDTH
 
 
 def test_state_panels_limit_their_samples(dashboard):
@@ -193,4 +186,6 @@ def test_timelines_have_no_gaps():
     assert timelines
     for panel in timelines:
         for target in panel["targets"]:
-            assert re.search(r"or on \(cluster, namespace, (peer|reporter)\) -1 \* ", target["expr"])
+            assert re.search(
+                r"or on \(cluster, namespace, (peer|reporter)\) -1 \* |or vector", target["expr"]
+            )

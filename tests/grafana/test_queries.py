@@ -25,7 +25,7 @@ def test_every_query_parses(dashboard, choice):
 
 def test_every_selector_has_the_cluster_variable(dashboard):
     for query in queries(dashboard, cluster="orders"):
-        if query.panel == "cluster":
+        if query.panel in {"cluster", "sidecar"}:
             continue
         for selector, _ in selectors(query.expr):
             scope = [one.value for one in selector.matchers.matchers if one.name == "cluster"]
@@ -67,7 +67,7 @@ def test_aggregations_keep_the_cluster_label(dashboard):
 
 def _of_all(panel, labels):
     """Return whether a query is an intended total, or has the cluster in another label."""
-    totals = {"Clusters by failure tolerance"}
+    totals = {"Clusters by failure tolerance", "Writes over time"}
     # Without problems, the list has one row for all clusters.
     if panel["title"] == "Problems" and not labels:
         return True

@@ -4,8 +4,7 @@ The lists in this module follow Grafana's sources at version 9.4 (github.com/gra
 ``docs/sources/developers/kinds/composable/*panelcfg/schema-reference.md`` for timeseries, stat, state
 timeline and status history, ``packages/grafana-schema/src/schema/table.cue`` for table cells,
 ``kinds/dashboard/dashboard_kind.cue`` for all other parts.
-The lists do not contain later fields, such as ``cellOptions`` (schema version 38), ``perPage`` or
-``wideLayout``.
+The lists do not contain later fields, such as ``perPage`` or ``wideLayout``.
 """
 
 from tests.grafana.queries import panels
@@ -82,6 +81,8 @@ TRANSFORMATIONS = {
     "organize": {"excludeByName", "indexByName", "renameByName"},
     "groupingToMatrix": {"rowField", "columnField", "valueField", "emptyValue"},
 }
+WRAPPING = {"custom.cellOptions", "custom.wrapHeaderText"}
+"""Later versions need these overrides to wrap text. Grafana skips an override that it does not know."""
 CELLS = {"auto", "color-text", "color-background", "color-background-solid"}
 MAPPINGS = {"value": None, "range": {"from", "to", "result"}, "special": {"match", "result"}}
 
@@ -117,7 +118,7 @@ def _in_panel(panel):
     for target in panel.get("targets", []):
         found += _unknown(f"{title} target", target, TARGET)
     for override in panel["fieldConfig"]["overrides"]:
-        allowed = DEFAULTS | {f"custom.{name}" for name in CUSTOM[kind]}
+        allowed = DEFAULTS | {f"custom.{name}" for name in CUSTOM[kind]} | WRAPPING
         ids = {one["id"]: one["value"] for one in override["properties"]}
         found += _unknown(f"{title} override", ids, allowed)
         if ids.get("custom.displayMode", "auto") not in CELLS:
