@@ -158,5 +158,6 @@ def _reduced_tolerance() -> Built:
         ),
         Size(24, 8),
         (promql.REDUCED_FAILURE_TOLERANCE, "cluster {{cluster}}"),
+        (promql.ALWAYS_ONLINE, "other clusters"),
         mappings=states.reduced_tolerance(),
     ).max_data_points(_STEPS)

@@ -86,8 +86,8 @@ def _saturation() -> Built:
     return panels.lines(
         Words(
             "Busy threads",
-            "Share of time that the main loop and the state machine of each node work. Gap: the node is down, "
-            "or its main loop does not answer.",
+            "Share of time that the main loop and the state machine of each node work. Gap: the node is "
+            "down, or its main loop does not answer.",
             "neither observer nor telemetry is connected",
         ),
         Size(24, 8),

@@ -133,7 +133,7 @@ def _members() -> Built:
         Column(f"max {_BY_MEMBER} ({votes})", "Sidecars"),
         Column(f"1000 * (time() - {age})", "State since", unit="dateTimeAsIsoNoDateIfToday", width=155),
         Column(
-            f"1000 * max {_BY_MEMBER} ({of('raft_peer_last_contact_timestamp_seconds')} > 0)",
+            f"1000 * max {_BY_MEMBER} ({credible(of('raft_peer_last_contact_timestamp_seconds'))} > 0)",
             "Last contact",
             unit="dateTimeAsIsoNoDateIfToday",
             width=155,
@@ -153,7 +153,7 @@ def _members() -> Built:
     return tables.rows(
         Words(
             "Details of each member",
-            "Sidecars: how many detect the state of the member. Last contact: of any sidecar.",
+            "Sidecars: how many detect the state of the member. Last contact: of any sidecar with a vote.",
             _NO_SIDECAR,
         ),
         Size(24, 7),
@@ -173,7 +173,7 @@ def _reporters() -> Built:
     table = tables.rows(
         Words(
             "View of each sidecar",
-            "Leader: whether the node has one. Quorum and failure tolerance as each sidecar counts them. "
+            "Quorum and failure tolerance as each sidecar counts them. "
             "Config: log index of the Raft configuration. Sidecars of isolated nodes and of non-members have "
             "no vote. Click an instance to open its node.",
             _NO_SIDECAR,
@@ -182,7 +182,7 @@ def _reporters() -> Built:
         Column(promql.SIDECAR_NAMES, ""),
         Column(reported("raft_node_isolated"), "Isolated", mappings=states.isolated()),
         Column(reported("raft_node_in_configuration"), "Member", mappings=yes_no),
-        Column(reported("raft_node_has_leader"), "Leader", mappings=yes_no),
+        Column(reported("raft_node_has_leader"), "Has leader", mappings=yes_no, width=88),
         Column(
             reported("raft_cluster_failure_tolerance"), "Tolerance", mappings=states.tolerance(), width=95
         ),
@@ -204,12 +204,12 @@ def history() -> tuple[Built, ...]:
 
 
 def _last_contact() -> Built:
-    silence = f"min {_BY_MEMBER} ({of('raft_peer_silence_seconds', where('source', 'any'))})"
+    silence = f"min {_BY_MEMBER} {credible(of('raft_peer_silence_seconds', where('source', 'any')))}"
     panel = panels.lines(
         Words(
             "Last contact with each member",
-            "Time since any sidecar had contact with the member. Dashed lines: detection thresholds "
-            "(docs/development/architecture.md).",
+            "Time since any sidecar with a vote had contact with the member. Dashed lines: detection "
+            "thresholds (docs/development/architecture.md).",
             _NO_SIDECAR,
         ),
         Size(12, 8),

@@ -115,7 +115,8 @@ def _without_consequences(rows: str) -> str:
 
 def _rows(*, one_cluster: bool) -> str:
     """Return a series for each row. "No problems" needs sidecars that report that writes are accepted."""
-    inhibited = label(alerts(where("check", "quorum_lost")), "severity", "warning")
+    worse = f"{alerts(where('check', 'quorum_lost'))} or {alerts()} unless on (cluster) {promql.ANSWERING}"
+    inhibited = label(f"group by (cluster) ({worse})", "severity", "warning")
     ending = label(f"group by {_KEY} ({_alerts()} unless on (cluster, severity) {inhibited})", "step", ENDING)
     others = f"({_others(one_cluster=one_cluster)} or on {_KEY} {ending})"
     rows = f"({_checks()} or on {_KEY} {_NO_AGE} * {others})"
@@ -176,7 +177,7 @@ def reported(description: str, *matchers: str) -> table.Panel:
     own = f"{of(SINCE, *matchers)} and on (cluster, job, instance, peer) {promql.ITSELF}"
     ages = problem_texts.classified(promql.reporter(f"(time() - ({own}))"))
     panel = tables.rows(
-        Words("Own reports", description, "no reports"),
+        Words("Own health checks", description, "none is reported"),
         Size(24, 6),
         Column(
             f"max by (cluster, severity, reporter, runbook) ({promql.named(ages)})",

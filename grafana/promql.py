@@ -183,10 +183,11 @@ _LOWEST: Final = _median(f"min_over_time({_TOLERANCE}[$__rate_interval])")
 LOWEST_FAILURE_TOLERANCE: Final = f"(-1 * {ALL_ISOLATED} or on (cluster) {_LOWEST})"
 """The same since the last step of a panel, so that it also shows short failures."""
 # `@ end()` selects the same clusters at every step. The mean also differs if a failed voter was removed.
-_LOST_A_VOTER: Final = (
-    f"(quantile by (cluster) (0.5, avg_over_time({_ONLINE}[$__range] @ end())) "
-    f"!= {_median(f'{_VOTERS} @ end()')})"
-)
+_MEAN_ONLINE: Final = f"quantile by (cluster) (0.5, avg_over_time({_ONLINE}[$__range] @ end()))"
+_LAST_VOTERS: Final = _median(f"{_VOTERS} @ end()")
+_LOST_A_VOTER: Final = f"({_MEAN_ONLINE} != ({_LAST_VOTERS} or 0 * {VOTERS}))"
+ALWAYS_ONLINE: Final = f"{ALL_ONLINE} * group({VOTERS} and ({_MEAN_ONLINE} == {_LAST_VOTERS}))"
+"""One series for all clusters in which all voters were online whenever a sidecar answered."""
 _FEWEST_ONLINE: Final = _median(f"min_over_time({_ONLINE}[$__rate_interval])")
 REDUCED_FAILURE_TOLERANCE: Final = (
     f"(-1 * {ALL_ISOLATED} or on (cluster) ({ALL_ONLINE} * ({_FEWEST_ONLINE} == {VOTERS}) ^ 0 "
@@ -222,7 +223,7 @@ SIDECAR_DOWN: Final = f"({of('up')} == 0 and {SIDECAR} {TARGETS})"
 """Sidecars that answered in the last hour, but do not answer now."""
 MEMBER_WITHOUT_SIDECAR: Final = (
     f"(group by (cluster, peer) ({copied(node(SIDECAR_DOWN), 'id', 'peer')}) "
-    f"and on (cluster, peer) {_INFO} unless on (cluster, peer) {ITSELF})"
+    f"and on (cluster, peer) {MEMBERS} unless on (cluster, peer) {ITSELF})"
 )
 """Their members, unless they were removed or have a new sidecar."""
 LOG_LAG: Final = (

@@ -44,6 +44,7 @@ def cluster() -> QueryVariable:
         active(check.name for check in CHECKS if check.stops_writes),
         f'{remembered} unless on (cluster) {answering} or ALERTS{{alertname="RaftNoReporters"}}',
         active(check.name for check in CHECKS if check.severity is Severity.CRITICAL),
+        active(("peer_offline", "peer_stalled", "node_isolated")),
         f'{SINCE}{{job=~".+"}}',
         answering,
     )

@@ -192,7 +192,11 @@ def test_every_query_returns_data_but_not_too_many_series(recording, server):
             empty.append((query.dashboard, query.panel, query.ref))
         if most > _MAX_SERIES:
             large[query] = most
-    assert empty == []
+    # No sidecar has a fault of its own, and no other cluster is healthy. tests/grafana has these cases.
+    assert set(empty) <= {
+        ("Raft / Exporter", "Own health checks", "A"),
+        ("Raft / Fleet", "Clusters with reduced failure tolerance", "B"),
+    }
     assert large == {}
 
 

@@ -440,3 +440,10 @@ def test_the_history_of_the_fleet_has_each_failure_tolerance(ask):
     }
     reduced = ask(*clusters, dashboard="raft-fleet", panel="Clusters with reduced failure tolerance")
     assert by("cluster", reduced) == {"killed": 0, "cut": -1}
+    others = ask(*clusters, dashboard="raft-fleet", panel="Clusters with reduced failure tolerance", ref="B")
+    assert others == [Answer({}, ALL_ONLINE)]
+
+
+def test_the_exporter_dashboard_lists_what_a_sidecar_reports_about_itself(ask):
+    cluster = Cluster("orders", checks=(("reload_failed", "n1"), ("peer_offline", "n2")))
+    assert by("reporter", ask(cluster, dashboard="raft-exporter", panel="Own health checks")) == {"n1": 180}

@@ -68,8 +68,8 @@ def test_aggregations_keep_the_cluster_label(dashboard):
 def _of_all(panel, labels):
     """Return whether a query is an intended total, or has the cluster in another label."""
     totals = {"Clusters by failure tolerance", "Writes over time"}
-    # Without problems, the list has one row for all clusters.
-    if panel["title"] == "Problems" and not labels:
+    # One row stands for all clusters without a problem.
+    if panel["title"] in {"Problems", "Clusters with reduced failure tolerance"} and not labels:
         return True
     return panel["title"] in totals or labels == ["threshold"]
 
