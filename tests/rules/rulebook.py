@@ -4,7 +4,7 @@ from typing import Any
 
 import yaml
 from msgspec import Struct
-from promql_parser import Expr, MatrixSelector, VectorSelector, parse, walk
+from promql_parser import Expr, MatrixSelector, VectorSelector, parse
 
 from raft_exporter.runtime.packaged_files import rule_texts
 
@@ -28,10 +28,19 @@ RECORDS = {rule.name: rule for rule in RULES if "record" in rule.source}
 
 
 def every(kind, expression):
-    """Return all parts of a type, including the expression itself."""
-    found = []
-    walk(expression, found.append)
-    return [part for part in found if isinstance(part, kind)]
+    """Return all parts of a type, including the expression itself.
+
+    ``promql_parser.walk`` copies each part with all its parts, which takes minutes for a long query.
+    """
+    found, parts = [], [expression]
+    while parts:
+        part = parts.pop()
+        found += [part] if isinstance(part, kind) else []
+        parts += [
+            getattr(part, name) for name in ("expr", "param", "lhs", "rhs") if getattr(part, name, None)
+        ]
+        parts += getattr(part, "args", ())
+    return found
 
 
 def selectors(expression):

@@ -3,9 +3,12 @@
 Each server has two sidecars: one with ``--system``, and one that only knows the Raft addresses.
 """
 
+import os
 import re
 import shutil
+import signal
 import time
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -120,6 +123,14 @@ class Cluster:
         }
 
 
+def kill(server):
+    """Kill a server, and then its plugins, as a service manager does."""
+    group = server.pid
+    server.kill()
+    with suppress(ProcessLookupError):
+        os.killpg(group, signal.SIGKILL)
+
+
 def checks(view):
     return {each.check: each for each in view.health.checks}
 
@@ -162,7 +173,7 @@ def test_the_documented_commands_detect_each_fault(name, network, disks, home):
 
     for is_leader in (False, True):
         for fail, state, repair in (
-            (Process.kill, "offline", Process.start),
+            (kill, "offline", Process.start),
             (Process.freeze, "stalled", Process.thaw),
         ):
             victim = leader if is_leader else (leader + 1) % 3
@@ -181,7 +192,7 @@ def test_the_documented_commands_detect_each_fault(name, network, disks, home):
 
     lost = [at for at in range(3) if at != leader]
     for at in lost:
-        servers[at].kill()
+        kill(servers[at])
     cluster.wait("quorum lost", cluster.sidecars, lambda view: "quorum_lost" in checks(view))
     for at in lost:
         servers[at].start()
