@@ -53,7 +53,8 @@ def _writes() -> Built:
     return panels.number(
         Words("Writes", "Whether the cluster accepts writes, and for how long it has not.", _NO_SIDECAR),
         Size(8, 3),
-        " or on () ".join(texts),
+        # Without max(), VictoriaMetrics puts the value of a later text into an earlier one that is empty.
+        " or on () ".join(f"max by (text) ({each})" for each in texts),
         mappings=states.writes(),
         name="text",
     )
