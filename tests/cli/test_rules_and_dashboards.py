@@ -170,7 +170,10 @@ def check_site(expression):
     parsed = promql_parser.parse(expression)
     for selector in rulebook.selectors(parsed):
         matchers = {(each.name, each.value) for each in selector.matchers.matchers}
-        assert ({("job", "a"), ("team", "b|c")} <= matchers) is (":" not in selector.name), expression
+        assert ({("job", "a"), ("team", "b|c")} <= matchers) is (
+            ":" not in selector.name and selector.name != "ALERTS"
+        )
+    expression = re.sub(r'"(?:advice|problem)", "[^"]*"', "", expression)  # these are sentences
     assert not re.search(r"(?<![\w$])cluster(?![\w:])", expression)
     assert "(raft_name, namespace" not in expression
 
