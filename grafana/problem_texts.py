@@ -74,7 +74,7 @@ PROBLEMS: Final = (
         for check in CHECKS
     ),
     *_other_alerts(),
-    Problem(NO_PROBLEM, "alerts", "ok", "No problems.", "None."),
+    Problem(NO_PROBLEM, "alerts", "ok", "No problems.", ""),
     Problem(
         CANNOT_TELL,
         "raftstateunknown",
@@ -142,7 +142,7 @@ def classified(rows: str) -> str:
 
 
 def described(rows: str) -> str:
-    """Add ``problem`` and ``advice`` to series with ``check``, ``step``, ``member`` and ``cause``."""
+    """Add the whole text as ``problem`` to series with ``check``, ``step``, ``member`` and ``cause``."""
     rows = f'label_join({rows}, "key", "/", "check", "step", "member")'
     rows = _set(rows, "advice", "key", _steps(), "/(.*)")
     rows = _set(rows, "problem", "key", _summaries(), "/(.*)")
@@ -150,4 +150,7 @@ def described(rows: str) -> str:
     rows = _set(rows, "cause", "key", ((each, "") for each in (*_OWN_SUMMARIES, "no_leader/[^/]*")), "/.*")
     rows = f'label_replace({rows}, "problem", "", "cause", ".+ is (offline|recovering): .+")'
     rows = f'label_join({rows}, "problem", " ", "problem", "cause")'
-    return f'label_replace({rows}, "problem", "$1", "problem", " *(.*?) *")'
+    rows = f'label_replace({rows}, "problem", "$1", "problem", " *(.*?) *")'
+    # One column: Grafana measures only one wrapped cell of a row, and cuts off the others.
+    rows = rf'label_replace({rows}, "advice", "\nFirst step: $1", "advice", "(.+)")'
+    return f'label_join({rows}, "problem", "", "problem", "advice")'

@@ -145,7 +145,7 @@ def problems(size: Size, *, one_cluster: bool = False) -> table.Panel:
         ),
         size,
         Column(
-            f"sort_desc(max by (cluster, severity, problem, advice, runbook) ({promql.named(rows)}))",
+            f"sort_desc(max by (cluster, severity, problem, runbook) ({promql.named(rows)}))",
             "For",
             unit="dthms",
             texts=states.plain({str(_NO_AGE): states.DASH}),
@@ -156,12 +156,11 @@ def problems(size: Size, *, one_cluster: bool = False) -> table.Panel:
             "cluster": "" if one_cluster else "Cluster",
             "namespace": "" if one_cluster else "Namespace",
             "problem": "Problem and cause",
-            "advice": "First step",
             "runbook": "Runbook",
         },
         widths={"Severity": 100, "Cluster": 130, "Namespace": 100, "Runbook": 75},
         first=("Severity", "For"),
-        wrapped=("Problem and cause", "First step", *(() if one_cluster else ("Cluster", "Namespace"))),
+        wrapped=("Problem and cause", *(() if one_cluster else ("Cluster", "Namespace"))),
         sort_by="Severity",
     )
     for heading in () if one_cluster else ("Cluster", "Namespace"):

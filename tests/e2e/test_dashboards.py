@@ -239,7 +239,7 @@ def test_the_severity_on_the_dashboard_is_that_of_the_alert(recording, server, d
     shown = {row["severity"] for row in rows if row["runbook"] == name.lower()}
     assert shown == {alert["severity"] for alert in alerts if alert["alertname"] == name}
     # With other labels, an open dashboard would lose columns.
-    assert all(row.keys() == {"cluster", "severity", "problem", "advice", "runbook"} for row in rows)
+    assert all(row.keys() == {"cluster", "severity", "problem", "runbook"} for row in rows)
 
 
 @pytest.mark.parametrize(

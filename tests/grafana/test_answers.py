@@ -166,7 +166,7 @@ def by(label, answers):
 
 
 def rows(problems):
-    return sorted((each.labels["severity"], each.labels["problem"]) for each in problems)
+    return sorted((each.labels["severity"], each.labels["problem"].partition("\n")[0]) for each in problems)
 
 
 def of_n1(metric, labels):
@@ -223,8 +223,7 @@ def test_a_problem_has_its_severity_age_cause_and_the_whole_step_for_this_cause(
             {
                 "cluster": "orders",
                 "severity": "warning",
-                "problem": "n3 is offline: sealed.",
-                "advice": "Unseal n3. A restart does not help.",
+                "problem": "n3 is offline: sealed.\nFirst step: Unseal n3. A restart does not help.",
                 "runbook": "raftpeeroffline",
             },
             180,
@@ -240,7 +239,7 @@ def test_an_abandoned_member_must_not_be_started(ask):
     problems = ask(
         Cluster("orders", checks=(("peer_offline", "n3"), ("quorum_at_risk", "")), more=more), **PROBLEMS
     )
-    assert ["must never run with" in each.labels["advice"] for each in problems] == [True, True]
+    assert ["must never run with" in each.labels["problem"] for each in problems] == [True, True]
 
 
 @pytest.mark.parametrize(
@@ -271,7 +270,7 @@ def test_an_alert_that_outlasts_its_problem_is_shown_in_the_past_tense(ask):
 def test_the_fleet_shows_names_of_members_and_otherwise_their_ids(ask):
     cluster = Cluster("orders", checks=(("peer_offline", "n3"), ("disk_full", "n1")), named=("n2", "n3"))
     problems = ask(cluster, dashboard="raft-fleet", panel="Problems")
-    assert by("problem", problems) == {"web-n3 is offline.": 180, "The disk of n1 is full.": 180}
+    assert rows(problems) == [("warning", "The disk of n1 is full."), ("warning", "web-n3 is offline.")]
     assert by("member", ask(cluster, dashboard="raft-fleet", panel="All clusters", ref="D")) == {"web-n2": 3}
 
 
