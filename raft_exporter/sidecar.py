@@ -254,7 +254,8 @@ class Sidecar:
         return [alert(problem, members, origin, now - problem.since, wall) for problem in problems]
 
     def _own_url(self) -> str:
-        return own_url(self.targets() or (), self.state.node.id, self._config, self._server.urls)
+        groups = target_groups(self.state, self._others.urls()) or ()
+        return own_url(groups, self.state.node.id, self._config, self._server.urls)
 
     def _status(self) -> SidecarStatus:
         return SidecarStatus(

@@ -264,7 +264,7 @@ def lay_out(costs: Sequence[Cost]) -> str:
     """Return a Markdown table."""
     header = ["system", "monitored by", "API requests/s", "probes/s", "CPU, % of a core", "log, MB/day"]
     header += ["audit log, MB/day", "writes/s", "ratio to alone", "election, s"]
-    alone = next(each.writes for each in costs if each.watcher is Watcher.NONE)
+    alone = next((each.writes for each in costs if each.watcher is Watcher.NONE), [])
     return table(
         header,
         [

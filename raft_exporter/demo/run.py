@@ -23,7 +23,7 @@ from raft_exporter.demo.openbao import OpenBaoWithSidecars, bao
 from raft_exporter.demo.playground import Latest, Playground, Status, Stopwatch, node_rows, problems
 from raft_exporter.demo.receiver import Receiver
 from raft_exporter.demo.timeline import (
-    Observation,
+    Notice,
     format_timeline,
     from_alertmanager,
     from_raft,
@@ -117,7 +117,7 @@ class ChangeLog:
         self._states: dict[str, list[str]] = {}
         self._notified = 0
 
-    def update(self, views: Views, notifications: Iterable[Observation]) -> None:
+    def update(self, views: Views, notifications: Iterable[Notice]) -> None:
         """Print the changes since the last update."""
         for node, view in views.items():
             state, before = facts(view), self._states.get(node, [])
@@ -265,14 +265,14 @@ class _Demo:
         node, text = self._inject(fault)
         self._writer.reset()
         self._print(f"FAULT: {text}")
-        causes = [Observation(began, "fault", text)]
+        causes = [Notice(began, "fault", text)]
         end = self.elapsed + _SHOW_FAULT_FOR if duration is None else duration
         if heal_after is not None:
             heal_at, end = self.elapsed + heal_after, self.elapsed + heal_after + _RESOLVED_WITHIN
             if self.watch(lambda: self.elapsed >= heal_at):
                 text = self._faults.apply(f"heal {node.id}")
                 self._print(text)
-                causes.append(Observation(time.time(), "healed", text))
+                causes.append(Notice(time.time(), "healed", text))
         self.watch(lambda: self.elapsed >= end or (len(causes) > 1 and self._is_over()))
         self._print_timeline(causes)
         if fault == "stall-store":
@@ -310,7 +310,7 @@ class _Demo:
         resolved = sum("(resolved)" in text for text in reports)
         return not find_problems(self._views) and len(reports) == 2 * resolved
 
-    def _print_timeline(self, causes: Sequence[Observation]) -> None:
+    def _print_timeline(self, causes: Sequence[Notice]) -> None:
         since = causes[0].at
         ids = {node.address: node.id for node in self._cluster.nodes.values()}
         raft = [
@@ -319,7 +319,7 @@ class _Demo:
             for report in from_raft(node.id, node.log.read_text().splitlines(), ids)
             if report.at >= since
         ]
-        sidecars: list[Observation] = []
+        sidecars: list[Notice] = []
         for node, sidecar in self._cluster.sidecars.items():
             with contextlib.suppress(ClientError):
                 sidecars += from_sidecar(node, sidecar.client.events(0, MAX_EVENTS, None).entries)

@@ -20,7 +20,7 @@ _RAFT_LOG: Final = re.compile(
 )
 
 
-class Observation(Struct, frozen=True):
+class Notice(Struct, frozen=True):
     """What a ``source`` reported at the Unix time ``at``.
 
     ``repeats`` counts further reports with the same text, the last one at ``last_at``.
@@ -33,7 +33,7 @@ class Observation(Struct, frozen=True):
     last_at: float = 0.0
 
 
-def from_raft(node: str, log: Iterable[str], ids: Mapping[str, str]) -> Iterator[Observation]:
+def from_raft(node: str, log: Iterable[str], ids: Mapping[str, str]) -> Iterator[Notice]:
     """Yield failed heartbeats and role changes in a node's log; ``ids`` are node ids by Raft address."""
     for line in log:
         found = _RAFT_LOG.match(line)
@@ -43,18 +43,18 @@ def from_raft(node: str, log: Iterable[str], ids: Mapping[str, str]) -> Iterator
             text = f"heartbeat to {ids.get(found['peer'], found['peer'])} failed"
         else:
             text = f"{node} is {found['state']}"
-        yield Observation(datetime.fromisoformat(found["at"]).timestamp(), f"hashicorp/raft on {node}", text)
+        yield Notice(datetime.fromisoformat(found["at"]).timestamp(), f"hashicorp/raft on {node}", text)
 
 
-def from_sidecar(node: str, events: Iterable[Event]) -> Iterator[Observation]:
+def from_sidecar(node: str, events: Iterable[Event]) -> Iterator[Notice]:
     """Yield the state changes in a sidecar's event log."""
     for event in events:
         if event.kind is EntryKind.STATE:
             text = f"{event.peer} is {event.after} ({event.reason}), was {event.before}"
-            yield Observation(event.at, f"sidecar of {node}", event.text if event.leads else text)
+            yield Notice(event.at, f"sidecar of {node}", event.text if event.leads else text)
 
 
-def from_alertmanager(notifications: Iterable[Notification]) -> Iterator[Observation]:
+def from_alertmanager(notifications: Iterable[Notification]) -> Iterator[Notice]:
     """Yield each alert once when it fires and once when it resolves."""
     firing: set[tuple[str, str, str]] = set()
     for notification in notifications:
@@ -67,12 +67,12 @@ def from_alertmanager(notifications: Iterable[Notification]) -> Iterator[Observa
             name = " ".join(key[1:]).strip() + ("" if fires else " (resolved)")
             summary = alert.annotations.get("summary", "")
             text = f"{name}: {summary.removeprefix(alert.labels.get('cluster', 'Raft') + ': ')}"
-            yield Observation(notification.at, f"Alertmanager: {notification.receiver}", text)
+            yield Notice(notification.at, f"Alertmanager: {notification.receiver}", text)
 
 
-def merge(reports: Iterable[Observation], since: float) -> list[Observation]:
+def merge(reports: Iterable[Notice], since: float) -> list[Notice]:
     """Return the reports from ``since`` on by time. If a source repeats its last report, only count it."""
-    merged: list[Observation] = []
+    merged: list[Notice] = []
     latest: dict[str, int] = {}
     for report in sorted(reports, key=lambda each: each.at):
         if report.at < since:
@@ -87,7 +87,7 @@ def merge(reports: Iterable[Observation], since: float) -> list[Observation]:
     return merged
 
 
-def format_timeline(reports: Iterable[Observation], since: float) -> Iterator[str]:
+def format_timeline(reports: Iterable[Notice], since: float) -> Iterator[str]:
     """Yield a line for each report, with its time after ``since``."""
     for each in reports:
         more = f" (and {each.repeats} more until +{each.last_at - since:.2f} s)" if each.repeats else ""

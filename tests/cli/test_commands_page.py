@@ -46,6 +46,7 @@ def test_the_environment_variables_set_the_options_of_run(monkeypatch: pytest.Mo
     variables = {flag[2:].replace("-", "_"): variable("run", flag) for flag in flags}
     assert variables.keys() == {"config", *FLAGS}
     values = dict.fromkeys(variables, "x") | {"log_level": "debug", "log_format": "json"}
+    values |= {"system": "dkron", "probe_port": "tcp"}
     received: dict[str, object] = {}
 
     def receive(**options: object) -> None:

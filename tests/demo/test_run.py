@@ -8,7 +8,7 @@ from raft_exporter.cluster.states import Reason, State
 from raft_exporter.demo import run
 from raft_exporter.demo.health import describe
 from raft_exporter.demo.run import ChangeLog, own_command, select_system
-from raft_exporter.demo.timeline import Observation
+from raft_exporter.demo.timeline import Notice
 from raft_exporter.runtime.errors import ConfigError, DemoError
 from tests.demo.views import view
 
@@ -32,7 +32,7 @@ def test_only_changes_are_printed():
 def test_each_notification_is_printed_once():
     lines = []
     log = ChangeLog(lines.append)
-    one, two = Observation(0.0, "Alertmanager: pager", "one"), Observation(0.0, "Alertmanager: ticket", "two")
+    one, two = Notice(0.0, "Alertmanager: pager", "one"), Notice(0.0, "Alertmanager: ticket", "two")
     for notifications in ([], [one], [one], [one, two]):
         log.update({}, notifications)
     assert lines == ["Alertmanager: pager: one", "Alertmanager: ticket: two"]

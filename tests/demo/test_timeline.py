@@ -5,7 +5,7 @@ import pytest
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.demo.receiver import Alert, Notification
 from raft_exporter.demo.timeline import (
-    Observation,
+    Notice,
     format_timeline,
     from_alertmanager,
     from_raft,
@@ -44,7 +44,7 @@ def test_failed_heartbeats_and_role_changes_are_read_from_the_log_of_a_node(line
         "2023-11-14T22:13:20.300Z [WARN]  storage.raft: failed to contact: server-id=n2 time=500ms",
     ]
     (report,) = from_raft("n1", log, {"127.0.0.1:8201": "n2"})
-    assert report == Observation(FAULT + 0.25, "hashicorp/raft on n1", text)
+    assert report == Notice(FAULT + 0.25, "hashicorp/raft on n1", text)
 
 
 def test_state_changes_are_read_from_the_event_log_of_a_sidecar():
@@ -53,16 +53,16 @@ def test_state_changes_are_read_from_the_event_log_of_a_sidecar():
         Event(2, FAULT + 2, EntryKind.STATE, "n2", State.ONLINE, State.STALLED, Reason.MAIN_LOOP_SILENT),
     ]
     assert list(from_sidecar("n1", events)) == [
-        Observation(FAULT + 2, "sidecar of n1", "n2 is stalled (main_loop_silent), was online")
+        Notice(FAULT + 2, "sidecar of n1", "n2 is stalled (main_loop_silent), was online")
     ]
 
 
 def test_reports_are_in_order_of_time_from_the_fault_on():
     reports = [
-        Observation(FAULT + 0.1, "hashicorp/raft on n3", "heartbeat to n1 failed"),
-        Observation(FAULT - 5, "sidecar of n2", "n1 is online (fresh), was unknown"),
-        Observation(FAULT + 0.06, "sidecar of n2", "n1 is suspect (refused), was online"),
-        Observation(FAULT + 0.6, "sidecar of n2", "n1 is offline (refused), was suspect"),
+        Notice(FAULT + 0.1, "hashicorp/raft on n3", "heartbeat to n1 failed"),
+        Notice(FAULT - 5, "sidecar of n2", "n1 is online (fresh), was unknown"),
+        Notice(FAULT + 0.06, "sidecar of n2", "n1 is suspect (refused), was online"),
+        Notice(FAULT + 0.6, "sidecar of n2", "n1 is offline (refused), was suspect"),
     ]
     assert list(format_timeline(merge(reports, FAULT), FAULT)) == [
         "   +0.06 s  sidecar of n2         n1 is suspect (refused), was online",
@@ -73,11 +73,11 @@ def test_reports_are_in_order_of_time_from_the_fault_on():
 
 def test_repeated_reports_are_one_line_with_a_count():
     reports = [
-        Observation(FAULT + 1, "a", "failed"),
-        Observation(FAULT + 2, "b", "failed"),
-        Observation(FAULT + 4, "a", "failed"),
-        Observation(FAULT + 5, "a", "resumed"),
-        Observation(FAULT + 6, "a", "failed"),
+        Notice(FAULT + 1, "a", "failed"),
+        Notice(FAULT + 2, "b", "failed"),
+        Notice(FAULT + 4, "a", "failed"),
+        Notice(FAULT + 5, "a", "resumed"),
+        Notice(FAULT + 6, "a", "failed"),
     ]
     merged = merge(reports, FAULT)
     assert [(each.at - FAULT, each.source, each.text, each.repeats) for each in merged] == [

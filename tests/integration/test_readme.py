@@ -129,6 +129,7 @@ def test_make_has_the_target(command, need):
 
 
 @pytest.mark.parametrize(("command", "shown"), SAMPLES, ids=commands(SAMPLES))
+@pytest.mark.slow
 def test_the_demo_prints_the_documented_output(command, shown, need, tmp_path_factory, raftnodes):
     for part in ("prometheus", "prometheus-alertmanager"):
         need(part, lambda name=part: shutil.which(name))

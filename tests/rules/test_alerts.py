@@ -252,6 +252,7 @@ def test_a_problem_that_only_some_sidecars_report_is_a_disagreement(scenario, ru
     run(scenario)
 
 
+@pytest.mark.slow
 def test_an_override_is_reported_after_a_day_also_if_the_sidecar_restarts(run):
     scenario = Scenario(seconds=100_000, step=60)
     cluster = scenario.cluster()

@@ -71,7 +71,9 @@ def with_proof(overrides: bytes) -> bytes:
 
 
 def node_json(body: bytes) -> object:
-    return adapter.decode("", node_api.Answer(200, "application/json", body), msgspec.json.Decoder(object))
+    return adapter.decode(
+        "", node_api.HttpAnswer(200, "application/json", body), msgspec.json.Decoder(object)
+    )
 
 
 def evidence_file(line: bytes) -> object:

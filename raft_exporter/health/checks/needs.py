@@ -56,9 +56,9 @@ def _terms(seen: Seen) -> bool:
 
 def _certificates(seen: Seen) -> bool:
     """Return whether no port refuses the probes in a way that TLS would explain."""
+    others = (each for each in seen.state.members.values() if not each.probes[ProbeKind.TCP].total)
     return all(
-        seen.now - each.evidence.opaque_at >= _RECENT and not each.probes[ProbeKind.TLS].total
-        for each in seen.state.members.values()
+        seen.now - max(each.evidence.opaque_at, each.evidence.process_at) >= _RECENT for each in others
     )
 
 

@@ -9,10 +9,9 @@ from typing import Final, TypeAlias
 
 from msgspec import Struct
 
-from raft_exporter.cluster.evidence import Evidence, NodeIdentity
+from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Outcome, ProbeResult
 from raft_exporter.cluster.reports import MAX_REPORTERS
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import NEVER
 from raft_exporter.config import Config
 from raft_exporter.config.addresses import parse_address
 from raft_exporter.config.schema import ApiKind, ProbePort, TlsConfig
@@ -90,7 +89,6 @@ class ProbeSource:
         """Start and stop probers, so that there is one for each member at its present address."""
         targets: dict[str, _Target] = {}
         if self.enabled:
-            self._identify()
             port = self._port()
             protocol = self._protocols.get().get(port)
             for peer in self._state.members:
@@ -123,27 +121,27 @@ class ProbeSource:
 
     def _prober(self, peer: str, target: _Target) -> RaftProber | TlsProber:
         if target.port == "tcp":
-            return TcpProber(peer, target.address, self._timing(), self._take)
+            return TcpProber(peer, target.address, self._timing(), self._take_result)
         if target.protocol is None:
-            return TlsProber(peer, target.address, self._timing(), self._take)
-        return RaftProber(peer, target.address, self._timing(), self._take, protocol=target.protocol)
+            return TlsProber(peer, target.address, self._timing(), self._take_result)
+        return RaftProber(peer, target.address, self._timing(), self._take_result, protocol=target.protocol)
 
     def _port(self) -> ProbePort:
         """Return the protocol of the Raft ports: the configured one, else the one of the node's system."""
         system = next((each for each in SYSTEMS if each == self._kind()), None)
         return self._config.probe.port or system or "plain"
 
-    def _identify(self) -> None:
-        """Take the id of this node from the answer to a probe, unless another source reports it."""
+    def _take_result(self, result: ProbeResult) -> None:
+        """Pass a result on. That of this node has its id, which applies unless another source reports one."""
         node, address = self._state.node, self._config.node.raft
-        own = self._state.members.get(node.id or node.address)
-        if own is None or address is None or node.introduced or self._kind() in SYSTEMS:
-            return
-        if answered := own.answered_id or own.other_id:
-            self._take(NodeIdentity(id=answered, address=address))
-        elif node.id is None and own.answered_at > NEVER and not self._id_is_missed:
-            self._id_is_missed = True
-            event(_log, logging.WARNING, "the node does not report its id: set node.id", address=address)
+        is_own = result.peer == (node.id or node.address)
+        if is_own and address is not None and not node.introduced and self._kind() not in SYSTEMS:
+            if answered := result.answered_id or result.other_id:
+                self._take(NodeIdentity(id=answered, address=address))
+            elif node.id is None and result.outcome is Outcome.OK and not self._id_is_missed:
+                self._id_is_missed = True
+                event(_log, logging.WARNING, "the node does not report its id: set node.id", address=address)
+        self._take(result)
 
     def _timing(self) -> Timing:
         probe, unit = self._config.probe, self._state.thresholds.unit

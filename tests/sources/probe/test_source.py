@@ -101,8 +101,7 @@ async def test_the_own_node_counts_with_the_id_in_its_answer_or_with_its_address
         address = f"127.0.0.1:{port}"
         await source.start(Config(node=NodeConfig(raft=address)))
         source.update(0.0)
-        await until(lambda: state.members[stored or address].is_probed)
-        source.update(0.0)
+        await until(lambda: state.node.introduced or state.members[stored or address].is_probed)
         await asyncio.wait(source.stop())
     assert [(each.server.id, each.server.address) for each in state.members.voters] == [
         (answered or address, address)

@@ -70,6 +70,7 @@ BODY = {
         "installing_snapshot": True,
         "heartbeat_timeout_seconds": 0.5,
         "leads": True,
+        "follows": False,
         "has_leader": True,
         "sealed": True,
         "api_down": True,
