@@ -4,6 +4,8 @@ import random
 import time
 from collections import Counter
 
+import pytest
+
 from raft_exporter.cluster.evidence import (
     HeartbeatsAnswered,
     LeaderHeard,
