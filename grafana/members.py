@@ -68,6 +68,7 @@ def _cause() -> str:
         of(promql.SINCE, 'check=~"node_isolated|leader_stalled"'),
         copied(of("raft_cluster_check_cause", 'step!=""'), "step", "check"),
         credible(of(promql.SINCE)),
+        label(promql.OVERRIDDEN, "check", "maintenance"),
         label(promql.MEMBER_WITHOUT_SIDECAR, "check", "sidecar_down"),
         label(promql.MEMBERS, "check", "none"),
     ]
@@ -180,18 +181,18 @@ def _reporters() -> Built:
         ),
         Size(24, 7),
         Column(promql.SIDECAR_NAMES, ""),
-        Column(reported("raft_node_isolated"), "Isolated", mappings=states.isolated()),
-        Column(reported("raft_node_in_configuration"), "Member", mappings=yes_no),
+        Column(reported("raft_node_isolated"), "Isolated", mappings=states.isolated(), width=78),
+        Column(reported("raft_node_in_configuration"), "Member", mappings=yes_no, width=78),
         Column(reported("raft_node_has_leader"), "Has leader", mappings=yes_no, width=88),
         Column(
             reported("raft_cluster_failure_tolerance"), "Tolerance", mappings=states.tolerance(), width=95
         ),
-        Column(reported("raft_cluster_voters_online"), "Online"),
-        Column(reported("raft_cluster_quorum"), "Quorum"),
-        Column(reported("raft_cluster_members", where("suffrage", "voter")), "Voters"),
-        Column(reported("raft_configuration_index"), "Config"),
+        Column(reported("raft_cluster_voters_online"), "Online", width=58),
+        Column(reported("raft_cluster_quorum"), "Quorum", width=70),
+        Column(reported("raft_cluster_members", where("suffrage", "voter")), "Voters", width=58),
+        Column(reported("raft_configuration_index"), "Config", width=58),
         labels={"reporter": "Node", "instance": "Instance", "cluster": "", "namespace": ""},
-        widths={"Node": tables.NAME_WIDTH, "Instance": 130},
+        widths={"Node": tables.NAME_WIDTH},
         keys=promql.by_sidecar(promql.TARGETS),
         sort_by="Node",
     )

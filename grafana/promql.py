@@ -212,7 +212,7 @@ KNOWN: Final = f"group by (cluster) ({TARGETS})"
 """Clusters with a sidecar that answered in the last hour."""
 SILENT: Final = f"({KNOWN} unless on (cluster) {ANSWERING})"
 """The same, if none answers now."""
-OVERRIDDEN: Final = f"group by (cluster, peer) ({of('raft_peer_override')} == 1)"
+OVERRIDDEN: Final = f"group by (cluster, peer) ({of('raft_peer_override_expiry_timestamp_seconds')} > 0)"
 
 _NAMED_LEADER: Final = of("raft_node_leader_info", 'leader!=""')
 LEADER: Final = f"topk by (cluster) (1, count by (cluster, leader) ({_NAMED_LEADER} == 1))"

@@ -397,7 +397,7 @@ def test_each_member_has_a_cause_and_the_end_of_its_maintenance(ask):
     cluster = Cluster("orders", checks=(("peer_offline", "n3"), ("node_isolated", "n3")), overridden="n1")
     members = {"dashboard": "raft-cluster", "panel": "Members"}
     causes = {each.labels["member"]: each.labels["check"] for each in ask(cluster, **members)}
-    assert causes == {"n1": "none", "n2": "none", "n3": "node_isolated"}
+    assert causes == {"n1": "maintenance", "n2": "none", "n3": "node_isolated"}
     ends = by("peer", ask(cluster, **members, ref="E"))
     assert ends == pytest.approx({"n1": 7_200_000, "n2": math.nan, "n3": math.nan}, nan_ok=True)
 

@@ -23,7 +23,8 @@ def used(query):
 ON_NO_PANEL = {
     "raft_peer_heartbeats_total",  # the histogram has the same count
     "raft_peer_state",  # the panels show the detected state
-    "raft_peer_override_active",  # the panels show raft_peer_override
+    "raft_peer_override",  # the panels show when it expires
+    "raft_peer_override_active",
     "raft_peer_override_end_timestamp_seconds",
     "raft_cluster_check_active",
     "raft_exporter_https",
