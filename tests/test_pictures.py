@@ -114,11 +114,11 @@ def test_the_readme_shows_a_light_and_a_dark_picture_of_the_declared_width(name)
     assert light[1] == pytest.approx(dark[1], abs=40 * frame.scale)
 
 
-def test_the_folder_has_only_the_pictures_of_the_readme_and_none_is_large():
+def test_the_folder_has_only_the_pictures_of_the_docs_and_none_is_large():
     pictures = sorted(FOLDER.iterdir())
-    assert {each.name for each in pictures} == {
-        f"{name}{dark}.png" for name in FRAMES for dark in ("", "-dark")
-    }
+    frames = {f"{name}{dark}.png" for name in FRAMES for dark in ("", "-dark")}
+    dashboards = {f"dashboard-{name}.png" for name in ("cluster", "fleet", "node", "exporter")}
+    assert {each.name for each in pictures} == frames | dashboards
     assert [each.name for each in pictures if each.stat().st_size >= 250_000] == []
 
 

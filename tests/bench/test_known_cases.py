@@ -10,6 +10,8 @@ from bench.simulation.command import check, run
 from bench.simulation.random_faults import Fault, FaultKind, end_of
 from raft_exporter.cluster.states import State
 
+pytestmark = pytest.mark.slow
+
 SEEDS = range(1, 4)
 
 CASES = {

@@ -102,6 +102,7 @@ def test_the_check_ends_as_soon_as_the_cluster_is_healthy(start, prometheus):
     assert demo.leftovers == []
 
 
+@pytest.mark.slow
 def test_a_failed_check_reports_the_reason(start):
     demo = start("--for", "0s", "--check")
     assert demo.ended() == 1
@@ -156,6 +157,7 @@ def test_all_sidecars_report_a_leader_with_a_stalled_log_store(start):
     assert re.fullmatch(rf"After \d+ s, {leader} is still leader\. 0 of \d+ writes were committed\.", last)
 
 
+@pytest.mark.slow
 def test_faults_can_be_typed(start):
     demo = start()
     demo.until_healthy()
@@ -172,6 +174,7 @@ def test_faults_can_be_typed(start):
     stop(demo, signal.SIGTERM)
 
 
+@pytest.mark.slow
 def test_a_node_that_is_cut_off_is_offline_for_the_others_and_isolated_for_itself(start):
     demo = start()
     demo.until_healthy()
@@ -198,6 +201,7 @@ def test_a_signal_during_the_start_stops_all_children(start):
     assert demo.children == {}
 
 
+@pytest.mark.slow
 def test_the_demo_fails_and_stops_all_children_if_one_exits(start):
     demo = start()
     demo.until_healthy()

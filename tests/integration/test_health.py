@@ -13,6 +13,7 @@ def until_problems(cluster, **expected):
     until_each(f"the problems {expected}", cluster.sidecars, lambda view: problems(view) == expected)
 
 
+@pytest.mark.slow
 def test_all_sidecars_report_a_follower_that_receives_no_log_entries(home, raftnodes):
     cluster = home.cluster(Settings("200ms", "200ms", "100ms"))
     until_healthy(cluster)

@@ -15,13 +15,14 @@ from raft_exporter.demo.writer import Writer
 from tests.harness.cluster import Settings
 from tests.integration.scrape import PATIENCE, until_healthy, until_state
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def cluster(module_home, raftnodes):
     return module_home.cluster()
 
 
-@pytest.mark.slow
 def test_one_node_after_the_other_restarts_and_the_leader_last(home, raftnodes):
     cluster = home.cluster(Settings(store="bolt"), size=5)
     until_healthy(cluster)

@@ -8,6 +8,8 @@ from raft_exporter.health.checks.check import Subject
 from tests.rules.expected import BY_NAME, alert, no_reporters, offline, other
 from tests.rules.scenario import Scenario
 
+pytestmark = pytest.mark.slow
+
 ON = {0: 0.0, 30: 1.0, 300: 0.0}
 """A check that is active from 30 to 300 s."""
 
@@ -252,7 +254,6 @@ def test_a_problem_that_only_some_sidecars_report_is_a_disagreement(scenario, ru
     run(scenario)
 
 
-@pytest.mark.slow
 def test_an_override_is_reported_after_a_day_also_if_the_sidecar_restarts(run):
     scenario = Scenario(seconds=100_000, step=60)
     cluster = scenario.cluster()

@@ -132,6 +132,7 @@ def test_every_reference_is_valid_and_every_component_is_used():
     assert schemes == components["securitySchemes"].keys()
 
 
+@pytest.mark.slow
 async def test_all_responses_match_the_document(url):
     run = await asyncio.to_thread(Run, url, with_members())
     assert run.faults == []
