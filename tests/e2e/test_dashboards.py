@@ -149,7 +149,7 @@ def _cause_faults(cluster, servers, moments):
     cluster.network.heal()
     until_online()
 
-    cluster.leader().post("/transfer", {})  # for the panels of leader changes
+    cluster.leader().call("POST", "/transfer", {})  # for the panels of leader changes
     until_all_see("min(raft_node_leader_changes_total) >= 1")
     leader = cluster.leader()
     leader.fault("log", "stall")
