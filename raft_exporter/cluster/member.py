@@ -350,6 +350,15 @@ class Member:
             and now - self._host_at >= thresholds.host_fresh
         )
 
+    def may_be_succeeded(self, thresholds: Thresholds, at: float) -> bool:
+        """Return whether a heartbeat without a name can be from the successor of this leader.
+
+        Its heartbeats have paused long enough for an election, and its process does not answer.
+        """
+        known = self.evidence
+        paused = NEVER < known.heartbeat_at <= at - thresholds.heartbeat_timeout / 2
+        return paused and not known.asks_main_loop and probe_unanswered(known, thresholds)
+
     @property
     def main_loop_heard_at(self) -> float:
         """The last answer of its main loop to any sidecar."""

@@ -472,7 +472,8 @@ class ClusterState:
     def _take_leader_heartbeat(self, heard: LeaderHeard, now: float) -> None:
         node, at = self.node, now - heard.age
         node.leader_heartbeat_at = max(node.leader_heartbeat_at, at)
-        if node.role is Role.FOLLOWER:
+        leader = self.members.get(node.leader_id)
+        if node.role is Role.FOLLOWER and not (leader and leader.may_be_succeeded(self.thresholds, at)):
             self._add_leader_contact(at, forgeable=heard.forgeable)
             if not node.leader_id:
                 node.leader_contact_at = max(node.leader_contact_at, at)

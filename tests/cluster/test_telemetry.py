@@ -3,10 +3,18 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import LeaderHeard, NodeIdentity, NodeStatus, Role, TelemetryHeard, Timer
+from raft_exporter.cluster.evidence import (
+    LeaderHeard,
+    NodeIdentity,
+    NodeStatus,
+    Outcome,
+    Role,
+    TelemetryHeard,
+    Timer,
+)
 from raft_exporter.cluster.leadership import leadership, role_of
 from raft_exporter.cluster.states import State
-from tests.cluster.story import N1, Story, answered, leading, probe, refused, unreachable
+from tests.cluster.story import N1, Story, answered, greeted, leading, probe, refused, status, unreachable
 
 
 def api_status(role, leader=None):
@@ -151,3 +159,16 @@ def test_one_refusal_outweighs_heartbeats_only_for_a_while(story):
     forgeable = replace(answered("n3"), forgeable=True)
     changes = story.repeat(20.25, *LEADS, probe("n2"), unreachable("n3"), forgeable)
     assert changes == [(3.75, State.SUSPECT), (5.75, State.ONLINE)]
+
+
+@pytest.mark.parametrize(("paused", "state"), [(True, State.STALLED), (False, State.ONLINE)])
+def test_the_heartbeats_of_a_new_leader_are_no_contact_with_the_frozen_one_that_the_api_still_names(
+    paused, state
+):
+    story = Story()
+    always = (status(leader="n2", contact=None, heartbeats=False), TelemetryHeard(), greeted("n3"))
+    story.repeat(5, *always, LeaderHeard(), greeted("n2"))
+    silent = greeted("n2", Outcome.TIMEOUT, waiting=0.5)
+    story.repeat(8, *always, silent, *([] if paused else [LeaderHeard()]), every=0.25)
+    story.repeat(9, *always, silent, LeaderHeard(), every=0.25)
+    assert story.state("n2") is state
