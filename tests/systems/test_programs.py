@@ -100,11 +100,7 @@ class Cluster:
 
         until("each server has a leader", runs, PATIENCE)
         self.until_state("online")
-        self.wait(
-            "no problem",
-            self.sidecars,
-            lambda view: checks(view).keys() <= {"peer_flapping", "leader_unstable"},
-        )
+        self.wait("no problem", self.sidecars, has_only_earlier_faults)
         return self.leader()
 
     def complaints(self):
@@ -129,6 +125,12 @@ def kill(server):
     server.kill()
     with suppress(ProcessLookupError):
         os.killpg(group, signal.SIGKILL)
+
+
+def has_only_earlier_faults(view):
+    """A member that the test has hit four times is flapping, and puts the quorum at risk for five minutes."""
+    active = checks(view).keys() - {"leader_unstable"}
+    return not active or ("peer_flapping" in active and active <= {"peer_flapping", "quorum_at_risk"})
 
 
 def checks(view):
