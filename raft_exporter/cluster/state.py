@@ -296,10 +296,11 @@ class ClusterState:
 
     def _all_follow(self, reports: Mapping[str, ReceivedReport], now: float) -> bool:
         """Return whether each voter reports that it does not lead, or is gone. One that hangs can lead."""
-        following = {peer for peer, each in reports.items() if each.report.follows}
-        return self.role(now) is Role.FOLLOWER and all(
-            each.server.id in {*following, self.node.id}
-            or (each.detected.state is State.OFFLINE and not each.hangs)
+        if self.role(now) is not Role.FOLLOWER:
+            return False
+        following = {self.node.id, *(peer for peer, each in reports.items() if each.report.follows)}
+        return all(
+            each.server.id in following or (each.detected.state is State.OFFLINE and not each.hangs)
             for each in self.members.voters
         )
 

@@ -180,7 +180,7 @@ class NodeSources:
     @property
     def advice(self) -> Mapping[str, str]:
         """How to meet a need on the system of the node, by its name, if that is not the usual way."""
-        return {} if self._adapter is None else self._adapter.advice()
+        return {} if self._api is None else self._api.advice
 
     @property
     def error(self) -> str:

@@ -134,8 +134,10 @@ def _sources(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
 
 def _how_to_add(source: str, around: DiagnosticsInput) -> str:
     """Return how to add a source, or an empty text if this program does not have it."""
-    if source != "telemetry":
-        return "" if "node" in around.sources else _ADD_API if source == "node" else _ADD_OBSERVER
+    if source == "node":
+        return _ADD_API
+    if source == "observer":
+        return "" if "node" in around.sources else _ADD_OBSERVER
     if around.kind in PROGRAMS:
         return PROGRAMS[around.kind].telemetry
     if around.kind in SYSTEMS:

@@ -63,8 +63,8 @@ class DescribedAdapter(Adapter):
         }
         if self.kind == "json" and not (fields.role or fields.leader_id or fields.leader_address):
             advice[needs.LEADER] = "set node.api.fields.role or node.api.fields.leader_id"
+        can_add = program is None and self.kind == "json"
         for need, name in _FIELD_FOR.items():
-            can_add = program is None and self.kind == "json"
             missing = f"set node.api.fields.{name}, if the answer has it" if can_add else NO_SETTING
             advice[need] = _CHECK_SOURCES if getattr(fields, name) else missing
         return {need.name: text for need, text in advice.items()} | super().advice()

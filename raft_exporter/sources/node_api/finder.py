@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final, NamedTuple
 from urllib.parse import urlsplit
@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 import aiohttp
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import NodeIdentity
+from raft_exporter.cluster.evidence import Evidence, NodeIdentity
 from raft_exporter.config.programs import PROGRAMS, with_defaults
 from raft_exporter.config.schema import ApiKind, NodeConfig, TlsConfig
 from raft_exporter.runtime.errors import NodeError
@@ -92,8 +92,7 @@ class Finder:
             evidence = await adapter.ask(api)
         except NodeError:
             return None
-        own = next((each.id for each in evidence if isinstance(each, NodeIdentity)), None)
-        return None if adapter.hints else own
+        return None if adapter.hints else _own_id(evidence)
 
     async def _ask(self, url: str, tls: TlsConfig) -> _Server | None:
         """Return the server at a URL. None if there is none, or if it is no member of a Raft cluster."""
@@ -114,7 +113,11 @@ class Finder:
             evidence = await adapter.ask(connect(headers=headers_of(kind, None)))
         except NodeError as error:
             return _Server(kind, url, tls, None) if error.reason in _NOT_READY else None
-        own = next((each.id for each in evidence if isinstance(each, NodeIdentity)), None)
+        own = _own_id(evidence)
         if own is None and isinstance(adapter, Agent):
             return None  # a client agent names the members, but is none
         return _Server(kind, url, tls, own)
+
+
+def _own_id(evidence: Sequence[Evidence]) -> str | None:
+    return next((each.id for each in evidence if isinstance(each, NodeIdentity)), None)

@@ -77,6 +77,8 @@ class NodeSource(Poller):
         """The token of the login or the file with which the adapter began."""
         self.adapter: Adapter | None = None
         """None until the system is known."""
+        self.advice: dict[str, str] = {}
+        """That of the adapter. The health checks read it at each detection."""
         self._logged_hints: dict[str, str] = {}
         self._detected = asyncio.Event()
         self._slow: PatientRequest | None = None
@@ -146,6 +148,7 @@ class NodeSource(Poller):
             # A new adapter also requests the endpoints that refused the previous token.
             kind = self.kind or await detect_system(await self._api(patience, {}))
             self.adapter = class_of(kind)(self._node)
+            self.advice = self.adapter.advice()
             self._given, self.token = given, given or self.adapter.environment_token()
             self._detected.set()
         return self.adapter

@@ -120,9 +120,9 @@ class StatsdSource:
     def _readable(self, sock: socket.socket) -> None:
         """Read the waiting packets, and evaluate them together.
 
-        A busy node sends a thousand packets per second. To wake up for each one takes its CPU time, so UDP
-        then pauses until half a batch is due. A Unix socket holds too few packets for that, and a relay must
-        not lose a burst.
+        A busy node sends a thousand packets per second, and each wake-up takes CPU time from it. So the
+        source then waits until about half a batch has arrived. It does not wait with a Unix socket, which
+        holds too few packets, or with a relay, which must not lose any.
         """
         packets: list[bytes] = []
         size = 0
