@@ -1,4 +1,4 @@
-"""scripts/setup creates .venv again if it is not complete. Stubs replace Python's venv and pip."""
+"""scripts/setup creates .venv again if it is not complete. Stubs replace Python's venv, pip and uv."""
 
 import os
 import shutil
@@ -12,13 +12,16 @@ ROOT = Path(__file__).parents[1]
 PYTHON = f"""#!/bin/sh
 case "$*" in
     "-m venv --clear "*) echo create >>"$LOG"; rm -rf "$4"; mkdir -p "$4/bin"; cp "$0" "$4/bin/python" ;;
+    "-m pip config list") cat "$LOG.pip.conf" ;;
+    "-m pip "*uv.lock) ;;
+    "-m uv "*) echo uv >>"$LOG"; [ ! -e "$LOG.interrupt" ] ;;
     "-m pip "*) echo install >>"$LOG"; [ ! -e "$LOG.interrupt" ] ;;
     *) exec '{sys.executable}' "$@" ;;
 esac
 """
 
 
-NEW = ["create", "install", "install"]
+NEW = ["create", "uv", "install"]
 """The requirements, and then the package itself."""
 
 
@@ -28,6 +31,7 @@ class Checkout:
     def __init__(self, home: Path) -> None:
         self.root = home / "my checkout"
         self.pip_fails = home / "log.interrupt"
+        self.pip_settings = home / "log.pip.conf"
         self._log = home / "log"
         for name in (
             "scripts/setup",
@@ -75,13 +79,19 @@ def test_a_complete_environment_is_kept(checkout):
 def test_an_interrupted_set_up_repairs_itself(checkout):
     checkout.change_requirements()
     checkout.pip_fails.touch()
-    assert checkout.set_up() == ["install"]
+    assert checkout.set_up() == ["uv", "install"]  # pip tries what uv could not do
     checkout.pip_fails.unlink()
     assert checkout.set_up() == NEW
     assert checkout.set_up() == []
 
 
 def test_changed_requirements_are_installed_into_the_same_environment(checkout):
+    checkout.change_requirements()
+    assert checkout.set_up() == ["uv", "install"]
+
+
+def test_with_a_package_index_of_its_own_only_pip_is_used(checkout):
+    checkout.pip_settings.write_text("global.index-url='https://mirror.example/simple'")
     checkout.change_requirements()
     assert checkout.set_up() == ["install", "install"]
 
@@ -95,5 +105,5 @@ def test_the_demo_needs_less_and_the_tests_add_the_rest(tmp_path):
     checkout = Checkout(tmp_path)
     assert checkout.set_up("demo") == ["create", "install"]
     assert checkout.set_up("demo") == []
-    assert checkout.set_up() == ["install", "install"]
+    assert checkout.set_up() == ["uv", "install"]
     assert checkout.set_up("demo") == []
