@@ -36,7 +36,7 @@ def build() -> Dashboard:
     begun.with_row(collapsed("Details", *members.details()))
     begun.with_row(collapsed("History", *members.history()))
     begun.with_row(collapsed("Latency", *latency.details()))
-    begun.with_row(collapsed("Disks", *latency.disks()))
+    begun.with_row(collapsed("Disks", latency.free_space()))
     return begun.annotation(_state_changes()).annotation(_new_leaders())
 
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from grafana_foundation_sdk.builders.dashboard import Dashboard
 
-from grafana import panels, promql, states, tables
+from grafana import palette, panels, promql, states, tables
 from grafana.layout import collapsed, dashboard
 from grafana.panels import Built, Size, Words
 from grafana.problems import reported
-from grafana.promql import SIDECAR, by_sidecar, named, of, reporter
+from grafana.promql import SIDECAR, by_sidecar, each_node, named, of, reporter
 from grafana.tables import Column
 
 _NO_SIDECAR = "no sidecar answers"
@@ -18,6 +18,13 @@ _UP = f"{of('up')} and {SIDECAR} {promql.TARGETS}"
 _OF_SIDECAR = (
     "source_down|token_refused|token_expiring|state_unknown|observations_dropped|reload_failed|store_failing"
 )
+_SOURCE_COLOURS = {
+    "node": palette.VERMILION,
+    "observer": palette.ORANGE,
+    "telemetry": palette.PINK,
+    "report": palette.SKY,
+    "http": palette.PURPLE,
+}
 
 
 def build() -> Dashboard:
@@ -61,14 +68,7 @@ def build() -> Dashboard:
                 "Observations that the observer drops because its queue is full.",
                 "the observer is not connected",
             ),
-            _rate(
-                "Rejected input",
-                "raft_exporter_rejected_total",
-                "Invalid input that the sidecar ignores, by source and reason.",
-                "no rejected input was reported",
-                "source",
-                "reason",
-            ),
+            _rejected(),
             _rate(
                 "Database errors",
                 "raft_exporter_store_errors_total",
@@ -133,15 +133,26 @@ def _sources() -> Built:
 
 def _seconds(title: str, metric: str, description: str) -> Built:
     words = Words(title, description, _NO_SIDECAR)
-    return panels.lines(words, Size(12, 8), (reporter(of(metric)), _BY_SIDECAR), unit="s")
+    return panels.lines(words, Size(12, 8), (each_node(of(metric)), _BY_SIDECAR), unit="s")
 
 
-def _rate(title: str, metric: str, description: str, no_data: str, *labels: str) -> Built:
-    kept = ", ".join(("cluster", "job", "instance", *labels))
-    rate = f"sum by ({kept}) (rate({of(metric)}[$__rate_interval]))"
-    if labels:  # most of these series are always 0
-        rate += " > 0"
-    legend = " ".join((_BY_SIDECAR, *(f"{{{{{name}}}}}" for name in labels)))
+def _rate(title: str, metric: str, description: str, no_data: str) -> Built:
+    rate = f"sum by (cluster, job, instance) (rate({of(metric)}[$__rate_interval]))"
     return panels.lines(
-        Words(title, description, no_data), Size(12, 8), (reporter(f"({rate})"), legend), unit="ops"
+        Words(title, description, no_data), Size(12, 8), (each_node(rate), _BY_SIDECAR), unit="ops"
     )
+
+
+def _rejected() -> Built:
+    rate = f"(rate({of('raft_exporter_rejected_total')}[$__rate_interval]) > 0)"
+    panel = panels.lines(
+        Words(
+            "Rejected input",
+            "Invalid input that the sidecar ignores, by reason and source. The color is that of the source.",
+            "no rejected input was reported",
+        ),
+        Size(12, 8),
+        (reporter(rate), f"{_BY_SIDECAR} {{{{reason}}}} from {{{{source}}}}"),
+        unit="ops",
+    )
+    return panels.with_colours(panel, _SOURCE_COLOURS)

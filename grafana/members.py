@@ -214,7 +214,7 @@ def _last_contact() -> Built:
             _NO_SIDECAR,
         ),
         Size(12, 8),
-        (member(silence), "{{member}}"),
+        (promql.each_member(silence), "{{reporter}}"),
         (f"max by (cluster, threshold) ({promql.LIMITS})", "threshold for {{threshold}}"),
         unit="s",
         from_zero=False,

@@ -4,15 +4,18 @@ from __future__ import annotations
 
 from grafana_foundation_sdk.builders.dashboard import Dashboard
 
-from grafana import panels, promql, states, tables
+from grafana import palette, panels, promql, states, tables
 from grafana.layout import collapsed, dashboard
 from grafana.panels import Built, Size, Words
 from grafana.problems import reported
-from grafana.promql import SIDECAR, by_sidecar, events, member, of, reporter
+from grafana.promql import SIDECAR, by_sidecar, each_member, each_node, events, of, reporter, where
 from grafana.tables import Column
 
 _BY_NODE = "{{cluster}} {{reporter}}"
 _NOT_REPORTED = "not reported by the node, or its sidecar does not answer"
+_RANGE = "[$__rate_interval]"
+_SILENT = 5
+"""Seconds without an answer of the main loop, after which its last report is too old."""
 
 
 def build() -> Dashboard:
@@ -42,11 +45,20 @@ def build() -> Dashboard:
                 "raft_node_leader_silence_seconds",
                 "Time since the last contact of the node with the leader.",
             ),
+            _saturation("main", "main loop"),
+            _saturation("fsm", "state machine"),
             _elections(),
             _leader_changes(),
         )
     )
-    return begun.with_row(collapsed("Log", _indices(), _lag(), _fsm_queue(), _since_snapshot()))
+    begun.with_row(collapsed("Log", _indices(), _lag(), _fsm_queue(), _since_snapshot()))
+    return begun.with_row(
+        collapsed(
+            "Commits and writes",
+            *_operation("commit", "Commits", "Time of a commit on the leader."),
+            *_operation("store_logs", "Writes to the log", "Time of a write to the log store, with fsync."),
+        )
+    )
 
 
 def _nodes() -> Built:
@@ -97,7 +109,7 @@ def _last_contact(title: str, metric: str, description: str) -> Built:
     panel = panels.lines(
         Words(title, description, _NOT_REPORTED),
         Size(12, 8),
-        (reporter(of(metric)), _BY_NODE),
+        (each_node(of(metric)), _BY_NODE),
         (f"max by (threshold) ({promql.LIMITS})", "threshold for {{threshold}}"),
         unit="s",
         from_zero=False,
@@ -110,7 +122,7 @@ def _elections() -> Built:
         "Elections", "How often the node became a candidate. Pre-votes count.", "no elections were reported"
     )
     return panels.bars(
-        words, Size(12, 8), (reporter(events(of("raft_node_elections_total"))), _BY_NODE), unit="none"
+        words, Size(12, 8), (each_node(events(of("raft_node_elections_total"))), _BY_NODE), unit="none"
     )
 
 
@@ -125,7 +137,7 @@ def _leader_changes() -> Built:
 
 
 def _indices() -> Built:
-    return panels.lines(
+    panel = panels.lines(
         Words(
             "Log indices",
             "The last, committed and applied index. If the last index grows but the committed index does "
@@ -133,12 +145,15 @@ def _indices() -> Built:
             _NOT_REPORTED,
         ),
         Size(12, 8),
-        (reporter(of("raft_node_last_log_index")), f"{_BY_NODE} last"),
-        (reporter(of("raft_node_commit_index")), f"{_BY_NODE} committed"),
-        (reporter(of("raft_node_applied_index")), f"{_BY_NODE} applied"),
+        (reporter(f"({of('raft_node_last_log_index')} >= 0)"), f"{_BY_NODE} last"),
+        (reporter(f"({of('raft_node_commit_index')} >= 0)"), f"{_BY_NODE} committed"),
+        (reporter(f"({of('raft_node_applied_index')} >= 0)"), f"{_BY_NODE} applied"),
         unit="none",
         decimals=0,
         from_zero=False,
+    )
+    return panels.with_colours(
+        panel, {"last": palette.ORANGE, "committed": palette.SKY, "applied": palette.GREEN}
     )
 
 
@@ -151,7 +166,7 @@ def _lag() -> Built:
             "no sidecar of a leader answers",
         ),
         Size(12, 8),
-        (member(promql.LOG_LAG), "{{cluster}} {{member}}"),
+        (each_member(promql.LOG_LAG), _BY_NODE),
         unit="none",
         decimals=0,
     )
@@ -165,7 +180,7 @@ def _fsm_queue() -> Built:
             _NOT_REPORTED,
         ),
         Size(12, 8),
-        (reporter(of("raft_node_fsm_pending")), _BY_NODE),
+        (each_node(of("raft_node_fsm_pending")), _BY_NODE),
         unit="none",
         decimals=0,
     )
@@ -180,7 +195,44 @@ def _since_snapshot() -> Built:
             _NOT_REPORTED,
         ),
         Size(12, 8),
-        (reporter(entries), _BY_NODE),
+        (each_node(entries), _BY_NODE),
         unit="none",
         decimals=0,
+    )
+
+
+def _operation(operation: str, title: str, description: str) -> list[Built]:
+    seconds, number, slowest = (
+        of(f"raft_node_{metric}", where("operation", operation))
+        for metric in ("operation_seconds_total", "operations_total", "operation_p99_seconds")
+    )
+    mean = f"(rate({seconds}{_RANGE}) / rate({number}{_RANGE}))"
+    return [
+        panels.lines(
+            Words(f"{title}, {name}", description, f"no writes, or {reason}"),
+            Size(12, 8),
+            (each_node(expression), _BY_NODE),
+            unit="s",
+        )
+        for name, expression, reason in (
+            ("mean", mean, "neither observer nor telemetry is connected"),
+            ("99th percentile", slowest, "no telemetry is connected"),
+        )
+    ]
+
+
+def _saturation(thread: str, name: str) -> Built:
+    # The sidecar repeats the last value that the node has sent.
+    silent = f"({of('raft_up')} == 0 or {of('raft_node_main_loop_silence_seconds')} > {_SILENT})"
+    busy = f"({of('raft_node_thread_saturation', where('thread', thread))} unless {SIDECAR} {silent})"
+    return panels.lines(
+        Words(
+            f"Busy {name}",
+            f"Share of time that the {name} of each node works. Gap: the node is down, or its main loop does "
+            "not answer.",
+            "neither observer nor telemetry is connected",
+        ),
+        Size(12, 8),
+        (each_node(busy), _BY_NODE),
+        unit="percentunit",
     )

@@ -71,6 +71,7 @@ def events(counter: str) -> str:
 
 
 _INFO: Final = of("raft_peer_info")
+_REMEMBERED_MEMBERS: Final = f"group by (cluster, peer) (last_over_time({_INFO}[{REMEMBERED}]))"
 
 
 def member(expression: str, *, remembered: bool = True) -> str:
@@ -115,6 +116,27 @@ def reporter(expression: str) -> str:
     return f"{expression} * {SIDECAR} group_left (reporter) {_REPORTERS}"
 
 
+def each_node(expression: str) -> str:
+    """Return one line for each node, with its name as ``reporter``. Without any value, there is none.
+
+    Grafana selects the colour of a line by its position. So a node without a value also gets a series. Its
+    value is infinite, which Grafana does not draw.
+    """
+    padded = _padded(expression, SIDECAR, TARGETS)
+    return f"max by (cluster, reporter) ({reporter(padded)})"
+
+
+def each_member(expression: str) -> str:
+    """Return the same as :func:`each_node` for series with ``peer``."""
+    padded = _padded(expression, "on (cluster, peer)", _REMEMBERED_MEMBERS)
+    return f"max by (cluster, reporter) ({copied(member(padded), 'member', 'reporter')})"
+
+
+def _padded(expression: str, on: str, everyone: str) -> str:
+    known = f"{expression} > -Inf"  # without NaN
+    return f"({known} or {on} ({everyone} - Inf and on () {known}))"
+
+
 def by_sidecar(expression: str) -> str:
     """Keep only the labels of a row in a table of sidecars."""
     return named(f"max by (cluster, instance) ({expression})")
@@ -135,7 +157,6 @@ def _majority(metric: str, state: str) -> str:
 _STATE_BY_MAJORITY: Final = " + ".join(
     f"{number} * {_majority('raft_peer_judged_state', state)}" for state, number in STATE_NUMBERS.items()
 )
-_REMEMBERED_MEMBERS: Final = f"group by (cluster, peer) (last_over_time({_INFO}[{REMEMBERED}]))"
 MEMBERS: Final = f"(group by (cluster, peer) ({_INFO}) or on (cluster) {_REMEMBERED_MEMBERS})"
 """The members that any sidecar lists. If none answers: those of the last hour."""
 STATE: Final = f"{_STATE_BY_MAJORITY} or on (cluster, peer) {NO_DATA} * {MEMBERS}"

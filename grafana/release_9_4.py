@@ -49,7 +49,7 @@ def document(dashboard: Dashboard) -> str:
     for annotation in data["annotations"]["list"]:
         annotation.pop("placement", None)
     # With more white space, Raft / Cluster is too large for `kubectl apply`.
-    text = json.dumps(data, indent=1, sort_keys=True, ensure_ascii=False) + "\n"
+    text = json.dumps(data, indent=0, sort_keys=True, ensure_ascii=False) + "\n"
     text = _INNERMOST.sub(lambda found: re.sub(r"\n *", "", found[0]), text)
     # The queries name only `cluster`, but clusters in two namespaces can have the same name.
     return re.sub(r"\(cluster(?=[,)])", GROUPING, text)

@@ -194,7 +194,10 @@ def test_every_query_returns_data_but_not_too_many_series(recording, server):
         if most > _MAX_SERIES:
             large[query] = most
     # No sidecar has a fault of its own, and no other cluster is healthy. tests/grafana has these cases.
+    # The nodes send no telemetry.
     assert set(empty) <= {
+        ("Raft / Node", "Commits, 99th percentile", "A"),
+        ("Raft / Node", "Writes to the log, 99th percentile", "A"),
         ("Raft / Exporter", "Own health checks", "A"),
         ("Raft / Fleet", "Clusters with reduced failure tolerance", "B"),
     }

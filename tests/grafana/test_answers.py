@@ -9,7 +9,6 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 import pytest
-import yaml
 
 from grafana.states import ALL_ONLINE, NO_DATA, NO_MAJORITY, STATE_NUMBERS, UNKNOWN_WRITES
 from tests.grafana.queries import load, queries
@@ -127,7 +126,7 @@ class PanelQuery:
             "promql_expr_test": [{"expr": query_of_panel.expr, "eval_time": at, "exp_samples": [unexpected]}],
         }
         path = self.place / "test.yml"
-        path.write_text(yaml.safe_dump({"evaluation_interval": "5s", "tests": [test]}, width=10**6))
+        path.write_text(json.dumps({"evaluation_interval": "5s", "tests": [test]}))
         result = subprocess.run(
             [self.tool, "test", "rules", str(path)], capture_output=True, text=True, check=False, timeout=60
         )
@@ -446,3 +445,18 @@ def test_the_history_of_the_fleet_has_each_failure_tolerance(ask):
 def test_the_exporter_dashboard_lists_what_a_sidecar_reports_about_itself(ask):
     cluster = Cluster("orders", checks=(("reload_failed", "n1"), ("peer_offline", "n2")))
     assert by("reporter", ask(cluster, dashboard="raft-exporter", panel="Own health checks")) == {"n1": 180}
+
+
+def test_a_node_without_a_value_keeps_its_position_and_so_its_colour(ask):
+    disk = {"dashboard": "raft-cluster", "panel": "Free disk space"}
+    only_n2 = Cluster(
+        "orders", more=('raft_node_disk_free_bytes{cluster="orders", job="raft", instance="n2:19641"}',)
+    )
+    assert by("reporter", ask(only_n2, **disk)) == {"n1": -math.inf, "n2": 1, "n3": -math.inf}
+    assert ask(Cluster("orders"), **disk) == []  # the panel shows its hint
+
+
+def test_a_member_without_a_value_keeps_its_position_and_so_its_colour(ask):
+    cluster = Cluster("orders", more=(of_n1("raft_peer_silence_seconds", 'peer="n3", source="any"'),))
+    found = ask(cluster, dashboard="raft-cluster", panel="Last contact with each member")
+    assert by("reporter", found) == {"n1": -math.inf, "n2": -math.inf, "n3": 1}
