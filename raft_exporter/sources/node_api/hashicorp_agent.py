@@ -26,6 +26,7 @@ from raft_exporter.cluster.evidence import (
     ServerOpinion,
     Suffrage,
 )
+from raft_exporter.cluster.states import NEVER
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
@@ -110,6 +111,8 @@ class Agent(Adapter):
     """The permission to read the Raft configuration."""
     gossip_permission: ClassVar[str]
     gossip_query: ClassVar[str] = ""
+    metrics_pause: ClassVar[float] = 0.0
+    """Seconds after a start and after a loss of the leadership in which it logs a request for its metrics."""
 
     def __init__(self, node: NodeConfig = NO_CONFIG) -> None:
         super().__init__(node)
@@ -122,6 +125,9 @@ class Agent(Adapter):
         """The name of each known server id. It can be empty."""
         self._servers: tuple[Server, ...] = ()
         self._intervals = Intervals()
+        self._role: Role | None = Role.UNKNOWN
+        """Its role in the last turn. None if that turn failed, as before a restart."""
+        self._metrics_from = NEVER
         self._gossip = Gossip(self.gossip_query, self.gossip_permission)
 
     @classmethod
@@ -138,19 +144,13 @@ class Agent(Adapter):
         due = self._turns.begin()
         self._refused = {path: left - 1 for path, left in self._refused.items() if left > 1}
         led, self._led = self._led, 0
+        role, self._role = self._role, None
         if not led:
             self._intervals.reset()
         own = await self._ask_own(api, is_settled=led >= SETTLED)
         leader_address = await self._leader_address(api) if own is None else own.leader_address
         received_at = asyncio.get_running_loop().time()
         members = await self._members(api, own, due=due)
-        # The metrics need the same permission.
-        is_needed = not self.situation.sees_main_loop
-        main_loop = (
-            []
-            if own is None
-            else await self._intervals.ask(api, self.metrics_path, received_at, is_needed=is_needed)
-        )
         if members is not None:
             self._servers = members.servers
         self._led = led + 1 if leader_address else 0
@@ -160,6 +160,17 @@ class Agent(Adapter):
         opinion = await self._opinion(api, own, members)
         identity = self._identity(api, own)
         status = self._status(own, leader_address, identity)
+        self._role = status.role
+        is_starting = role is None or (role is Role.UNKNOWN and not leader_address)
+        if is_starting or (role is Role.LEADER and status.role is not Role.LEADER):
+            self._metrics_from = received_at + self.metrics_pause
+        is_needed = not self.situation.sees_main_loop and received_at >= self._metrics_from
+        # The metrics need the same permission.
+        main_loop = (
+            []
+            if own is None
+            else await self._intervals.ask(api, self.metrics_path, received_at, is_needed=is_needed)
+        )
         age = asyncio.get_running_loop().time() - received_at
         return [*self._turns.news(opinion, identity, members), *main_loop, replace(status, age=age)]
 

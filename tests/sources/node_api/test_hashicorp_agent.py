@@ -1,10 +1,13 @@
 """Consul and Nomad: their agents have the same endpoints, so most tests run for both."""
 
+import asyncio
+
 import pytest
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import NodeIdentity, Role, Server
 from raft_exporter.config.schema import NodeConfig
+from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.node_api import hashicorp_agent
 from raft_exporter.sources.node_api.adapter import EVERY, OptionalHint
 from raft_exporter.sources.node_api.client import Api
@@ -535,3 +538,25 @@ async def test_nomad_needs_no_management_token():
     turn = await NOMAD.turn({CONFIGURATION: denied()})
     assert names(turn)[NOMAD.addresses[0]] == NOMAD.names[0]
     assert [type(each) for each in turn.hints.values()] == [OptionalHint]
+
+
+@pytest.mark.parametrize(
+    ("before", "pauses"),
+    [("healthy-follower", False), ("healthy-leader", True), (None, True)],
+    ids=["nothing has changed", "it was the leader", "it was down"],
+)
+async def test_consul_is_not_asked_for_metrics_that_it_cannot_encode(system, before, pauses, monkeypatch):
+    adapter, loop = system.adapter(), asyncio.get_running_loop()
+
+    async def asks_for_metrics(state, at):
+        monkeypatch.setattr(loop, "time", lambda: at)
+        node = system.node({adapter.metrics_path: returns({"Timestamp": "first"})}, state)
+        await ask_once(node, adapter)
+        return adapter.metrics_path in node.paths()
+
+    if before is None:
+        await failure(ask(adapter, Direct({SELF: NodeError("refused", "")})), "refused")
+    else:
+        assert await asks_for_metrics(before, 0.0)
+    asked = [await asks_for_metrics("healthy-follower", at) for at in (1.0, 21.0, 22.0)]
+    assert asked == ([False, False, True] if pauses and system is CONSUL else [True, True, True])
