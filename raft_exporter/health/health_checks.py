@@ -30,6 +30,9 @@ _START: Final = 60.0
 """Seconds after which a cluster is no longer starting, even if not all voters were online yet."""
 
 _NEED_ONE_SIDECAR: Final = {check.name: check for check in CHECKS if check.needs_one_sidecar}
+_NEEDED_BY: Final = {
+    need: [each for each in CHECKS if need in each.needs] for check in CHECKS for need in check.needs
+}
 
 _LOST: Final = {
     each.name
@@ -215,8 +218,9 @@ def _find(seen: Seen) -> Iterator[Problem]:
     """Yield every problem whose condition is true."""
     if seen.state.current_members is None:
         yield from _reported(seen.state, seen.now)
+    speaks_for_cluster = seen.state.speaks_for_cluster
     for check in CHECKS:
-        if check.subject is Subject.NODE or check is TWO_CLUSTERS or seen.state.speaks_for_cluster:
+        if speaks_for_cluster or check.subject is Subject.NODE or check is TWO_CLUSTERS:
             yield from problems(check, seen)
 
 
@@ -229,12 +233,7 @@ def _blinded_by(state: ClusterState) -> HealthCheck | None:
 
 
 def _blind(seen: Seen) -> dict[Need, list[HealthCheck]]:
-    blind: dict[Need, list[HealthCheck]] = {}
-    for check in CHECKS:
-        for need in check.needs:
-            if not need.is_met(seen):
-                blind.setdefault(need, []).append(check)
-    return blind
+    return {need: checks for need, checks in _NEEDED_BY.items() if not need.is_met(seen)}
 
 
 def _reported(state: ClusterState, now: float) -> Iterator[Problem]:

@@ -66,6 +66,10 @@ class SidecarStatus(Struct, frozen=True):
     """The directory with the folder ``raft`` of the node, if its API reports it."""
     system: str = ""
     """The program that the node runs, such as ``consul``, or the kind of its API."""
+    has_seal: bool = False
+    """The servers are sealed after each start."""
+    api_may_wait: bool = False
+    """The endpoint of the node can wait for other members before it answers."""
     node_failure: str = ""
     """The kind of ``node_error``, such as ``sealed``."""
     clocks: Mapping[str, float] = {}

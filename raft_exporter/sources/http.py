@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from http import HTTPStatus
 from typing import TYPE_CHECKING
 
 from msgspec import Struct
@@ -17,11 +16,6 @@ class HttpAnswer(Struct, frozen=True):
     status: int
     content_type: str
     body: bytes
-
-    @property
-    def is_limited(self) -> bool:
-        """Whether it has the status of a rate limit."""
-        return self.status == HTTPStatus.TOO_MANY_REQUESTS
 
 
 def open_session(socket: str = "") -> aiohttp.ClientSession:

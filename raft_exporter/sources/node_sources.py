@@ -27,7 +27,7 @@ from raft_exporter.sources.node_api.client import TokenFile, socket_of
 from raft_exporter.sources.node_api.finder import Finder
 from raft_exporter.sources.node_api.metrics_endpoint import PrometheusTelemetry
 from raft_exporter.sources.node_api.pace import Situation
-from raft_exporter.sources.node_api.registry import SYSTEMS, headers_of, tls_of
+from raft_exporter.sources.node_api.registry import SYSTEMS, class_of, headers_of, tls_of
 from raft_exporter.sources.node_api.source import SOURCE as API
 from raft_exporter.sources.node_api.source import ApiTiming, NodeSource
 from raft_exporter.sources.observer.source import SOURCE as OBSERVER
@@ -123,6 +123,16 @@ class NodeSources:
     def system(self) -> str | None:
         """The name of the described program, or else :attr:`kind`."""
         return None if self._api is None else self._api.system
+
+    @property
+    def has_seal(self) -> bool:
+        """Whether the servers of the system are sealed after each start."""
+        return bool(class_of(self.kind).unseal)
+
+    @property
+    def may_wait(self) -> bool:
+        """Whether the API can wait for other members before it answers."""
+        return self._adapter is not None and self._adapter.may_wait
 
     @property
     def readings(self) -> Mapping[str, str]:

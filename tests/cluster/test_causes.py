@@ -49,7 +49,7 @@ def leading(**more):
 
 def healthy(system="", servers=(), node=None):
     story = Story(*servers)
-    story.sidecar = SidecarStatus(system=system)
+    story.sidecar = SidecarStatus(system=system, has_seal=system == "vault")
     story.run(10.0, node or leading(), *(probe(each.id) for each in servers or (N1, N2, N3)))
     return story
 

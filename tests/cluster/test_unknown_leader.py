@@ -76,10 +76,10 @@ def test_an_election_after_a_long_time_is_no_problem():
     assert story.run(62, FOLLOWS, *ALL, report("n2", follows=True), report("n3", follows=True)) == []
 
 
-@examples(("system", "pages"), {"a description of the user": ("json", False), "Weaviate": ("weaviate", True)})
-def test_an_endpoint_that_may_wait_for_a_frozen_follower_does_not_page(system, pages):
+@examples(("may_wait", "pages"), {"it may wait": (True, False), "it does not": (False, True)})
+def test_an_endpoint_that_may_wait_for_a_frozen_follower_does_not_page(may_wait, pages):
     story = started(leading())
-    story.sidecar = SidecarStatus(system=system)
+    story.sidecar = SidecarStatus(api_may_wait=may_wait)
     for second in range(6, 30):
         story.run(second, *N3_HANGS, RequestServed(served=False, waiting=second - 5.0))
     assert ("leader_unresponsive n1" in story.names()) is pages

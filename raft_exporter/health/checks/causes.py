@@ -106,10 +106,10 @@ def why_offline(seen: Seen, peer: str) -> tuple[Cause | None, str]:
         # A sealed server refuses the probe in this way, too.
         is_told = member is state.own or state.reports.own_report(peer, state.thresholds, seen.now)
         why = "its Raft port accepts connections, but no Raft node answers"
-        return (PROXY, why) if is_told or not seen.has_seal else (None, "")
+        return (PROXY, why) if is_told or not seen.sidecar.has_seal else (None, "")
     if may_lead(seen, peer):
         return MAY_LEAD, ""
-    not_running = REFUSED_WITH_SEAL if seen.has_seal else REFUSED
+    not_running = REFUSED_WITH_SEAL if seen.sidecar.has_seal else REFUSED
     by_reason = {
         Reason.REFUSED: not_running,
         Reason.PROCESS_GONE: not_running,

@@ -97,11 +97,6 @@ class Seen:
         free = self.sidecar.free_disk
         return free is not None and free < _FULL
 
-    @property
-    def has_seal(self) -> bool:
-        """The servers are sealed after each start."""
-        return self.sidecar.system == "vault"
-
     def name(self, peer: str) -> str:
         """Return the name of a member. Without a member, it is this node."""
         return self.state.names().get(peer, peer) or "this node"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterator
 from typing import Final
 
 from msgspec.structs import replace
@@ -57,24 +57,26 @@ def _if_it_leads(seen: Seen, peers: Collection[str]) -> str:
     return f" {causes.IF_IT_LEADS.format(member=seen.state.names_of(hanging))}" if hanging else ""
 
 
-def _for_quorum(known: Iterable[Cause], warning: str) -> dict[Cause | None, Cause]:
-    """Return the causes of lost voters, each with a sentence that protects the remaining ones."""
-    return {each: replace(each, action=f"{each.action} {warning}") for each in known}
+def _for_quorum(cause: Cause, warning: str) -> Cause:
+    """Return the cause of lost voters, with a sentence that protects the remaining ones."""
+    return replace(cause, action=f"{cause.action} {warning}")
 
 
 _KEEP_DATA: Final = "Do not remove members, and do not delete any data."
 _NO_RESTART: Final = "Do not restart any other voter before that."
-# Without a quorum, no member can be removed or join.
-_WITHOUT_QUORUM: Final = _for_quorum(
-    (each for each in causes.LOST if each not in {causes.STRANGER, causes.OTHER_CLUSTER, causes.MAY_LEAD}),
-    _KEEP_DATA,
-)
-_WITHOUT_QUORUM[causes.MAY_LEAD] = _WITHOUT_QUORUM[causes.FROZEN]
-_AT_RISK: Final = _for_quorum(causes.LOST, _NO_RESTART)
-_AT_RISK[causes.MAY_LEAD] = replace(
-    _AT_RISK[causes.MAY_LEAD],
+_MAY_BLOCK: Final = replace(
+    causes.MAY_LEAD,
     summary="The next failure loses the quorum. A voter hangs: if it leads, no writes are possible.",
 )
+# Without a quorum, nobody leads, and no member can be removed or join.
+_WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
+    each: _for_quorum(causes.FROZEN if each is causes.MAY_LEAD else each, _KEEP_DATA)
+    for each in causes.LOST
+    if each not in {causes.STRANGER, causes.OTHER_CLUSTER}
+}
+_AT_RISK: Final[dict[Cause | None, Cause]] = {
+    each: _for_quorum(_MAY_BLOCK if each is causes.MAY_LEAD else each, _NO_RESTART) for each in causes.LOST
+}
 _START_AND_UNSEAL: Final = Cause(
     "with_seal", f"Start the voters that are down, and unseal those that are sealed. {_KEEP_DATA}"
 )
@@ -90,7 +92,7 @@ def _quorum_lost(seen: Seen) -> Iterator[Found]:
             f"{QUORUM_LOST.summary} {_online(quorum)}, {quorum.quorum} are needed. {_lost(seen, lost)}",
             hold=_RESTORE if quorum.voters - failed >= quorum.quorum else 0.0,
             cause=_WITHOUT_QUORUM.get(
-                causes.why_lost(seen, lost), _START_AND_UNSEAL if seen.has_seal else None
+                causes.why_lost(seen, lost), _START_AND_UNSEAL if seen.sidecar.has_seal else None
             ),
         )
 
@@ -165,16 +167,20 @@ def _no_leader(seen: Seen) -> Iterator[Found]:
     if quorum is None or quorum.lost:
         return
     since = seen.leader.missing_since
-    if since is None and seen.has_seal and seen.status is not None and seen.status.leader_id == "":
+    if since is None and seen.sidecar.has_seal and seen.status is not None and seen.status.leader_id == "":
         since = seen.state.node.leader_since  # the heartbeats of a leader that is not active serve no client
     if since is None:
         return
     # The last entries of the old leader can be committed after this node has lost it.
     commits = seen.state.node.committed_at > seen.state.node.leader_since + _SLOW_ANSWER
-    if seen.has_seal and commits and seen.state.reports.leader(seen.state.thresholds, seen.now) is None:
+    if (
+        seen.sidecar.has_seal
+        and commits
+        and seen.state.reports.leader(seen.state.thresholds, seen.now) is None
+    ):
         yield Found(since=since, cause=_NOT_ACTIVE)
         return
-    cause = _NO_ELECTION_OR_AUDIT if seen.has_seal else None
+    cause = _NO_ELECTION_OR_AUDIT if seen.sidecar.has_seal else None
     if any(causes.has_expired(seen, peer) for peer in seen.voters):
         cause = causes.EXPIRED
     yield Found("This node has no contact with a leader.", since=since, cause=cause)
@@ -248,12 +254,12 @@ def _leader_unresponsive(seen: Seen) -> Iterator[Found]:
     state, node, own = seen.state, seen.state.node, seen.state.own
     if node.unserved_since is None or own is None or own.detected.state is not State.ONLINE:
         return
-    if seen.failing and seen.sidecar.system == "json":
-        return  # an endpoint that the user has chosen can wait for all members
+    if seen.failing and seen.sidecar.api_may_wait:
+        return
     since = max(node.unserved_since, own.detected.since)
     waits = node.requested_at - since >= _SLOW_ANSWER and seen.now - node.requested_at < 2 * _SLOW_ANSWER
     if waits and state.reports.leader(state.thresholds, seen.now) in {None, node.id}:
-        cause = _AUDIT if seen.has_seal else None
+        cause = _AUDIT if seen.sidecar.has_seal else None
         if state.is_api_down(own.server.id, seen.now):
             cause = _API_DOWN
         # With ``progress``, each answer restarts the time.

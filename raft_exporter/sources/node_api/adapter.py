@@ -210,6 +210,11 @@ class Adapter(ABC):
             return f"{' or '.join(self.names)} refuses the token of the sidecar (node.api.token_file)."
         return "" if answer.status == 200 else None
 
+    @property
+    def may_wait(self) -> bool:
+        """Whether the API can wait for other members before it answers."""
+        return False
+
     def advice(self) -> dict[str, str]:
         """Return how to meet a need, by its name, if the advice of the need does not apply to this system."""
         return {need.name: NO_SETTING for need, each in self.delivers.items() if each is Condition.NEVER}
@@ -222,7 +227,7 @@ class Adapter(ABC):
     @staticmethod
     def is_limited(answer: HttpAnswer) -> bool:
         """Return whether an answer is the refusal of a rate limit."""
-        return answer.is_limited
+        return answer.status == HTTPStatus.TOO_MANY_REQUESTS
 
     @staticmethod
     def recognizes(answer: object) -> bool:

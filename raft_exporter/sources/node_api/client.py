@@ -12,7 +12,7 @@ import logging
 import re
 import ssl
 from abc import ABC, abstractmethod
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Final
 from urllib.parse import urlsplit
@@ -232,6 +232,7 @@ class Poller(ABC):
         inputs: InputCounters,
         source: str,
         reasons: Iterable[str],
+        is_limited: Callable[[HttpAnswer], bool],
     ) -> None:
         self._session = session
         self._url = url
@@ -239,7 +240,7 @@ class Poller(ABC):
         self._inputs = inputs
         self._source = source
         self._context: ssl.SSLContext | None = None
-        self.throttle = Throttle(self._is_limited, inputs)
+        self.throttle = Throttle(is_limited, inputs)
         self._failures = 0
         self._logged = ""
         self.error = ""
@@ -284,10 +285,6 @@ class Poller(ABC):
     @abstractmethod
     async def _request(self) -> None:
         """Send the requests of one poll, and evaluate the responses. NodeError if that fails."""
-
-    def _is_limited(self, answer: HttpAnswer) -> bool:
-        """Return whether an answer is the refusal of a rate limit."""
-        return answer.is_limited
 
     def _lost(self) -> None:  # noqa: B027 - not all endpoints need it
         """Handle that the endpoint is down."""

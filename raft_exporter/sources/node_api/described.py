@@ -97,6 +97,11 @@ class JsonAdapter(DescribedAdapter):
 
     kind = "json"
 
+    @property
+    def may_wait(self) -> bool:
+        """Whether the user has chosen the endpoint. Those of the described programs do not wait."""
+        return self._node.system is None
+
     async def ask(self, api: Api) -> Sequence[Evidence]:
         """Request the state of the node. NodeError if the response has none of the fields."""
         self._turns.begin()
@@ -116,22 +121,28 @@ class JsonAdapter(DescribedAdapter):
             own_id = _member_id(own_id, own_address, servers)
         elif members is not None and (own := self._find_own(servers, self._node.id, api.host)):
             own_id = own.id
-        if leader_id or leader_address is not None:
-            leader_id = _member_id(leader_id, leader_address, servers) if leader_id != "" else ""
-        if leader_address is None:
-            leader_address = address_of(leader_id or "", servers)
+        leader_id, leader_address = _leader(leader_id, leader_address, servers)
         status = _status(fields, own_id or self.situation.own_id, leader_id, leader_address)
         if not fields.readings:
             raise NodeError("malformed", f"{_ANSWER}: expected the fields of node.api.fields, found none")
         self.hints |= {f"node.api.fields.{name}": hint for name, hint in fields.missing.items()}
         self.readings = fields.readings
-        identity = None
-        if own_id is not None:
-            address = address_of(own_id, servers) if own_address is None else own_address
-            identity = NodeIdentity(
-                own_id, address, self._node.heartbeat_timeout if self._node.system else None
-            )
-        return [*self._turns.news(identity, members), status]
+        return [*self._turns.news(self._identity(own_id, own_address, servers), members), status]
+
+    def _identity(
+        self, own_id: str | None, address: str | None, servers: Sequence[Server]
+    ) -> NodeIdentity | None:
+        if own_id is None:
+            return None
+        timeout = self._node.heartbeat_timeout if self._node.system else None
+        return NodeIdentity(own_id, address_of(own_id, servers) if address is None else address, timeout)
+
+
+def _leader(leader_id: str | None, address: str | None, servers: Sequence[Server]) -> tuple[str | None, str]:
+    """Return id and address of the leader, if the answer has at least one of them."""
+    if leader_id != "" and (leader_id or address is not None):
+        leader_id = _member_id(leader_id, address, servers)
+    return leader_id, address_of(leader_id or "", servers) if address is None else address
 
 
 def _members(

@@ -51,7 +51,9 @@ class PrometheusTelemetry(Poller):
     ) -> None:
         parts = urlsplit(url)
         base = f"{parts.scheme}://{parts.netloc}"
-        super().__init__(session, base, tls, inputs=inputs, source=SOURCE, reasons=REASONS)
+        super().__init__(
+            session, base, tls, inputs=inputs, source=SOURCE, reasons=REASONS, is_limited=Adapter.is_limited
+        )
         self._path = url.removeprefix(base)
         self._name = without_query(self._path)
         path = parts.path.rstrip("/")

@@ -18,7 +18,6 @@ from raft_exporter.health.checks import needs
 from raft_exporter.runtime.errors import NodeError, SealedError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import Adapter, Condition
 from raft_exporter.sources.node_api.client import REASONS, TIMEOUT_SHARE, Api, Poller, TokenFile
 from raft_exporter.sources.node_api.pace import Situation
@@ -67,6 +66,7 @@ class NodeSource(Poller):
             inputs=inputs,
             source=SOURCE,
             reasons=REASONS,
+            is_limited=lambda answer: class_of(self.kind).is_limited(answer),
         )
         self._node = config
         self._timing = timing
@@ -108,9 +108,6 @@ class NodeSource(Poller):
 
     def _interval(self) -> float:
         return self._timing().interval
-
-    def _is_limited(self, answer: HttpAnswer) -> bool:
-        return class_of(self.kind).is_limited(answer)
 
     async def _request(self) -> None:
         patience, self._sealed = self._timing().timeout, False

@@ -182,7 +182,7 @@ class VaultAdapter(Adapter):
     @staticmethod
     def is_limited(answer: HttpAnswer) -> bool:
         """Return whether an answer is the refusal of a rate limit. A healthy standby has this status too."""
-        return answer.is_limited and b'"standby"' not in answer.body
+        return Adapter.is_limited(answer) and b'"standby"' not in answer.body
 
     @classmethod
     def headers(cls, token: Secret | None) -> dict[str, str]:

@@ -11,7 +11,8 @@ from raft_exporter.cluster.evidence import (
     Server,
     Suffrage,
 )
-from raft_exporter.config.schema import JsonFieldsConfig
+from raft_exporter.config.schema import JsonFieldsConfig, NodeConfig
+from raft_exporter.sources.node_api.described import JsonAdapter
 from raft_exporter.sources.node_api.json_fields import find
 from tests.sources.node_api.fake import (
     Node,
@@ -262,3 +263,8 @@ async def test_the_token_is_sent_as_bearer_token():
     await ask_once(node, json_adapter(FIELDS), token="s3cret", path="/raft?verbose=1")
     assert node.paths() == ["/raft"]
     assert node.headers[0]["Authorization"] == "Bearer s3cret"
+
+
+@pytest.mark.parametrize(("system", "may_wait"), [(None, True), ("weaviate", False)])
+def test_only_an_endpoint_of_the_user_may_wait_for_other_members(system, may_wait):
+    assert JsonAdapter(NodeConfig(system=system)).may_wait is may_wait
