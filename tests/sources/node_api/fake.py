@@ -2,7 +2,8 @@
 
 import asyncio
 import json
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, contextmanager, nullcontext
+from unittest.mock import patch
 
 import aiohttp
 import pytest
@@ -83,12 +84,29 @@ async def served(node, *, socket=None, tls=None):
         await runner.cleanup()
 
 
+@contextmanager
+def idle_clock():
+    """Advance the clock of the event loop only while it waits. A busy machine then causes no timeout."""
+    loop = asyncio.get_running_loop()
+    now, select = loop.time(), loop._selector.select
+
+    def wait(timeout):
+        nonlocal now
+        events = select(timeout)
+        now += 0 if events else timeout or 0
+        return events
+
+    with patch.object(loop, "time", lambda: now), patch.object(loop._selector, "select", wait):
+        yield
+
+
 @asynccontextmanager
 async def client(url, headers=None, within=PATIENCE, context=None):
     """Yield a client for the API at a URL."""
-    async with aiohttp.ClientSession() as session:
-        yield Api(session, url, within, headers=headers or {}, tls=TlsConfig(), context=context)
-        await stop_patient_requests()
+    with nullcontext() if within == PATIENCE else idle_clock():
+        async with aiohttp.ClientSession() as session:
+            yield Api(session, url, within, headers=headers or {}, tls=TlsConfig(), context=context)
+            await stop_patient_requests()
 
 
 async def stop_patient_requests():

@@ -415,7 +415,7 @@ HA_LOST = health(474, ha_connection_healthy=False, last_request_forwarding_heart
 )
 async def test_without_members_a_standby_still_knows_whether_there_is_no_leader(changed, leader_id):
     """The answers of Vault 2.0.1 and OpenBao 2.7.2 to an expired token, with and without an active node."""
-    status = (await turn(standby(metrics=redirect, **changed), token="expired", within=0.5)).status
+    status = (await turn(standby(metrics=redirect, **changed), token="expired", within=HASTE)).status
     assert (status.role, status.leader_id, status.leader_address) == (Role.UNKNOWN, leader_id, "")
 
 
