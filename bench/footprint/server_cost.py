@@ -78,6 +78,8 @@ class Cost(Struct):
     audit: float | None = None
     """MB per day. The audit log is the sum of all servers."""
     writes: list[float] = field(default_factory=list)
+    sidecar_cpu: list[float] = field(default_factory=list)
+    """That of the busiest sidecar during the writes, in percent of a core."""
     elections: list[float] = field(default_factory=list)
 
 
@@ -132,8 +134,8 @@ class _Lab:
         cost.requests, cost.probes, cost.cpu = api / servers, probes / servers, 100 * cpu / servers
         cost.log, cost.audit = log / servers * _DAY / 1e6, audit * _DAY / 1e6
 
-    def writes(self) -> float:
-        """Return the writes per second of clients that wait only for their answers."""
+    def writes(self, cost: Cost) -> None:
+        """Measure the writes per second of clients that wait only for their answers."""
         leader = self.cluster.leader()
         begin = time.monotonic() + _THAW
         end = begin + _BUSY
@@ -148,7 +150,14 @@ class _Lab:
             return count
 
         with ThreadPoolExecutor(_CLIENTS) as pool:
-            return sum(pool.map(write, range(_CLIENTS))) / _BUSY
+            counts = pool.map(write, range(_CLIENTS))
+            used = []
+            for moment in (begin, end):
+                time.sleep(max(moment - time.monotonic(), 0))
+                used.append([usage(each.pid).cpu for each in self.cluster.sidecars.values()])
+            cost.writes.append(sum(counts) / _BUSY)
+        if cost.watcher is Watcher.SIDECARS:
+            cost.sidecar_cpu.append(100 * max(b - a for a, b in zip(*used, strict=True)) / _BUSY)
 
     def election(self) -> float:
         """Kill the leader, and return the seconds until another server accepts a write."""
@@ -246,7 +255,7 @@ def measure(
         time.sleep(_SETTLE)
         steps: dict[str, tuple[int, Callable[[Cost], None]]] = {
             "idle": (1, lambda cost: lab.idle(cost, seconds)),
-            "writes": (_ROUNDS * n, lambda cost: cost.writes.append(lab.writes())),
+            "writes": (_ROUNDS * n, lab.writes),
             "election": (n, lambda cost: cost.elections.append(lab.election())),
         }
         for part in parts:
@@ -263,7 +272,7 @@ def measure(
 def lay_out(costs: Sequence[Cost]) -> str:
     """Return a Markdown table."""
     header = ["system", "monitored by", "API requests/s", "probes/s", "CPU, % of a core", "log, MB/day"]
-    header += ["audit log, MB/day", "writes/s", "ratio to alone", "election, s"]
+    header += ["audit log, MB/day", "writes/s", "ratio to alone", "sidecar, % of a core", "election, s"]
     alone = next((each.writes for each in costs if each.watcher is Watcher.NONE), [])
     return table(
         header,
@@ -278,6 +287,7 @@ def lay_out(costs: Sequence[Cost]) -> str:
                 *("" if value is None else f"{value:.1f}" for value in (each.log, each.audit)),
                 _spread(each.writes, 0),
                 "" if each.writes is alone else ratio(each.writes, alone),
+                _spread(each.sidecar_cpu, 1),
                 _spread(each.elections, 1),
             ]
             for each in costs
