@@ -35,7 +35,7 @@ PYTEST = $(PYTHON_BIN) -m pytest --numprocesses 4 --dist loadfile
 ALONE := tests/systems/test_openbao.py
 
 .PHONY: test
-test: setup build/raftnode ## Run the tests (nine minutes on two cores)
+test: setup build/raftnode ## Run the tests (six minutes on two cores)
 	cd $(RAFTNODE) && go test . $(OBSERVER)
 	$(PYTEST) -m "not slow" $(ARGS)
 

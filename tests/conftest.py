@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+import gc
 import os
 import shutil
 from collections.abc import Callable, Generator, Iterator
@@ -28,6 +29,11 @@ settings.load_profile("untimed")
 # Each process of pytest-xdist has its own ports: those of a stopped node stay free until it starts again.
 _worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
 cluster.PORTS = cluster.PORTS[_worker :: int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))]
+
+
+def pytest_collection_finish() -> None:
+    """Keep the collected tests out of each full garbage collection, which would pause a running test."""
+    gc.freeze()
 
 
 @pytest.fixture(autouse=True)

@@ -1,7 +1,11 @@
 """How all sidecars report a frozen node, and a node with a stalled disk."""
 
+import pytest
+
 from tests.harness.answers import observations_of
 from tests.integration.scrape import scrape, until_healthy, until_probed, until_reason, until_state
+
+pytestmark = pytest.mark.slow
 
 
 def test_a_frozen_follower_is_first_stalled_then_offline_and_online_when_it_resumes(cluster):

@@ -1,10 +1,14 @@
 """Members that join and leave the cluster, and their time series."""
 
+import pytest
+
 from raft_exporter.cluster.override import FORCED
 from raft_exporter.demo.cluster import until
 from raft_exporter.views.metrics import METRICS
 from tests.integration.kernel import connections_of
 from tests.integration.scrape import PATIENCE, scrape, until_healthy, until_state
+
+pytestmark = pytest.mark.slow
 
 PEER_METRICS = {metric.name for metric in METRICS if metric.name.startswith("raft_peer_")} - {
     "raft_peer_abandoned",

@@ -1,10 +1,13 @@
 """A follower that installs a snapshot is not reported as failed."""
 
+import pytest
 from msgspec.structs import replace
 
 from raft_exporter.demo.cluster import until
 from tests.harness.home import QUICK
 from tests.integration.scrape import PATIENCE, member, until_each, until_healthy, until_probed, until_reason
+
+pytestmark = pytest.mark.slow
 
 ENTRIES = 8
 

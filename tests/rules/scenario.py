@@ -6,8 +6,6 @@ import sys
 from collections.abc import Mapping
 from pathlib import Path
 
-import yaml
-
 RULES = Path(__file__).parents[2] / "rules"
 ORDER = [
     "raft.older_warnings",
@@ -96,7 +94,7 @@ class Scenario:
             ],
         }
         path = home / "scenario.yml"
-        path.write_text(yaml.safe_dump(document))
+        path.write_text(json.dumps(document))
         command = [promtool, "test", "rules", str(path)]
         result = subprocess.run(command, capture_output=True, text=True, check=False, cwd=home)
         assert result.returncode == 0, result.stdout + result.stderr

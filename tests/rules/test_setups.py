@@ -9,6 +9,8 @@ from tests.cli.commands import printed
 from tests.rules.expected import BY_NAME, alert, no_reporters, offline, other
 from tests.rules.scenario import Scenario
 
+pytestmark = pytest.mark.slow
+
 ON = {0: 0, 30: 1}
 LOST = BY_NAME["quorum_lost"]
 OURS = {label for metric in METRICS for label in metric.labels} | {"term", "severity"}

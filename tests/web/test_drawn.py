@@ -20,6 +20,8 @@ from raft_exporter.web import stream
 from tests.e2e.browser import CONNECTION_ERRORS, appearance_faults
 from tests.web.fake_sidecar import TOKEN, cluster, member, offline_check, overridden, quorum_view
 
+pytestmark = pytest.mark.slow
+
 LONG = "raft-server-of-the-third-rack-in-a-place-whose-name-is-too-lo"
 MARKUP = "<img src=x onerror=alert(1)>"
 THREE = cluster(member("n1"), member("n2"), member("n3"))
