@@ -36,7 +36,8 @@ ALONE := tests/systems/test_openbao.py
 
 .PHONY: test
 test: setup build/raftnode ## Run the tests (six minutes on two cores)
-	cd $(RAFTNODE) && go test . $(OBSERVER)
+	@# While the Go tests wait, one process compiles the Python tests. Otherwise, each of the four does it.
+	$(PYTHON_BIN) -m pytest --collect-only >/dev/null & cd $(RAFTNODE) && go test . $(OBSERVER) && wait
 	$(PYTEST) -m "not slow" $(ARGS)
 
 .PHONY: test-long

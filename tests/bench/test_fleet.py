@@ -78,6 +78,7 @@ def states(cluster: SyntheticCluster, node: str) -> dict[str, str]:
 
 
 @pytest.mark.parametrize("node", NODES)
+@pytest.mark.slow
 def test_simulated_sidecars_report_the_expected_states(node: str) -> None:
     assert states(SyntheticCluster(faulty=False), node) == dict.fromkeys(NODES, "online")
     dead = dict.fromkeys(NODES, "online") | {VICTIM: "offline"}

@@ -34,6 +34,7 @@ def input_series(small):
 
 
 @pytest.mark.parametrize("small", [False, True])
+@pytest.mark.slow
 def test_each_series_has_the_released_values(released, need, tmp_path, small):
     promtool = need("promtool", lambda: shutil.which("promtool"))
     first = (released("d4fa789") / "rules/raft.rules.yml").read_text()
