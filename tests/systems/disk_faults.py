@@ -91,6 +91,8 @@ def cause(
 
 def _fill_disk(watch: Watch, server: Server) -> None:
     cause(watch, server, server.disk.full(), [DISK_FULL], DISK_FULL_WITHIN)
+    if not server.running:  # Vault panics if its state machine can't write
+        server.restart()
     expect_recovery(watch, server)
 
 
