@@ -37,12 +37,13 @@ from tests.systems.openbao import AUDIT_LOG
 _SCRAPE: Final = 15.0
 _SETTLE: Final = 12.0
 """Seconds after which the sidecars have their usual pace."""
-_BUSY: Final = 1.0
+_BUSY: Final = 2.0
 """Seconds of each measurement of the writes. They are short, so that all watchers see the same machine."""
 _ROUNDS: Final = 10
 """The writes are measured so many times as often as the elections."""
-_THAW: Final = 0.6
-"""Seconds in which a sidecar that was frozen has caught up."""
+_WARM_UP: Final = 0.5
+_THAW: Final = 6.5
+"""Seconds of writes before a measurement. After a pause, a sidecar asks its server more for five seconds."""
 _CLIENTS: Final = 4
 _DAY: Final = 86_400
 _OWN_METRICS: Final = {
@@ -137,7 +138,7 @@ class _Lab:
     def writes(self, cost: Cost) -> None:
         """Measure the writes per second of clients that wait only for their answers."""
         leader = self.cluster.leader()
-        begin = time.monotonic() + _THAW
+        begin = time.monotonic() + (_THAW if cost.watcher is Watcher.SIDECARS else _WARM_UP)
         end = begin + _BUSY
 
         def write(number: int) -> int:
