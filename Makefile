@@ -35,7 +35,7 @@ PYTEST = $(PYTHON_BIN) -m pytest --numprocesses 4 --dist loadfile
 ALONE := tests/systems/test_openbao.py
 
 .PHONY: test
-test: setup build/raftnode ## Run the tests (six minutes on two cores)
+test: setup build/raftnode ## Run the tests (five minutes on two cores)
 	@# While the Go tests wait, one process compiles the Python tests. Otherwise, each of the four does it.
 	$(PYTHON_BIN) -m pytest --collect-only >/dev/null & cd $(RAFTNODE) && go test . $(OBSERVER) && wait
 	$(PYTEST) -m "not slow" $(ARGS)
