@@ -161,7 +161,8 @@ class Sidecar:
 
     def view(self) -> ClusterView:
         """Return the present state of the cluster."""
-        runbook = self._origin(self._own_url() or next(iter(self._server.urls), "")).runbook or RUNBOOK_PATH
+        url = self._own_url() or next(iter(self._server.urls), "")
+        runbook = self._config.alertmanager.runbook_url or url + RUNBOOK_PATH
         return cluster_view(
             self.state, self._now(), self._wall(), self.health, self._node.system, runbook=runbook
         )
@@ -244,16 +245,13 @@ class Sidecar:
 
     def _alerts(self) -> list[dict[str, Any]]:
         """Return the alerts for Alertmanager."""
-        now, wall = self._now(), self._wall()
+        now, wall, config = self._now(), self._wall(), self._config
         problems = not_replaced(self.health.agreed(self.state, now))
         if not problems:
             return []
         members = {peer: member.server for peer, member in self.state.members.items()}
-        origin = self._origin(self._own_url())
+        origin = Origin(config.alertmanager, config.cluster.name, self._namespace, self._own_url())
         return [alert(problem, members, origin, now - problem.since, wall) for problem in problems]
-
-    def _origin(self, url: str) -> Origin:
-        return Origin(self._config.alertmanager, self._config.cluster.name, self._namespace, url)
 
     def _own_url(self) -> str:
         groups = target_groups(self.state, self._others.urls()) or ()

@@ -65,14 +65,9 @@ class Origin(NamedTuple):
         around = (self.labels.get(label) for label in ("external_cluster", "namespace"))
         return "/".join(filter(None, (*around, self.cluster or "Raft")))
 
-    @property
-    def runbook(self) -> str:
-        """The URL of the runbook, or an empty text if it is unknown."""
-        return self.config.runbook_url or (self.url and self.url + RUNBOOK_PATH)
-
     def links(self, alert_name: str) -> dict[str, str]:
         """Return the annotations with links, without those whose address is unknown."""
-        runbook = self.runbook
+        runbook = self.config.runbook_url or (self.url and self.url + RUNBOOK_PATH)
         dashboard = self.url and f"{self.url}/"
         if self.config.grafana_url:
             variables = {
