@@ -70,7 +70,8 @@ class ConsulAdapter(Agent):
     metrics_path = "/v1/agent/metrics"
     metrics_setting = "set telemetry.prometheus_retention_time above 0 in Consul's configuration"
     metrics_permission = "the token needs agent:read for this node"
-    metrics_pause = 21.0  # a gauge of the leader is NaN in one interval, which is the answer during the next
+    metrics_pause = 21.0
+    """Consul then sets a gauge to NaN. For up to two intervals of 10 s, a request fails and logs an error."""
     auth_header = "X-Consul-Token"
     configuration_permission = "operator:read"
     gossip_permission = "node:read"

@@ -112,7 +112,7 @@ class Agent(Adapter):
     gossip_permission: ClassVar[str]
     gossip_query: ClassVar[str] = ""
     metrics_pause: ClassVar[float] = 0.0
-    """Seconds after a start and after a loss of the leadership in which it logs a request for its metrics."""
+    """Seconds without a request for the metrics, after the server has started or lost the leadership."""
 
     def __init__(self, node: NodeConfig = NO_CONFIG) -> None:
         super().__init__(node)
@@ -126,7 +126,7 @@ class Agent(Adapter):
         self._servers: tuple[Server, ...] = ()
         self._intervals = Intervals()
         self._role: Role | None = Role.UNKNOWN
-        """Its role in the last turn. None if that turn failed, as before a restart."""
+        """The role in the last turn. None if that turn failed, for example during a restart."""
         self._metrics_from = NEVER
         self._gossip = Gossip(self.gossip_query, self.gossip_permission)
 
@@ -144,7 +144,7 @@ class Agent(Adapter):
         due = self._turns.begin()
         self._refused = {path: left - 1 for path, left in self._refused.items() if left > 1}
         led, self._led = self._led, 0
-        role, self._role = self._role, None
+        last_role, self._role = self._role, None
         if not led:
             self._intervals.reset()
         own = await self._ask_own(api, is_settled=led >= SETTLED)
@@ -161,8 +161,7 @@ class Agent(Adapter):
         identity = self._identity(api, own)
         status = self._status(own, leader_address, identity)
         self._role = status.role
-        is_starting = role is None or (role is Role.UNKNOWN and not leader_address)
-        if is_starting or (role is Role.LEADER and status.role is not Role.LEADER):
+        if _has_started_or_stepped_down(last_role, status):
             self._metrics_from = received_at + self.metrics_pause
         is_needed = not self.situation.sees_main_loop and received_at >= self._metrics_from
         # The metrics need the same permission.
@@ -295,3 +294,10 @@ class Agent(Adapter):
         return NodeStatus(
             role=role, leader_id=leader_id, leader_address=leader_address or "", heartbeats=False
         )
+
+
+def _has_started_or_stepped_down(last_role: Role | None, status: NodeStatus) -> bool:
+    """Return whether the server may have just started, or has lost the leadership."""
+    if last_role is Role.LEADER:
+        return status.role is not Role.LEADER
+    return last_role is None or (last_role is Role.UNKNOWN and not status.leader_address)
