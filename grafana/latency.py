@@ -4,10 +4,15 @@ from __future__ import annotations
 
 from grafana import palette, panels
 from grafana.panels import Built, Size, Words
-from grafana.promql import each_member, each_node, member, of, where
+from grafana.promql import RATE_INTERVAL, each_member, each_node, member, of, where
 
-_RANGE = "[$__rate_interval]"
 _BY_NODE = "{{reporter}}"
+_REASON_COLOURS = {
+    "refused": palette.VERMILION,
+    "timeout": palette.ORANGE,
+    "bad_answer": palette.PURPLE,
+    "local_error": palette.SKY,
+}
 
 
 def details() -> tuple[Built, ...]:
@@ -46,7 +51,7 @@ def free_space() -> Built:
 
 
 def _latency(title: str, description: str, metric: str, no_data: str) -> list[Built]:
-    by_member = f"sum by (cluster, peer, le) (rate({metric}{_RANGE}))"
+    by_member = f"sum by (cluster, peer, le) (rate({metric}{RATE_INTERVAL}))"
     return [
         panels.lines(
             Words(f"{title}, {name}", description, no_data),
@@ -59,7 +64,7 @@ def _latency(title: str, description: str, metric: str, no_data: str) -> list[Bu
 
 
 def _failed_heartbeats() -> Built:
-    failures = f"rate({of('raft_peer_heartbeat_failures_total')}{_RANGE})"
+    failures = f"rate({of('raft_peer_heartbeat_failures_total')}{RATE_INTERVAL})"
     return panels.lines(
         Words(
             "Failed heartbeats",
@@ -74,8 +79,9 @@ def _failed_heartbeats() -> Built:
 
 
 def _failed_probes() -> Built:
-    failures = f"sum by (cluster, peer, probe, reason) (rate({of('raft_peer_probe_failures_total')}{_RANGE}))"
-    probes = f"sum by (cluster, peer, probe) (rate({of('raft_peer_probes_total')}{_RANGE}))"
+    failed = of("raft_peer_probe_failures_total")
+    failures = f"sum by (cluster, peer, probe, reason) (rate({failed}{RATE_INTERVAL}))"
+    probes = f"sum by (cluster, peer, probe) (rate({of('raft_peer_probes_total')}{RATE_INTERVAL}))"
     share = f"({failures} / on (cluster, peer, probe) group_left () {probes} > 0)"
     panel = panels.lines(
         Words(
@@ -88,5 +94,4 @@ def _failed_probes() -> Built:
         (member(share), "{{member}} {{probe}} {{reason}}"),
         unit="percentunit",
     )
-    colours = {"refused": palette.VERMILION, "timeout": palette.ORANGE, "bad_answer": palette.PURPLE}
-    return panels.with_colours(panel, colours | {"local_error": palette.SKY})
+    return panels.with_colours(panel, _REASON_COLOURS)

@@ -8,12 +8,21 @@ from grafana import palette, panels, promql, states, tables
 from grafana.layout import collapsed, dashboard
 from grafana.panels import Built, Size, Words
 from grafana.problems import reported
-from grafana.promql import SIDECAR, by_sidecar, each_member, each_node, events, of, reporter, where
+from grafana.promql import (
+    RATE_INTERVAL,
+    SIDECAR,
+    by_sidecar,
+    each_member,
+    each_node,
+    events,
+    of,
+    reporter,
+    where,
+)
 from grafana.tables import Column
 
 _BY_NODE = "{{cluster}} {{reporter}}"
 _NOT_REPORTED = "not reported by the node, or its sidecar does not answer"
-_RANGE = "[$__rate_interval]"
 _SILENT = 5
 """Seconds without an answer of the main loop, after which its last report is too old."""
 
@@ -206,7 +215,7 @@ def _operation(operation: str, title: str, description: str) -> list[Built]:
         of(f"raft_node_{metric}", where("operation", operation))
         for metric in ("operation_seconds_total", "operations_total", "operation_p99_seconds")
     )
-    mean = f"(rate({seconds}{_RANGE}) / rate({number}{_RANGE}))"
+    mean = f"(rate({seconds}{RATE_INTERVAL}) / rate({number}{RATE_INTERVAL}))"
     return [
         panels.lines(
             Words(f"{title}, {name}", description, f"no writes, or {reason}"),

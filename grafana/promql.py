@@ -16,6 +16,7 @@ _CLUSTERS: Final = 'cluster=~"$cluster", namespace=~"$namespace"'
 SCOPE: Final = f'{_CLUSTERS}, job=~"$job", instance=~"$instance"'
 SINCE: Final = "raft_health_check_since_timestamp_seconds"
 SIDECAR: Final = "on (cluster, job, instance)"
+RATE_INTERVAL: Final = "[$__rate_interval]"
 IDENTIFIED: Final = 'id!=""'
 REMEMBERED: Final = "1h"
 """How long panels show "no data" for a series that ended."""

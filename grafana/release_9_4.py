@@ -24,7 +24,7 @@ _LATER_OPTIONS: Final[dict[str, tuple[str, ...]]] = {
     "stat": ("wideLayout", "showPercentChange", "percentChangeColorMode"),
     "table": ("cellHeight",),
 }
-_INNERMOST: Final = re.compile(r"\{\n(?:[^{}\[\]\n]*\n)+ *\}")
+_INNERMOST: Final = re.compile(r"\{\n(?:[^{}\[\]\n]*\n)+\}")
 _LATER_IN_VARIABLES: Final = ("allowCustomValue", "auto", "auto_count", "auto_min", "staticOptions")
 
 
@@ -50,6 +50,6 @@ def document(dashboard: Dashboard) -> str:
         annotation.pop("placement", None)
     # With more white space, Raft / Cluster is too large for `kubectl apply`.
     text = json.dumps(data, indent=0, sort_keys=True, ensure_ascii=False) + "\n"
-    text = _INNERMOST.sub(lambda found: re.sub(r"\n *", "", found[0]), text)
+    text = _INNERMOST.sub(lambda found: found[0].replace("\n", ""), text)
     # The queries name only `cluster`, but clusters in two namespaces can have the same name.
     return re.sub(r"\(cluster(?=[,)])", GROUPING, text)
