@@ -460,3 +460,10 @@ def test_a_member_without_a_value_keeps_its_position_and_so_its_colour(ask):
     cluster = Cluster("orders", more=(of_n1("raft_peer_silence_seconds", 'peer="n3", source="any"'),))
     found = ask(cluster, dashboard="raft-cluster", panel="Last contact with each member")
     assert by("reporter", found) == {"n1": -math.inf, "n2": -math.inf, "n3": 1}
+
+
+@pytest.mark.parametrize(("title", "operation"), [("Commits", "commit"), ("Writes to the log", "store_logs")])
+def test_the_99th_percentile_of_an_operation_is_shown_with_telemetry(ask, title, operation):
+    cluster = Cluster("orders", more=(of_n1("raft_node_operation_p99_seconds", f'operation="{operation}"'),))
+    found = ask(cluster, dashboard="raft-node", panel=f"{title}, 99th percentile")
+    assert by("reporter", found) == {"n1": 1, "n2": -math.inf, "n3": -math.inf}
