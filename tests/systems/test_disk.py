@@ -4,6 +4,7 @@ import os
 import signal
 import subprocess
 import sys
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -35,8 +36,11 @@ def disk(tmp_path):
 
 
 def loop_device_exists(image):
-    files = Path("/sys/block").glob("loop*/loop/backing_file")
-    return any(file.read_text().strip() == str(image) for file in files if file.exists())
+    for file in Path("/sys/block").glob("loop*/loop/backing_file"):
+        with suppress(FileNotFoundError):  # the device was freed meanwhile
+            if file.read_text().strip() == str(image):
+                return True
+    return False
 
 
 def test_a_full_disk_stores_nothing_until_its_space_is_free(disk):
