@@ -36,7 +36,7 @@ ALONE := tests/systems/test_openbao.py
 
 .PHONY: test
 test: setup build/raftnode ## Run the tests (five minutes on two cores)
-	@# While the Go tests wait, one process compiles the Python tests. Otherwise, each of the four does it.
+	@# While the Go tests wait, one process compiles the Python tests. Otherwise, each worker of pytest does it.
 	$(PYTHON_BIN) -m pytest --collect-only >/dev/null & cd $(RAFTNODE) && go test . $(OBSERVER) && wait
 	$(PYTEST) -m "not slow" $(ARGS)
 

@@ -68,7 +68,7 @@ _MAY_BLOCK: Final = replace(
     causes.MAY_LEAD,
     summary="The next failure loses the quorum. A voter hangs: if it leads, no writes are possible.",
 )
-# Without a quorum, nobody leads, and no member can be removed or join.
+# A cluster without a quorum has no leader, and can't add or remove members.
 _WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
     each: _for_quorum(causes.FROZEN if each is causes.MAY_LEAD else each, _KEEP_DATA)
     for each in causes.LOST

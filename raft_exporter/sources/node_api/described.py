@@ -99,7 +99,7 @@ class JsonAdapter(DescribedAdapter):
 
     @property
     def may_wait(self) -> bool:
-        """Whether the user has chosen the endpoint. Those of the described programs do not wait."""
+        """Whether the API can wait for other members. The endpoints in ``programs.yml`` do not."""
         return self._node.system is None
 
     async def ask(self, api: Api) -> Sequence[Evidence]:
@@ -139,7 +139,7 @@ class JsonAdapter(DescribedAdapter):
 
 
 def _leader(leader_id: str | None, address: str | None, servers: Sequence[Server]) -> tuple[str | None, str]:
-    """Return id and address of the leader, if the answer has at least one of them."""
+    """Return the id and the address of the leader. A missing one is looked up in ``servers``."""
     if leader_id != "" and (leader_id or address is not None):
         leader_id = _member_id(leader_id, address, servers)
     return leader_id, address_of(leader_id or "", servers) if address is None else address

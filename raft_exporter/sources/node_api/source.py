@@ -78,7 +78,7 @@ class NodeSource(Poller):
         self.adapter: Adapter | None = None
         """None until the system is known."""
         self.advice: dict[str, str] = {}
-        """That of the adapter. The health checks read it at each detection."""
+        """The advice of the adapter. The health checks read it at each detection."""
         self._logged_hints: dict[str, str] = {}
         self._detected = asyncio.Event()
         self._slow: PatientRequest | None = None
