@@ -1,4 +1,4 @@
-# Publishes a version tag such as v0.2.0: archives, Python packages, container image, Helm chart, SBOM and checksums.
+# Publishes a version tag such as v0.3.0: archives, Python packages, container image, Helm chart, SBOM and checksums.
 name: release
 
 on:

@@ -101,7 +101,7 @@ def service(tmp_path):
 
 def sidecar_pod(helm: ModuleType, service: Path, *, native: bool = False, **values: object) -> Resource:
     off = {part: {"enabled": False} for part in PARTS}
-    sidecar = {"image": "registry.example.org/raft-exporter:0.2.0"} | values
+    sidecar = {"image": "registry.example.org/raft-exporter:0.3.0"} | values
     given: Values = {"native": native, "sidecar": sidecar}
     return of_kind(rendered(helm, given | {"raft-exporter": off}, service), "Pod")
 

@@ -21,6 +21,7 @@ from raft_exporter.cluster.evidence import (
     NodeStatus,
     RoleChanged,
     StatusLost,
+    Timed,
 )
 from raft_exporter.cluster.facts import MemberEvidence
 from raft_exporter.config import StoreConfig
@@ -91,7 +92,7 @@ async def test_the_stream_of_a_released_observer_is_evidence(release, tmp_path):
         writer.write((release / "observer.jsonl").read_bytes())
         await hang_up(writer)
         await until(lambda: StatusLost in map(type, sidecar.taken))
-    assert {type(each) for each in sidecar.taken} == {
+    assert {type(each) for each in sidecar.taken} - {Timed} == {
         Configuration,
         HeartbeatFailed,
         HeartbeatsAnswered,

@@ -3,7 +3,7 @@ server:
   extraLabels: {raft-cluster: consul}
   extraContainers:
     - name: raft-exporter
-      image: registry.example.org/raft-exporter:0.2.0
+      image: registry.example.org/raft-exporter:0.3.0
       args: [run]
       env:
         - {name: CONSUL_HTTP_ADDR, value: "https://localhost:8501"}

@@ -3,7 +3,7 @@ server:
   extraLabels: {raft-cluster: consul}
   extraContainers:
     - name: raft-exporter
-      image: registry.example.org/raft-exporter:0.2.0
+      image: registry.example.org/raft-exporter:0.3.0
       args: [run]
       ports: [{name: raft-exporter, containerPort: 19641}]
       resources: # no CPU limit: a throttled sidecar reports healthy members as unreachable

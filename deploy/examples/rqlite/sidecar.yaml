@@ -8,7 +8,7 @@ spec:
       $setElementOrder/containers: [{name: rqlite}, {name: raft-exporter}]
       containers:
         - name: raft-exporter
-          image: registry.example.org/raft-exporter:0.2.0
+          image: registry.example.org/raft-exporter:0.3.0
           args: [run]
           ports: [{name: raft-exporter, containerPort: 19641}]
           resources: # no CPU limit: a throttled sidecar reports healthy members as unreachable

@@ -3,7 +3,7 @@ server:
   extraLabels: {raft-cluster: vault}
   extraContainers:
     - name: raft-exporter
-      image: registry.example.org/raft-exporter:0.2.0
+      image: registry.example.org/raft-exporter:0.3.0
       args: [run, --node-role, raft-exporter, --data-dir, /vault/data]
       env:
         - {name: VAULT_ADDR, value: "https://127.0.0.1:8200"}
