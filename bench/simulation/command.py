@@ -15,6 +15,7 @@ from msgspec import Struct
 from bench.shared.simulator.invariants import (
     Invariant,
     States,
+    Violation,
     changes,
     common_to,
     false_offline,
@@ -22,9 +23,10 @@ from bench.shared.simulator.invariants import (
     state_at,
 )
 from bench.shared.simulator.script import MAJORITY, NODES
-from bench.shared.simulator.sidecars import StateHistory, simulate
 from bench.shared.simulator.world import World
 from bench.shared.summary import finish, table
+from bench.simulation.advice import wrong_advice
+from bench.simulation.operators import Answers, ask
 from bench.simulation.random_faults import Fault, end_of, random_faults, script_of
 from bench.simulation.truth import Truth
 from raft_exporter.cluster.states import Reason, State
@@ -42,13 +44,6 @@ _RESENT: Final = 3.0
 _PROBLEMS: Final = (State.OFFLINE, State.STALLED, State.ASYMMETRIC)
 
 
-class Violation(Struct, frozen=True):
-    """A broken invariant, and what happened."""
-
-    invariant: Invariant
-    text: str
-
-
 class Result(Struct, frozen=True):
     """The result of one simulation. ``faults`` are the numbers of the faults that are enough to repeat it."""
 
@@ -59,24 +54,30 @@ class Result(Struct, frozen=True):
     faults: list[int]
 
 
-def run(seed: int, faults: Sequence[Fault], until: float) -> tuple[World, StateHistory]:
+def run(seed: int, faults: Sequence[Fault], until: float) -> tuple[World, Answers]:
     """Simulate a cluster with these faults."""
     world = World(script_of(faults, until, seed))
-    return world, simulate(world)
+    return world, ask(world)
 
 
-def check(world: World, history: StateHistory) -> list[Violation]:
+def check(world: World, history: Answers) -> list[Violation]:
     """Return all broken invariants."""
+    return [*_wrong_states(world, history), *wrong_advice(world, history)]
+
+
+def _wrong_states(world: World, history: Answers) -> Iterator[Violation]:
+    script = world.script
+    if script.firewalls or script.without_reports or script.nodes != NODES:
+        return  # the expected states are those of five voters with reports, whose refusals are real
     truth = Truth(world)
     # A restored state is marked as old until there is new evidence.
     states = {
         pair: [(at, State.UNKNOWN if reason is Reason.RESTORED else state) for at, state, reason in reported]
         for pair, reported in history.states.items()
     }
-    return [
-        *_false_offline(truth, states, world.until),
-        *itertools.chain.from_iterable(_at_rest(truth, pair, of) for pair, of in states.items()),
-    ]
+    yield from _false_offline(truth, states, world.until)
+    for pair, of in states.items():
+        yield from _at_rest(truth, pair, of)
 
 
 def examine(seed: int) -> Result:
@@ -159,7 +160,7 @@ def describe(result: Result) -> str:
 
 
 def replay(seed: int, numbers: Sequence[int]) -> None:
-    """Run one simulation again, and print all states that its sidecars reported."""
+    """Run one simulation again, and print all states and answers of its sidecars."""
     faults = random_faults(seed)
     until = end_of(faults)
     chosen = [fault for number, fault in enumerate(faults, 1) if not numbers or number in numbers]
@@ -175,6 +176,12 @@ def replay(seed: int, numbers: Sequence[int]) -> None:
         (at, f"{at:6.2f} s  {node} is {'isolated' if isolated else 'not isolated'}")
         for node, states in history.isolated.items()
         for at, isolated in states
+    ]
+    lines += [
+        (answer.at, f"{answer.at:6.2f} s  {node} answers: {answer}")
+        for node, answers in history.answers.items()
+        for before, answer in itertools.pairwise(answers)
+        if answer[1:] != before[1:]
     ]
     print(*(line for at, line in sorted(lines) if at > 3), sep="\n")
     for violation in check(world, history):

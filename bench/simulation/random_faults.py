@@ -1,15 +1,15 @@
-"""Random combinations of up to three faults. The seed determines all of them."""
+"""Random combinations of faults. The seed determines all of them."""
 
 from __future__ import annotations
 
 import random
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from enum import StrEnum
 from typing import Final
 
 from msgspec import Struct
 
-from bench.shared.simulator.script import BOOT, NODES, Script
+from bench.shared.simulator.script import BOOT, NODES, Firewall, Script, Service
 from bench.shared.simulator.spans import Span
 
 _START: Final = 4.0
@@ -42,13 +42,25 @@ class FaultKind(StrEnum):
     CUT_ONE_WAY = "link cut in one direction"
     CUT_LINK = "link cut"
     ISOLATE = "cut off from all others"
+    FIREWALL = "firewall"
+    NO_REPORTS = "fetches no reports"
+    MAINTENANCE = "maintenance"
+    CLOCK_BEHIND = "clock 8 s behind"
+    THREE_VOTERS = "the cluster has three voters"
+    WRITES = "a client writes"
+    SHARED_OVERRIDES = "the sidecars share their overrides"
 
 
+_FAILURES: Final = list(FaultKind)[: list(FaultKind).index(FaultKind.FIREWALL)]
 _TWO_NODES: Final = {FaultKind.CUT_ONE_WAY, FaultKind.CUT_LINK}
 _REBOOT: Final = 5.0
 """The least seconds that a host without power needs to start again."""
 
 _ALWAYS: Final = {FaultKind.JITTER, FaultKind.SLOW_CPU}
+
+_FIREWALL: Final = (10.0, 40.0)
+"""The shortest and the longest duration of a firewall rule in seconds. Some alerts need 15."""
+_PORTS: Final = ((Service.RAFT,), (Service.RAFT,), (Service.SIDECAR,), (Service.RAFT, Service.SIDECAR))
 
 _FIELDS: Final = {
     FaultKind.KILL: "process_down",
@@ -62,38 +74,76 @@ _FIELDS: Final = {
 
 
 class Fault(Struct, frozen=True):
-    """A fault of one or two nodes, from ``span[0]`` to ``span[1]`` seconds."""
+    """A fault of some nodes from ``span[0]`` to ``span[1]`` seconds. Without nodes, it is a setting.
+
+    A firewall is on the first node, and filters ``ports`` for the connections from or to the other nodes.
+    """
 
     kind: FaultKind
     nodes: tuple[str, ...]
-    span: Span
+    span: Span = (0.0, 0.0)
+    ports: tuple[Service, ...] = ()
+    rejects: bool = False
+    directions: tuple[str, ...] = ("in", "out")
 
     def __str__(self) -> str:
-        start, end = self.span
-        if self.kind in _ALWAYS:
-            return str(self.kind)
-        return f"{start:5.2f} to {end:5.2f} s  {' and '.join(self.nodes)}: {self.kind}"
+        (start, end), what = self.span, str(self.kind)
+        if self.kind in _ALWAYS or not self.nodes:
+            return what
+        if self.ports:
+            action = "rejects" if self.rejects else "drops"
+            what += f" of the first {action} {' and '.join(self.ports)}, {' and '.join(self.directions)}"
+        return f"{start:5.2f} to {end:5.2f} s  {' and '.join(self.nodes)}: {what}"
 
 
 def random_faults(seed: int) -> list[Fault]:
-    """Return one to three faults. The others start during the first one, or soon after it.
+    """Return one to three failures, and the circumstances in which they happen.
 
-    Half of them hit the same node.
+    The other failures start during the first one, or soon after it. Half of them hit the same node.
     """
     rng = random.Random(f"faults {seed}")
-    victim = rng.choice(NODES)
-    faults = [_fault(rng, victim, _START, _START + 1)]
-    for _ in range(rng.choice((0, 1, 1, 2, 2, 2))):
-        start, end = faults[0].span
-        faults.append(_fault(rng, victim, start, end + _AFTER))
-    return faults
+    nodes = rng.choice((NODES[:3], NODES))
+    victim = rng.choice(nodes)
+    faults = [_fault(rng, nodes, victim, _START, _START + 1)]
+    start, end = faults[0].span
+    faults += [_fault(rng, nodes, victim, start, end + _AFTER) for _ in range(rng.choice((0, 1, 1, 2, 2, 2)))]
+    return [*faults, *_circumstances(rng, nodes)]
+
+
+def _circumstances(rng: random.Random, nodes: tuple[str, ...]) -> Iterator[Fault]:
+    """Yield firewalls, settings and planned work."""
+    for _ in range(rng.choice((0, 0, 0, 1, 1, 2))):
+        host, *others = rng.sample(nodes, len(nodes))
+        start = round(rng.uniform(_START, 3 * _START), 2)
+        yield Fault(
+            FaultKind.FIREWALL,
+            (host, *others[: rng.choice((1, len(others), len(others)))]),
+            (start, round(start + rng.uniform(*_FIREWALL), 2)),
+            ports=rng.choice(_PORTS),
+            rejects=rng.random() < 0.6,
+            directions=rng.choice((("in",), ("out",), ("in", "out"), ("in", "out"))),
+        )
+    if rng.random() < 0.15:
+        yield Fault(FaultKind.NO_REPORTS, rng.choice((nodes, (rng.choice(nodes),))))
+    if rng.random() < 0.3:
+        for node in rng.sample(nodes, rng.choice((2, 2, 3))):
+            start = round(_START + rng.choice((0.1, 2.0, 8.0)) * rng.random(), 2)
+            yield Fault(FaultKind.MAINTENANCE, (node,), (start, round(start + rng.uniform(12, 20), 2)))
+            if rng.random() < 0.5:
+                yield Fault(FaultKind.CLOCK_BEHIND, (node,))
+        if rng.random() < 0.5:
+            yield Fault(FaultKind.SHARED_OVERRIDES, ())
+    if rng.random() < 0.6:
+        yield Fault(FaultKind.WRITES, ())
+    if nodes != NODES:
+        yield Fault(FaultKind.THREE_VOTERS, ())
 
 
 def script_of(faults: Sequence[Fault], until: float, seed: int) -> Script:
     """Return the script with these faults. It ends after ``until`` seconds."""
     script = Script(until=until, seed=seed)
     for fault in faults:
-        _add(script, fault)
+        (_add_failure if fault.kind in _FAILURES else _add_circumstance)(script, fault)
     return script
 
 
@@ -103,11 +153,11 @@ def end_of(faults: Sequence[Fault]) -> float:
     return max(fault.span[1] for fault in faults) + BOOT + (_LONG_REST if slow else _REST)
 
 
-def _fault(rng: random.Random, victim: str, earliest: float, latest: float) -> Fault:
+def _fault(rng: random.Random, nodes: Sequence[str], victim: str, earliest: float, latest: float) -> Fault:
     """Return a random fault that starts between two times."""
-    kind = rng.choice(list(FaultKind))
-    node = victim if rng.random() < 0.5 else rng.choice(NODES)
-    other = rng.choice([each for each in NODES if each != node])
+    kind = rng.choice(_FAILURES)
+    node = victim if rng.random() < 0.5 else rng.choice(nodes)
+    other = rng.choice([each for each in nodes if each != node])
     start = round(rng.uniform(earliest, latest), 2)
     end = round(start + _SHORTEST * (_LONGEST / _SHORTEST) ** rng.random(), 2)
     if kind is FaultKind.POWER_OFF:
@@ -116,7 +166,33 @@ def _fault(rng: random.Random, victim: str, earliest: float, latest: float) -> F
     return Fault(kind=kind, nodes=(node, other) if two else (node,), span=(start, end))
 
 
-def _add(script: Script, fault: Fault) -> None:
+def _add_circumstance(script: Script, fault: Fault) -> None:
+    match fault.kind:
+        case FaultKind.FIREWALL:
+            host, *others = fault.nodes
+            ways = [
+                (host, other)[:: 1 if way == "out" else -1] for other in others for way in fault.directions
+            ]
+            script.firewalls += [
+                Firewall(source, target, port, fault.rejects, fault.span)
+                for source, target in ways
+                for port in fault.ports
+            ]
+        case FaultKind.NO_REPORTS:
+            script.without_reports.update(fault.nodes)
+        case FaultKind.MAINTENANCE:
+            script.maintenances[fault.nodes[0]] = fault.span
+        case FaultKind.CLOCK_BEHIND:
+            script.clock_steps[fault.nodes[0]].append((0.0, -8.0))
+        case FaultKind.THREE_VOTERS:
+            script.nodes = NODES[:3]
+        case FaultKind.WRITES:
+            script.writes = True
+        case _:
+            script.shares_overrides = True
+
+
+def _add_failure(script: Script, fault: Fault) -> None:
     node, span = fault.nodes[0], fault.span
     match fault.kind:
         case FaultKind.POWER_OFF:

@@ -3,7 +3,6 @@
 import pytest
 
 from bench.shared.simulator.invariants import changes, common_to, false_offline, repeated, state_at
-from bench.shared.simulator.script import NODES
 from bench.shared.simulator.spans import Span, Spans
 from bench.shared.simulator.world import World
 from bench.simulation.command import Result, check, describe, examine, run
@@ -96,17 +95,20 @@ def test_a_seed_determines_the_faults_and_all_reports():
     assert once == again
 
 
-def test_up_to_three_faults_end_before_the_simulation():
+def test_all_faults_end_before_the_simulation_and_all_kinds_occur():
+    kinds = set()
     for seed in range(200):
         faults = random_faults(seed)
-        assert 1 <= len(faults) <= 3
-        assert all(0 < each.span[0] < each.span[1] < end_of(faults) - 10 for each in faults)
-        assert all(set(each.nodes) <= set(NODES) for each in faults)
+        kinds |= {each.kind for each in faults}
+        assert all(each.span[1] < end_of(faults) - 10 for each in faults)
+        assert all(set(each.nodes) <= set(script_of(faults, 0.0, seed).nodes) for each in faults)
+    assert kinds == set(FaultKind)
 
 
 def test_a_wrong_report_breaks_an_invariant():
     faults = [fault(FaultKind.HANG, "n1", span=(5.0, 16.0))]
     world, history = run(1, faults, until=16.0)
+    history.answers.clear()
     assert check(world, history) == []
     history.states["n2", "n1"] = [each._replace(state=OFFLINE) for each in history.states["n2", "n1"]]
     assert [str(each.text) for each in check(world, history)] == [
@@ -116,7 +118,7 @@ def test_a_wrong_report_breaks_an_invariant():
 
 
 def test_random_faults_break_no_invariant():
-    results = [examine(seed) for seed in range(1, 9)]
+    results = [examine(seed) for seed in range(1, 13)]
     assert not [describe(result) for result in results if result.violations]
 
 

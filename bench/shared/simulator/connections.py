@@ -67,6 +67,8 @@ class Connection:
         source, target = self.way
         while self._next_keepalive_at < now:
             there = self._world.packet(source, target, self._next_keepalive_at, Kind.KEEPALIVE)
+            if self._world.firewall(source, target, Service.RAFT, self._next_keepalive_at):
+                there = NEVER
             back = self._world.packet(target, source, there, Kind.KEEPALIVE + 20) if there < NEVER else NEVER
             if back > now and back < NEVER:
                 break
@@ -217,6 +219,10 @@ class SimulatedFetcher(FetchLoop):
                 await self._fail(Outcome.REFUSED if opened.refused else Outcome.TIMEOUT, opened.at)
                 return
             sent, self._epoch = opened.at, world.epoch(self.peer, Service.SIDECAR, opened.at)
+        sent, passes = world.passes(*way, Service.SIDECAR, sent)
+        if not passes:
+            await self._fail(Outcome.REFUSED, min(sent, deadline))
+            return
         arrives = world.send(*way, sent, Kind.REPORT, deadline).arrives
         done, answers = (
             world.handled(self.peer, Service.SIDECAR, arrives) if arrives < NEVER else (NEVER, False)

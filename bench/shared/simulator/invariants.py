@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 from collections.abc import Sequence
 from enum import StrEnum
+from typing import NamedTuple
 
 from bench.shared.simulator.spans import Span, Spans
 from raft_exporter.cluster.states import State
@@ -21,6 +22,19 @@ class Invariant(StrEnum):
     WRONG_STATE = "a sidecar keeps a wrong state"
     FLAPPING = "a state changes although nothing else does"
     REPEATED = "a sidecar reports a problem twice"
+    UNSAFE_RESTART = "a restart that is called safe loses the quorum"
+    TWO_RESERVATIONS = "two maintenances may begin at the same time"
+    FALSE_RECOVERY = "a recovery plan has a file while a leader commits"
+    FALSE_QUORUM_LOST = "a sidecar reports a lost quorum while a leader commits"
+    DISAGREEMENT = "sidecars with the same reports disagree"
+    NO_PERMISSION = "a healthy cluster gets no yes for a restart"
+
+
+class Violation(NamedTuple):
+    """A broken invariant, and what happened."""
+
+    invariant: Invariant
+    text: str
 
 
 def false_offline(states: States, allowed: Spans, until: float) -> Spans:

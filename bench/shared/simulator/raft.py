@@ -2,7 +2,7 @@
 
 It follows hashicorp/raft v1.7: heartbeats every H/10 to H/5 with a timeout of 10 s, backoff after failures,
 elections with pre-vote after H to 2 H without contact, and a leader that steps down after H/2 without a
-majority. There is no log replication.
+majority. The leader copies its log to each follower that it reaches. Elections do not compare the logs.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
-from bench.shared.simulator.script import MAJORITY, NEVER, NODES, PAIRS, H, Kind, Service
+from bench.shared.simulator.script import NEVER, NODES, PAIRS, H, Kind, Service
 from bench.shared.simulator.world import World
 from raft_exporter.cluster.evidence import Role
 
@@ -25,6 +25,8 @@ _LEASE: Final = H / 2
 _BACKOFF: Final = 0.01
 """The delay after the second failure in a row, in seconds. It doubles up to H/2 (replication.go,
 ``failureWait``)."""
+STEP: Final = 0.25
+"""Seconds between two copies of the log."""
 
 
 class RaftState(NamedTuple):
@@ -47,6 +49,14 @@ class History:
     """By follower: when it received a heartbeat from its leader."""
     answered: dict[tuple[str, str], list[float]] = field(default_factory=lambda: {way: [] for way in PAIRS})
     """By leader and follower: when a heartbeat was answered."""
+    logs: list[dict[str, tuple[int, int]]] = field(default_factory=list)
+    """For each ``STEP``: the last index and the commit index of each node."""
+    committing: list[str] = field(default_factory=list)
+    """For each ``STEP``: the leader that can commit an entry, or an empty text."""
+
+    def log(self, node: str, at: float) -> tuple[int, int]:
+        """Return the last index and the commit index of a node at a time."""
+        return self.logs[min(int(at / STEP), len(self.logs) - 1)][node]
 
     def state(self, node: str, at: float) -> RaftState:
         """Return the role, term and leader of a node at a time."""
@@ -65,6 +75,8 @@ class Cluster:
     def __init__(self, world: World) -> None:
         self.world = world
         self.history = History()
+        self._nodes, self._majority = world.script.nodes, world.script.majority
+        self._logs = dict.fromkeys(self._nodes, (1, 1))
         self._rng = random.Random(f"raft {world.script.seed}")
         self._heap: list[tuple[float, int, Callable[..., None], tuple[object, ...]]] = []
         self._pushed = 0
@@ -77,12 +89,13 @@ class Cluster:
     def play(self, until: float) -> History:
         """Run the simulation until a time in seconds, with n1 as first leader, and return the history."""
         down = self.world.down[Service.RAFT]
-        for node in NODES:
+        for node in self._nodes:
             for dies, returns in down[node]:
                 self._push(dies, self._die, node)
                 self._push(returns, self._start, node)
             self._push(0.0, self._check, node, 0)
         self._push(0.0, self._lead, NODES[0])
+        self._push(0.0, self._replicate, 0)
         while self._heap and self._heap[0][0] <= until:
             self._now, _, call, arguments = heapq.heappop(self._heap)
             call(*arguments)
@@ -131,7 +144,7 @@ class Cluster:
             return
         self._election_timeout[node] = self._rng.uniform(H, 2 * H)
         self._set(node, Role.CANDIDATE, self._state(node).term, "")
-        if sum(self._votes(voter, node) for voter in NODES) >= MAJORITY:
+        if sum(self._votes(voter, node) for voter in self._nodes) >= self._majority:
             self._push(self._now + self._rng.uniform(0.01, 0.03), self._elect, node, epoch)
         else:
             self._push(self._now + self._election_timeout[node], self._check, node, epoch)
@@ -140,7 +153,7 @@ class Cluster:
         if self._deferred(self._elect, node, epoch):
             return
         if self._state(node).role is Role.CANDIDATE and not any(
-            self._state(other).leader and self._votes(other, node, asked=False) for other in NODES
+            self._state(other).leader and self._votes(other, node, asked=False) for other in self._nodes
         ):
             self._lead(node)
         else:
@@ -154,23 +167,30 @@ class Cluster:
         world = self.world
         if voter == candidate:
             return asked
-        if (
-            self._now in world.down[Service.RAFT][voter]
-            or self._now in world.paused[Service.MAIN_LOOP][voter]
-        ):
-            return False
-        cut = world.script.cut
-        reached = not any(
-            start <= self._now < end
-            for way in ((voter, candidate), (candidate, voter))
-            for start, end in cut[way]
-        )
+        reached = world.works(voter, self._now) and world.reaches(candidate, voter, self._now)
         return reached and (not asked or not self._state(voter).leader)
 
+    def _replicate(self, step: int) -> None:
+        """Let each leader append the writes of the client, copy its log, and commit it with a majority."""
+        world, now, committing = self.world, self._now, ""
+        working = [node for node in self._nodes if world.works(node, now)]
+        for leader in (node for node in working if self._state(node).role is Role.LEADER):
+            following = (each for each in working if self._state(each)[2:] == self._state(leader)[2:])
+            stored = [each for each in following if each == leader or world.reaches(leader, each, now)]
+            last, committed = self._logs[leader]
+            last += world.script.writes and step % 2
+            if len(stored) >= self._majority:
+                last = committed = max(last, *(self._logs[each][0] for each in stored))
+                committing = leader
+            self._logs |= dict.fromkeys(stored, (last, committed))
+        self.history.logs.append(dict(self._logs))
+        self.history.committing.append(committing)
+        self._push((step + 1) * STEP, self._replicate, step + 1)
+
     def _lead(self, node: str) -> None:
-        term = max(self._state(each).term for each in NODES) + 1
+        term = max(self._state(each).term for each in self._nodes) + 1
         self._set(node, Role.LEADER, term, node)
-        for peer in NODES:
+        for peer in self._nodes:
             if peer != node:
                 self._replied[node, peer] = self._now
                 self._epochs.pop((node, peer), None)
@@ -193,8 +213,8 @@ class Cluster:
         if runs > self._now:
             self._push(runs + _LEASE / 5, self._hold_lease, node, term)
             return
-        reached = sum(self._now - self._replied[node, peer] <= _LEASE for peer in NODES if peer != node)
-        if reached + 1 < MAJORITY:
+        reached = sum(self._now - self._replied[node, peer] <= _LEASE for peer in self._nodes if peer != node)
+        if reached + 1 < self._majority:
             self._step_down(node, term)
         else:
             self._push(self._now + _LEASE / 2, self._hold_lease, node, term)

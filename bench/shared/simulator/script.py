@@ -1,4 +1,4 @@
-"""The script of a simulation: the faults of five nodes, their hosts and their links."""
+"""The script of a simulation: the faults of the nodes, their hosts and their links."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import math
 import os
 from dataclasses import dataclass, field
 from enum import IntEnum, StrEnum
-from typing import Final
+from typing import Final, NamedTuple
 
 from bench.shared.simulator.spans import Span
 
@@ -45,6 +45,16 @@ class Service(StrEnum):
     SIDECAR = "sidecar"
 
 
+class Firewall(NamedTuple):
+    """A rule for the connections that ``source`` opens to one port of ``target``. It drops, or it rejects."""
+
+    source: str
+    target: str
+    port: Service
+    rejects: bool
+    span: Span
+
+
 def _by_node() -> dict[str, list[Span]]:
     return {node: [] for node in NODES}
 
@@ -78,6 +88,22 @@ class Script:
     """The mean of an additional, exponentially distributed delay of each packet."""
     slow: float = 0.0
     """The mean of an additional, exponentially distributed time to process each request."""
+    nodes: tuple[str, ...] = NODES
+    """The voters."""
+    firewalls: list[Firewall] = field(default_factory=list)
+    without_reports: set[str] = field(default_factory=set)
+    """The nodes whose sidecars fetch no reports."""
+    writes: bool = False
+    """Whether a client writes twice per second."""
+    maintenances: dict[str, Span] = field(default_factory=dict)
+    """By node: when an operator on its host has started a maintenance for it."""
+    shares_overrides: bool = False
+    """Whether the sidecars have the same ``web.token_file``."""
+
+    @property
+    def majority(self) -> int:
+        """The number of voters that is a quorum."""
+        return len(self.nodes) // 2 + 1
 
     def power_off(self, node: str, span: Span) -> None:
         """Switch a host off. Its node and its sidecar start shortly after the host."""

@@ -37,8 +37,6 @@ from raft_exporter.cluster.states import Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.runtime.observed_clock import ObservedClock
 
-SERVERS: Final = tuple(Server(id=node, address=f"{node}:7000") for node in NODES)
-
 _STATUS_INTERVAL: Final = 1.0
 """In seconds. The node sends its status and heartbeats every H, but at least once per second."""
 _SAVE_INTERVAL: Final = 1.0
@@ -71,7 +69,7 @@ def simulate(world: World) -> StateHistory:
 
 
 class Simulation:
-    """All five sidecars of a simulation."""
+    """All sidecars of a simulation."""
 
     def __init__(self, world: World) -> None:
         self.world = world
@@ -83,7 +81,7 @@ class Simulation:
 
     def run(self) -> StateHistory:
         """Run the simulation."""
-        for node in NODES:
+        for node in self.world.script.nodes:
             for start, end in self.world.down[Service.SIDECAR][node].gaps(self.world.until):
                 self.at(start, self._starter(node, end))
         heap, until = self._heap, self.world.until
@@ -110,11 +108,15 @@ class Simulation:
         """Return the report of a node's sidecar."""
         return self.sidecars[node].report(now)
 
+    def new_sidecar(self, node: str, now: float, ends: float, kept: tuple[Memory, float] | None) -> Sidecar:
+        """Return a sidecar that starts now."""
+        return Sidecar(self, node, now, ends, kept)
+
     def _starter(self, node: str, ends: float) -> Call:
         def start(now: float) -> None:
             before = self.sidecars.get(node)
             kept = None if before is None else before.kept
-            self.sidecars[node] = Sidecar(self, node, now, ends, kept)
+            self.sidecars[node] = self.new_sidecar(node, now, ends, kept)
 
         return start
 
@@ -127,6 +129,7 @@ class Sidecar:
     ) -> None:
         self.simulation, self.node, self.ends = simulation, node, ends
         self.world, self.raft, self.history = simulation.world, simulation.raft, simulation.history
+        self.nodes = self.world.script.nodes
         self.kept = kept
         self._saved_at = now
         self._rng = random.Random(f"{self.world.script.seed} {node} {now}")
@@ -138,12 +141,13 @@ class Sidecar:
         self._observed(NodeIdentity(id=node, address=f"{node}:7000"), now)
         self._last_status_at = now
         self._fetchers: list[SimulatedFetcher] = []
-        for peer in NODES:
+        for peer in self.nodes:
             if peer != node:
                 known = self.state.members.get(peer)
                 state = State.UNKNOWN if known is None else known.detected.state
                 reason = Reason.NO_EVIDENCE if known is None else known.detected.reason
                 self.history.states[node, peer].append(Reported(now, state, reason))
+            if peer != node and node not in self.world.script.without_reports:
                 task = Task(self._at, self._phase)
                 fetcher = SimulatedFetcher(
                     self.world,
@@ -182,11 +186,11 @@ class Sidecar:
         self._time(now)
         observed = self._clock.tick(now)
         isolated = self.state.isolated
-        self.state.detect(observed)
+        self._detect(observed, now)
         calm = self.state.is_calm(observed)
         for fetcher in self._fetchers:
             fetcher.calm = calm
-        for peer in NODES:
+        for peer in self.nodes:
             if peer != self.node and (member := self.state.members.get(peer)) is not None:
                 detected, reported = member.detected, self.history.states[self.node, peer]
                 confirmed = reported[-1].reason is Reason.RESTORED is not detected.reason
@@ -201,6 +205,9 @@ class Sidecar:
         slow = self.world.script.slow
         late = self.world.delay(slow / 4, (self.node, self.node), Kind.TICK, now) if slow else 0.0
         self._at(now + self.state.detection_interval(observed) + late, self._tick, timer=True)
+
+    def _detect(self, observed: float, now: float) -> None:
+        self.state.detect(observed)
 
     def _listen(self, now: float) -> None:
         """Follow the stream of the node.
@@ -218,7 +225,8 @@ class Sidecar:
 
     def _hello(self, now: float) -> None:
         self._observed(NodeIdentity(id=self.node, address=f"{self.node}:7000", heartbeat_timeout=H), now)
-        self._observed(Configuration(servers=SERVERS, index=1), now)
+        servers = tuple(Server(id=node, address=f"{node}:7000") for node in self.nodes)
+        self._observed(Configuration(servers=servers, index=1), now)
         self._last_status_at = now
         self._status(self.world.epoch(self.node, Service.RAFT, now), now)
 
@@ -247,14 +255,14 @@ class Sidecar:
         if self.world.epoch(self.node, Service.RAFT, now) != epoch:
             return
         state = self.raft.state(self.node, now)
-        leads = state.role is Role.LEADER
+        leads, (last, committed) = state.role is Role.LEADER, self.raft.log(self.node, now)
         self._observed(
             NodeStatus(
                 role=state.role,
                 term=state.term,
-                last_log_index=1,
-                commit_index=1,
-                applied_index=1,
+                last_log_index=last,
+                commit_index=committed,
+                applied_index=committed,
                 snapshot_index=0,
                 fsm_pending=0,
                 protocol_version=3,
@@ -270,7 +278,7 @@ class Sidecar:
         self._at(now + _STATUS_INTERVAL, again, timer=True)
 
     def _heartbeats(self, now: float) -> None:
-        for peer in NODES:
+        for peer in self.nodes:
             if peer == self.node:
                 continue
             answered = self.raft.answered[self.node, peer]

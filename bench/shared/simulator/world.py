@@ -1,4 +1,4 @@
-"""A simulation of five nodes, their hosts and their network.
+"""A simulation of the nodes, their hosts and their network.
 
 Whether and when a packet arrives only depends on the seed, the direction, the kind of packet and the time. So
 a change of the failure detector does not change the world.
@@ -11,7 +11,7 @@ import math
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from bench.shared.simulator.script import MAJORITY, NEVER, NODES, Kind, Script, Service
+from bench.shared.simulator.script import MAJORITY, NEVER, NODES, Firewall, Kind, Script, Service
 from bench.shared.simulator.spans import Span, Spans
 
 _DELAY: Final = 0.0004
@@ -135,6 +135,31 @@ class World:
             return NEVER
         return arrives
 
+    def firewall(self, source: str, target: str, port: Service, at: float) -> Firewall | None:
+        """Return the rule that stops a connection from ``source`` to a port of ``target``."""
+        for rule in self.script.firewalls:
+            if rule[:3] == (source, target, port) and rule.span[0] <= at < rule.span[1]:
+                return rule
+        return None
+
+    def passes(self, source: str, target: str, port: Service, at: float) -> tuple[float, bool]:
+        """Return when data on an open connection passes the firewalls; with False, when it is rejected."""
+        rto = _RTO
+        while rule := self.firewall(source, target, port, at):
+            if rule.rejects:
+                return at + _DELAY, False
+            at, rto = at + rto, 2 * rto
+        return at, True
+
+    def reaches(self, source: str, target: str, at: float) -> bool:
+        """Return whether the network lets ``source`` use the Raft port of ``target``."""
+        is_cut = at in self._links[source, target].cut or at in self._links[target, source].cut
+        return not is_cut and self.firewall(source, target, Service.RAFT, at) is None
+
+    def works(self, node: str, at: float) -> bool:
+        """Return whether the main loop of a node runs."""
+        return at not in self.down[Service.RAFT][node] and at not in self.paused[Service.MAIN_LOOP][node]
+
     def send(self, source: str, target: str, at: float, kind: int, until: float) -> Sent:
         """Send data on an open connection.
 
@@ -176,11 +201,12 @@ class World:
         began, end, rto, kind = at, at + timeout, _SYN_RTO, Kind.CONNECT
         while at < end:
             at = self.host_paused[source].over(at)
-            there = self.packet(source, target, at, kind)
+            rule = self.firewall(source, target, service, at)
+            there = NEVER if rule and not rule.rejects else self.packet(source, target, at, kind)
             if there < NEVER:
                 back = self.packet(target, source, there, kind + 20)
                 if back <= end:
-                    refused = there in self.down[service][target]
+                    refused = rule is not None or there in self.down[service][target]
                     return Connected(back, not refused, refused)
             at += rto
             rto *= 2
@@ -190,6 +216,9 @@ class World:
         self, source: str, target: str, service: Service, at: float, kind: int, *, epoch: int, until: float
     ) -> Reply:
         """Send a request on an open connection. ``epoch`` is the process to which it was opened."""
+        at, passes = self.passes(source, target, Service.RAFT, at)
+        if not passes:
+            return Reply(NEVER, at, NEVER, NEVER)
         there, acknowledged = self.send(source, target, at, kind, until)
         if there == NEVER:
             return Reply(NEVER, NEVER, NEVER, NEVER)

@@ -1,0 +1,118 @@
+"""Judges the answers of all sidecars by what the simulated cluster really did."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import cache
+from typing import Final
+
+from bench.shared.simulator.invariants import Invariant, Violation
+from bench.shared.simulator.raft import STEP
+from bench.shared.simulator.spans import Span
+from bench.shared.simulator.world import World
+from bench.simulation.operators import INTERVAL, Answer, Answers
+
+NOTICED: Final = 5.0
+"""Seconds after a change in which an answer can still be about the time before it.
+
+A missing answer counts after 2.5 s, a report takes up to 1.5 s, and a member that returns waits 3 s.
+"""
+CONFIRMED: Final = 2.0
+"""Seconds for which the commands need a yes before they print it."""
+AGREED: Final = 4.0
+"""Seconds for which two sidecars with the same reporters can differ: each has reports of another age."""
+
+
+def wrong_advice(world: World, history: Answers) -> Iterator[Violation]:
+    """Yield each time in which an answer was wrong."""
+
+    @cache
+    def has_quorum(without: str, at: float) -> bool:
+        working = [each for each in world.script.nodes if each != without and world.works(each, at)]
+        reached = (sum(each == one or world.reaches(one, each, at) for each in working) for one in working)
+        return max(reached, default=0) >= world.script.majority
+
+    def is_needed(node: str, at: float) -> bool:
+        return _lasted(lambda then: has_quorum("", then) and not has_quorum(node, then), at)
+
+    def commits(at: float) -> bool:
+        return _lasted(lambda then: bool(history.committing[int(then / STEP)]), at)
+
+    for node, answers in history.answers.items():
+        for peer in world.script.nodes:
+            for span in _spans(each.at for each in answers if peer in each.safe and is_needed(peer, each.at)):
+                yield Violation(Invariant.UNSAFE_RESTART, f"{node} about {peer}, {_text(span)}")
+        for span in _spans(each.at for each in answers if each.has_file and commits(each.at)):
+            yield Violation(Invariant.FALSE_RECOVERY, f"{node}, {_text(span)}")
+        for span in _spans(each.at for each in answers if each.quorum_lost and commits(each.at)):
+            yield Violation(Invariant.FALSE_QUORUM_LOST, f"{node}, {_text(span)}")
+    yield from _two_reservations(world, history)
+    yield from _disagreements(history)
+    yield from _no_permission(world, history)
+
+
+def granted_at(answers: Sequence[Answer]) -> float | None:
+    """Return when ``maintenance start`` on this host succeeds."""
+    spans = _spans(each.at for each in answers if each.reserved)
+    return next((start + CONFIRMED for start, end in spans if end - start >= CONFIRMED), None)
+
+
+def _two_reservations(world: World, history: Answers) -> Iterator[Violation]:
+    """An operator can stop the server at any time from the yes to the end of the maintenance."""
+    granted = {
+        node: (at, span[1])
+        for node, span in world.script.maintenances.items()
+        if (at := granted_at(history.answers[node])) is not None
+    }
+    for (one, first), (other, second) in itertools.combinations(granted.items(), 2):
+        both = max(first[0], second[0]), min(first[1], second[1])
+        if both[0] < both[1]:
+            yield Violation(Invariant.TWO_RESERVATIONS, f"{one} and {other}, {_text(both)}")
+
+
+def _disagreements(history: Answers) -> Iterator[Violation]:
+    for (one, answers), (other, others) in itertools.combinations(history.answers.items(), 2):
+        by_time = {each.at: each for each in others}
+        differences: dict[str, list[float]] = {}
+        for answer in answers:
+            if (second := by_time.get(answer.at)) and answer.reporters == second.reporters:
+                for subject in _differences(answer, second):
+                    differences.setdefault(subject, []).append(answer.at)
+        for subject, times in differences.items():
+            for span in _spans(times):
+                if span[1] - span[0] > AGREED:
+                    yield Violation(Invariant.DISAGREEMENT, f"{one} and {other}: {subject}, {_text(span)}")
+
+
+def _differences(one: Answer, other: Answer) -> Iterator[str]:
+    yield from (name for name in ("leader", "writes") if getattr(one, name) != getattr(other, name))
+    yield from (f"{check} {peer or ''}".strip() for check, peer in one.problems ^ other.problems)
+
+
+def _no_permission(world: World, history: Answers) -> Iterator[Violation]:
+    """A sidecar that always says no would break no other rule. At the end, all faults are over."""
+    script = world.script
+    if script.without_reports or script.jitter or script.slow:
+        return
+    for node, answers in history.answers.items():
+        last = [each for each in answers if each.at > world.until - NOTICED]
+        if not any(each.safe >= set(script.nodes) for each in last):
+            yield Violation(Invariant.NO_PERMISSION, f"{node}, at the end")
+
+
+def _lasted(is_true: Callable[[float], bool], at: float) -> bool:
+    """Return whether something has been true for so long that the sidecars must know it."""
+    return at >= NOTICED and all(is_true(at - step * STEP) for step in range(round(NOTICED / STEP) + 1))
+
+
+def _spans(times: Iterable[float]) -> list[Span]:
+    """Return the first and the last time of each row of answers."""
+    spans: list[Span] = []
+    for at in times:
+        spans.append((spans.pop()[0] if spans and at - spans[-1][1] <= INTERVAL else at, at))
+    return spans
+
+
+def _text(span: Span) -> str:
+    return f"{span[0]:.1f} to {span[1]:.1f} s"
