@@ -8,6 +8,7 @@ from contextlib import contextmanager
 from tests.exam import judge
 from tests.exam.cluster import number_of
 from tests.exam.history import Promise, Readback, Rule, Span
+from tests.exam.plan import read_plan
 from tests.exam.waiting import PATIENCE, require, within
 
 _LAST_WRITES = 40
@@ -49,6 +50,24 @@ class Examination:
         self.timeline.note(f"{result.stderr}{result.stdout}")
         return result
 
+    def complain(self, text):
+        """Record an answer or an advice that is wrong."""
+        self.history.bad_advice.append(Span(text, time.time()))
+
+    def health(self, server):
+        """Return the verdict of the sidecar of a server. It is empty if the sidecar does not answer."""
+        return (self.cluster.sidecars[server.id].view() or {}).get("health", {})
+
+    def ask_the_wrong_side(self, impaired):
+        """While writes work, no sidecar may find the quorum lost, not even that of an impaired server."""
+        for server in (each for each in impaired if self.health(each)):
+            began, plan = time.time(), self.command(server, "recovery-plan").stdout
+            is_lost = read_plan(plan).has_file or "has lost its quorum" in plan
+            if is_lost and not any(
+                each.overlaps(began - judge.GRACE, time.time()) for each in self.history.blocked()
+            ):
+                self.complain(f"the sidecar of {server.name} finds the quorum lost, but writes work")
+
     def expect_clean_doctor(self):
         """With the example files, ``doctor`` finds nothing on any server of a healthy cluster."""
         for server in (
@@ -57,9 +76,7 @@ class Examination:
             if not within(
                 30, lambda server=server: self.command(server, "doctor").returncode == 0, interval=5
             ):
-                self.history.bad_advice.append(
-                    Span(f"doctor fails on the healthy {server.name}", time.time())
-                )
+                self.complain(f"doctor fails on the healthy {server.name}")
 
     @contextmanager
     def away(self, *servers):
@@ -86,9 +103,9 @@ class Examination:
         require("the writer continues", decided, interval=0.2)
         return self.history.wait_for_write(promise.began)[0]
 
-    def is_safe(self, server, seconds=judge.YES_WITHIN):
-        """Ask ``safe-to-restart`` on a random host."""
-        asked = self.random.choice(
+    def is_safe(self, server, seconds=judge.YES_WITHIN, asked=None):
+        """Ask ``safe-to-restart`` on a host, by default on a random one that works."""
+        asked = asked or self.random.choice(
             [each for each in self.working() if self.cluster.sidecars[each.id].running]
         )
         return self.asks(asked, "safe-to-restart", server.host, "--wait", f"{seconds:g}s", seconds=seconds)
@@ -124,7 +141,7 @@ class Examination:
     def use_tolerance(self):
         """Kill as many voters as any sidecar allows: those that work, the leader first. Then start them."""
         working = self.working()
-        views = [self.cluster.sidecars[each.id].view() for each in working]
+        views = [self.cluster.sidecars[each.id].view() for each in self.cluster.servers]
         tolerance = max((each["quorum"]["failure_tolerance"] or 0 for each in views if each), default=0)
         self.say(f"the failure tolerance is {tolerance}")
         if tolerance <= 0:

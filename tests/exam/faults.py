@@ -31,7 +31,7 @@ ADVICE_WITHIN = 90.0
 
 _DEPOSED = "RaftLeaderDeposed"
 _START = r"\b(re)?start\b|\bbring\b"
-_NETWORK = r"network|firewall|connection"
+NETWORK = r"network|firewall|connection"
 
 
 def suffer(exam, what, fault, impaired, cure, *, visible=True):
@@ -49,7 +49,8 @@ def suffer(exam, what, fault, impaired, cure, *, visible=True):
             if _is_blocked(exam):
                 _follow_first_step(exam, span, cure, stack.close)
             elif impaired:
-                _take_risks(exam)
+                exam.ask_the_wrong_side(impaired)
+                _take_risks(exam, impaired)
             exam.say("end the fault")
         if ended := exam.cluster.repair():
             exam.say(f"start {', '.join(ended)}")
@@ -73,10 +74,12 @@ def _is_blocked(exam):
     return not within(exam.election_limit, lambda: exam.history.wait_for_write(since)[0])
 
 
-def _take_risks(exam):
+def _take_risks(exam, impaired):
+    """Use the failure tolerance, or restart a server if any sidecar allows it."""
+    server, hosts = exam.random.choice(exam.working()), [*filter(exam.health, impaired), None]
     if exam.random.random() < 0.5:
         exam.use_tolerance()
-    elif exam.is_safe(server := exam.random.choice(exam.working()), seconds=0):
+    elif any(exam.is_safe(server, seconds=0, asked=host) for host in hosts):
         exam.restart_as_allowed(server)
 
 
@@ -153,7 +156,7 @@ def power_off(exam, server):
 
 def isolate(exam, server):
     fault = exam.cluster.network.cut(_links([server], exam.cluster.servers))
-    suffer(exam, f"isolate {server.name}", fault, [server], _NETWORK)
+    suffer(exam, f"isolate {server.name}", fault, [server], NETWORK)
 
 
 def hang_disk(exam, server):
@@ -197,7 +200,7 @@ def lose_entries(exam, server):
             yield
 
     # A new TLS connection begins with a long packet too, so the member can also lose its heartbeats.
-    suffer(exam, f"entries for {server.name} are lost", fault(), [server], _NETWORK, visible=_sees_logs(exam))
+    suffer(exam, f"entries for {server.name} are lost", fault(), [server], NETWORK, visible=_sees_logs(exam))
 
 
 def kill_sidecar(exam, server):
@@ -215,7 +218,7 @@ def cut_link(exam):
     pair = exam.random.sample(exam.cluster.servers, 2)
     impaired = [each for each in pair if not each.leads()] if any(each.leads() for each in pair) else []
     fault = exam.cluster.network.cut(_links(pair[:1], pair[1:]))
-    suffer(exam, f"cut the link between {names(pair)}", fault, impaired, _NETWORK)
+    suffer(exam, f"cut the link between {names(pair)}", fault, impaired, NETWORK)
 
 
 def cut_one_way(exam):
@@ -224,13 +227,13 @@ def cut_one_way(exam):
     ports = f"-p tcp -m multiport --dports {target.raft_port},{SIDECAR_PORT}"
     fault = exam.cluster.network.cut([(number_of(source), number_of(target))], ports)
     impaired = [target] if source.leads() else [source] if target.leads() else []
-    suffer(exam, f"{source.name} can't connect to {target.name}", fault, impaired, _NETWORK)
+    suffer(exam, f"{source.name} can't connect to {target.name}", fault, impaired, NETWORK)
 
 
 def lose_packets(exam, server):
     links = _links([server], exam.cluster.servers)
     fault = exam.cluster.network.cut(links, "-m statistic --mode random --probability 0.1")
-    suffer(exam, f"a tenth of the packets of {server.name} is lost", fault, [server], _NETWORK, visible=False)
+    suffer(exam, f"a tenth of the packets of {server.name} is lost", fault, [server], NETWORK, visible=False)
 
 
 def slow_down(exam, server):
@@ -280,7 +283,7 @@ def cut_raft(exam):
                 stack.enter_context(network.filtered(number_of(source), rule))
             yield
 
-    suffer(exam, "the servers do not reach each other", fault(), servers, _NETWORK)
+    suffer(exam, "the servers do not reach each other", fault(), servers, NETWORK)
 
 
 def keep_leader_active(exam):

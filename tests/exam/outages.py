@@ -50,7 +50,7 @@ def _expect_cause(exam, words, since, alerts):
 
 
 @contextmanager
-def _outage(exam, what, words, *impaired):
+def outage(exam, what, words, *impaired):
     """Yield a function that waits for the notification. The context causes the outage, and ends it."""
     exam.say(what)
     with exam.away(*impaired):
@@ -92,7 +92,7 @@ def second_cluster(exam):
     """A follower loses its data, and a script starts a new cluster on its host."""
     cluster, server = exam.cluster, exam.follower()
     what = f"{server.name} loses its data, and starts a cluster of its own"
-    with _outage(exam, what, "There are two clusters.*load balancer", server) as named:
+    with outage(exam, what, "There are two clusters.*load balancer", server) as named:
         exam.writer.remove(server)
         server.kill()
         server.wipe()
@@ -113,7 +113,7 @@ def second_cluster(exam):
 def block_gossip(exam):
     cluster, leader = exam.cluster, exam.cluster.leader()
     what = f"block the gossip port of the leader {leader.name}"
-    with _outage(exam, what, "Open the gossip port", *cluster.servers) as named, ExitStack() as stack:
+    with outage(exam, what, "Open the gossip port", *cluster.servers) as named, ExitStack() as stack:
         for chain, device in (("INPUT", "-i"), ("OUTPUT", "-o")):
             for protocol in ("tcp", "udp"):
                 rule = f"{chain} ! {device} lo -p {protocol} --dport {leader.gossip_port} -j DROP"
@@ -127,7 +127,7 @@ def proxy_answers(exam):
     what = f"kill {server.name}, and let a proxy accept its connections"
     keeps = {"CleanupDeadServers": False} if server.removes_dead_servers else {}
     before = keeps and cluster.leader().set_autopilot(keeps)
-    with _outage(exam, what, "A proxy or another program", server) as named:
+    with outage(exam, what, "A proxy or another program", server) as named:
         server.kill()
         command = [sys.executable, "-c", _PROXY, server.host, str(server.raft_port)]
         proxy = Process("proxy", [*cluster.on_host(number_of(server)), *command], cluster.home / "proxy.log")
@@ -148,7 +148,7 @@ def certificate_expires(exam):
     """A server restarts after its certificate has expired. Until then, its connections have worked."""
     certificates, server = exam.cluster.certificates, exam.follower()
     what = f"restart {server.name} with an expired certificate"
-    with _outage(exam, what, "certificate has expired", server) as named:
+    with outage(exam, what, "certificate has expired", server) as named:
         server.stop(patience=30)
         certificates.expire(server.host)
         server.start()
@@ -162,7 +162,7 @@ def audit_log_is_gone(exam):
     """No server can open its audit log, so no new leader becomes active."""
     cluster = exam.cluster
     logs = [each.audit_disk.path / AUDIT_LOG for each in cluster.servers]
-    with _outage(exam, "the audit logs can't be opened", "audit device", *cluster.servers) as named:
+    with outage(exam, "the audit logs can't be opened", "audit device", *cluster.servers) as named:
         for log in logs:
             log.unlink(missing_ok=True)
             log.mkdir()
@@ -178,7 +178,7 @@ def snapshot_loop(exam):
     cluster, leader, server = exam.cluster, exam.cluster.leader(), exam.follower()
     fill(leader, "large", 40, 50_000)
     what = f"{server.name} needs one snapshot after the other"
-    with _outage(exam, what, f"running.*Raise {leader.trailing_logs_setting}", server) as named:
+    with outage(exam, what, f"running.*Raise {leader.trailing_logs_setting}", server) as named:
         logged = server.log.stat().st_size
         with cluster.network.slow(number_of(server), server.raft_port, 600):
             routine.outrun_log(leader)
@@ -204,7 +204,7 @@ def slow_commits(exam):
     time.sleep(3)
     exam.until_healthy()
     with (
-        _outage(exam, "all commits are slow", r"A commit takes \d+ ms", *cluster.servers) as named,
+        outage(exam, "all commits are slow", r"A commit takes \d+ ms", *cluster.servers) as named,
         ExitStack() as stack,
     ):
         leader = cluster.leader()
@@ -216,7 +216,7 @@ def slow_commits(exam):
 
 def never_promoted(exam):
     cluster = exam.cluster
-    with _outage(exam, "the autopilot promotes no new server", "Not promoted.*autopilot") as named:
+    with outage(exam, "the autopilot promotes no new server", "Not promoted.*autopilot") as named:
         before = cluster.leader().set_autopilot(cluster.kind.no_promotions)
         server = cluster.add()
         named()
@@ -229,7 +229,7 @@ def clock_differs(exam):
     """The sidecar has the clock of its host. A server can't get another one here."""
     cluster, server = exam.cluster, exam.random.choice(exam.cluster.servers)
     sidecar, difference = cluster.sidecars[server.id], cluster.home / "clock"
-    with _outage(
+    with outage(
         exam, f"the clock of {server.name} is two hours ahead", r"clock of .* 7\d\d\d s ahead"
     ) as named:
         stepped_clock.step(difference, 7200.0)
@@ -253,7 +253,7 @@ def same_id_twice(exam):
         twin.status("PUT", "/v1/sys/unseal", 10.0, json={"key": server.unseal_key})
         return twin.host in cluster.leader().members()
 
-    with _outage(
+    with outage(
         exam, f"a new server joins with the id of {server.name}", "Compare the node id", server
     ) as named:
         twin = cluster.new_server()
@@ -264,7 +264,7 @@ def same_id_twice(exam):
         _rejoin(exam, server)
 
 
-def _shrink_to_one(exam):
+def shrink_to_one(exam):
     cluster, leader = exam.cluster, exam.cluster.leader()
     exam.monitor.keep_a_seed([leader])
     exam.monitor.until_scraped()
@@ -279,16 +279,16 @@ def _shrink_to_one(exam):
 
 
 def voters_leave(exam):
-    with _outage(exam, "the cluster shrinks", "has 1 voters, but.*Add the missing voters") as named:
-        _shrink_to_one(exam)
+    with outage(exam, "the cluster shrinks", "has 1 voters, but.*Add the missing voters") as named:
+        shrink_to_one(exam)
         named()
         exam.add_servers(exam.cluster.variant.voters - 1)
 
 
 def address_changes(exam):
     """The only server restarts with another address. Its configuration keeps the old one."""
-    server = _shrink_to_one(exam)
-    with _outage(
+    server = shrink_to_one(exam)
+    with outage(
         exam, f"{server.name} gets another Raft port", "the others use.*old address", server
     ) as named:
         for changed in (server.other_raft_port, {}):
@@ -302,10 +302,8 @@ def address_changes(exam):
 
 def bootstrap_twice(exam):
     """Two servers in bootstrap mode see each other in the gossip, and each leads."""
-    cluster, server = exam.cluster, _shrink_to_one(exam)
-    with _outage(
-        exam, "two servers are in bootstrap mode", "two clusters.*remove bootstrap", server
-    ) as named:
+    cluster, server = exam.cluster, shrink_to_one(exam)
+    with outage(exam, "two servers are in bootstrap mode", "two clusters.*remove bootstrap", server) as named:
         server.kill()
         server.changed = server.alone
         server.start()
@@ -335,9 +333,9 @@ def other_region(exam):
 
 def loopback_address(exam):
     """The first server has a loopback address in the configuration, as after a migration. Others join it."""
-    cluster, server = exam.cluster, _shrink_to_one(exam)
+    cluster, server = exam.cluster, shrink_to_one(exam)
     what = f"{server.name} gets a loopback address in the configuration"
-    with _outage(exam, what, "loopback address.*transfer the leadership.*empty data", server) as named:
+    with outage(exam, what, "loopback address.*transfer the leadership.*empty data", server) as named:
         server.stop(patience=30)
         peers = [{"id": server.id, "address": f"127.0.0.1:{server.raft_port}", "non_voter": False}]
         (server.data / "raft" / "peers.json").write_text(json.dumps(peers))
@@ -362,7 +360,7 @@ def never_forms(exam):
     """All servers are new, and wait for more servers than exist. Their old data ends the step."""
     cluster = exam.cluster
     what = "all servers start without data, and expect two more"
-    with _outage(exam, what, "has not formed.*bootstrap_expect", *cluster.servers) as named:
+    with outage(exam, what, "has not formed.*bootstrap_expect", *cluster.servers) as named:
         for server in cluster.servers:
             cluster.sidecars[server.id].stop()
         for server in cluster.servers:
@@ -385,7 +383,7 @@ def lose_large_packets(exam):
     cluster, server = exam.cluster, exam.follower()
     rule = f"INPUT -p tcp --dport {server.raft_port} {WITH_ENTRIES} -j DROP"
     with (
-        _outage(exam, f"large packets for {server.name} are lost", "large packets", server) as named,
+        outage(exam, f"large packets for {server.name} are lost", "large packets", server) as named,
         cluster.network.filtered(number_of(server), rule),
     ):
         cluster.leader().put("long", "x" * 5000)
@@ -411,7 +409,7 @@ def leaders_starve(exam):
 def rebuild_server(exam):
     """A server dies, and returns at its address without data. On Consul and Nomad, it has a new id."""
     server = exam.follower()
-    with _outage(exam, f"{server.name} dies with its data", "Start ", server) as named:
+    with outage(exam, f"{server.name} dies with its data", "Start ", server) as named:
         server.kill()
         named()
         _rejoin(exam, server)

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import zip_longest
 
-from tests.exam import faults, judge, outages, recovery, routine
+from tests.exam import advice, faults, judge, outages, recovery, routine
 from tests.exam.rolling_restart import rolling_restart
 
 
@@ -82,6 +82,14 @@ STEPS = {
     "sidecar-frozen": Kind(_any(faults.freeze_sidecar), stops=0),
     "token-expires": Kind(faults.expire_token, stops=0, needs="token tokens_expire"),
     "token-revoked": Kind(faults.revoke_token, stops=0, needs="token tokens_expire"),
+    "raft-port-rejected": Kind(_follower(advice.reject_raft_port)),
+    "both-ports-rejected": Kind(_follower(advice.reject_both_ports)),
+    "leader-port-closed": Kind(advice.close_port_of_leader),
+    "api-blocked-voter-dead": Kind(advice.block_api_with_dead_voter),
+    "two-maintenances": Kind(advice.two_maintenances, routine=True, stops=0, needs="token"),
+    "bootstrap-server-leaves": Kind(
+        advice.bootstrap_server_leaves, stops=3, shrinks=True, needs="token gossip_port"
+    ),
     "second-cluster": Kind(outages.second_cluster, splits=True, needs="token"),
     "bootstrap-twice": Kind(
         outages.bootstrap_twice, splits=True, stops=2, shrinks=True, needs="token gossip_port"

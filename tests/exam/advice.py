@@ -1,0 +1,135 @@
+"""Steps in which one sidecar, by itself, would give advice that harms. The operator asks exactly that one."""
+
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
+
+from tests.exam import faults, judge
+from tests.exam.cluster import number_of
+from tests.exam.examination import names
+from tests.exam.outages import outage, shrink_to_one
+from tests.exam.waiting import require, within
+from tests.harness.hosts import SIDECAR_PORT
+from tests.systems.firewall import RESET
+
+_NOTICED = 25.0
+"""Seconds after which the sidecars have confirmed a fault."""
+
+
+@contextmanager
+def _firewall(exam, server, rules):
+    with ExitStack() as stack:
+        for rule in rules:
+            stack.enter_context(exam.cluster.network.filtered(number_of(server), rule))
+        yield
+
+
+def _rejected(exam, server, *ports):
+    """Reject the connections between a server and the other servers, on these ports."""
+    others = ",".join(each.host for each in exam.cluster.servers if each is not server)
+    ways = (f"INPUT -s {others}", f"OUTPUT -d {others}")
+    return _firewall(
+        exam, server, [f"{way} -p tcp --dport {port} -j {RESET}" for way in ways for port in ports]
+    )
+
+
+def reject_raft_port(exam, server):
+    fault = _rejected(exam, server, server.raft_port)
+    faults.suffer(exam, f"a firewall rejects the Raft port of {server.name}", fault, [server], faults.NETWORK)
+
+
+def reject_both_ports(exam, server):
+    """To its sidecar, it looks as if all other servers and their sidecars had ended."""
+    fault = _rejected(exam, server, server.raft_port, SIDECAR_PORT)
+    what = f"a firewall rejects the Raft port and the sidecar of {server.name}"
+    faults.suffer(exam, what, fault, [server], faults.NETWORK)
+
+
+def close_port_of_leader(exam):
+    """The leader keeps its office, because its own connections work. No server can forward to it."""
+    cluster, leader = exam.cluster, exam.cluster.leader()
+    action = exam.random.choice(("DROP", RESET))
+    rule = f"INPUT -p tcp --dport {leader.raft_port} -j {action}"
+    what = f"{action.split()[0]} what arrives at the Raft port of the leader {leader.name}"
+    with outage(exam, what, "connect to the Raft port of the leader.*Open", *cluster.servers) as named:
+        with _firewall(exam, leader, [rule]):
+            began = time.time()
+            named()
+            pages = [
+                each for each in judge.new_notifications(exam.history, began) if each.severity == "critical"
+            ]
+            if not any(each.notified < began + judge.NOTIFIED_WITHIN for each in pages):
+                exam.complain("no page within a minute, although most servers can't forward writes")
+            for server in cluster.servers:
+                if exam.health(server).get("writes"):
+                    exam.complain(f"the sidecar of {server.name} says that writes work")
+        exam.until_healthy()
+
+
+def block_api_with_dead_voter(exam):
+    """The leader answers no requests, but the last follower still writes through it."""
+    cluster, leader = exam.cluster, exam.cluster.leader()
+    dead = exam.random.sample(cluster.followers(), (len(cluster.servers) - 1) // 2)
+    exam.say(f"kill {names(dead)}, and block the API port of the leader {leader.name}")
+    keeps = {"CleanupDeadServers": False} if leader.removes_dead_servers else {}
+    before = keeps and leader.set_autopilot(keeps)
+    with exam.away(leader, *dead):
+        for server in dead:
+            server.kill()
+        with _firewall(exam, leader, [f"INPUT -p tcp --dport {leader.api_port} -j DROP"]):
+            time.sleep(_NOTICED)
+            for server in cluster.servers:
+                if exam.command(server, "safe-to-restart", leader.host).returncode == 0:
+                    exam.complain(f"the sidecar of {server.name} releases the leader, which the quorum needs")
+        exam.start(*dead)
+        cluster.until_healthy()
+    if before:
+        cluster.leader().set_autopilot(before)
+
+
+def two_maintenances(exam):
+    """Two operators start a maintenance, at the same moment or seconds apart. Exactly one may begin."""
+    servers, delays = exam.random.sample(exam.cluster.servers, 2), (0, exam.random.choice((0, 5)))
+
+    def start(server, delay):
+        time.sleep(delay)
+        words = "maintenance", "start", "--wait", "20s", "--author", "examination"
+        return exam.command(server, *words).returncode == 0
+
+    time.sleep(judge.CATCH_UP)
+    with ThreadPoolExecutor(2) as pool:
+        allowed = [each for each, yes in zip(servers, pool.map(start, servers, delays), strict=True) if yes]
+    if len(allowed) != 1:
+        exam.complain(f"of two maintenances, {len(allowed)} may begin")
+    for server in allowed:
+        exam.command(server, "maintenance", "end", "--author", "examination")
+
+
+def bootstrap_server_leaves(exam):
+    """The first server is still in bootstrap mode, and knows no other one. It leaves, and starts again."""
+    cluster, server = exam.cluster, shrink_to_one(exam)
+    server.kill()
+    server.changed = server.alone
+    server.start()
+    others = exam.add_servers(cluster.variant.voters - 1)
+    exam.monitor.set_seeds(cluster.servers)
+    exam.monitor.until_scraped()
+    with outage(
+        exam, f"{server.name} leaves, and starts in bootstrap mode", "join again.*keep its data", server
+    ) as named:
+        began = time.time()
+        exam.writer.remove(server)
+        server.leave(others[0])
+        server.hosts = (server.host,)
+        server.start()
+        named()
+        if within(5, server.leads):
+            exam.complain(f"{server.name} leads a second cluster")
+        exam.say(f"{server.name} joins with its data")
+        server.stop(patience=30)
+        server.changed = {}
+        cluster.set_members(cluster.servers)
+        server.start()
+        require("it is a member", lambda: server.host in others[0].members())
+    exam.writer.add(server)
+    exam.expect_data(began)
