@@ -68,6 +68,8 @@ peers: # the other members, if no source reports them
 cluster:
   name: orders # the label of the alerts for Alertmanager
   expected_voters: 3 # for the health check voters_missing
+checks:
+  disabled: [clock_differs] # they raise no alerts
 alertmanager: # alerts without Prometheus
   urls: ["https://alertmanager:9093"]
   cluster_label: raft_cluster

@@ -17,6 +17,7 @@ from grafana.tables import Column
 from raft_exporter.cli.site_rules import RUNBOOK_LINK
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
+from raft_exporter.health.parts import LOSE_A_VOTER, PARTS
 
 _KEY: Final = "(cluster, check, peer)"
 _NO_AGE: Final = -1
@@ -102,11 +103,11 @@ def _without(rows: str, names: str, clusters: str) -> str:
 def _without_consequences(rows: str) -> str:
     """Remove the problems that are part of a worse one, or of a maintenance. They send no notification."""
     lost = f"{_voted(_active(where('check', 'quorum_lost')))} or {promql.ALL_ISOLATED}"
-    rows = _without(rows, "quorum_at_risk|no_leader|peer_offline|peer_stalled|node_isolated", lost)
+    rows = _without(rows, "|".join(PARTS["quorum_lost"]), lost)
     stalled = _voted(_active(where("check", "leader_stalled")))
-    rows = _without(rows, "quorum_at_risk|peer_stalled|leader_unresponsive|commit_stalled", stalled)
+    rows = _without(rows, "|".join(PARTS["leader_stalled"]), stalled)
     rows = _without(rows, "RaftExporterDown", f"{of('up')} == 0 unless on (cluster) {promql.ANSWERING}")
-    failed = _active('check=~"peer_(offline|stalled|flapping)|(leader|replication)_stalled|disk_full"')
+    failed = _active(f'check=~"{"|".join(LOSE_A_VOTER)}"')
     planned = (
         f"{promql.OVERRIDDEN} unless on (cluster) ({failed} or {alerts(where('check', 'quorum_at_risk'))})"
     )

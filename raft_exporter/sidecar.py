@@ -43,7 +43,7 @@ from raft_exporter.views.diagnostics import DiagnosticsInput, checkup
 from raft_exporter.views.discovery import RUNBOOK_PATH, TargetGroup, own_url, target_groups
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.web.access import HTTP_REASONS, Access, token_from
-from raft_exporter.web.alertmanager import Alertmanager, Origin, alert, not_replaced, pod_namespace
+from raft_exporter.web.alertmanager import Alertmanager, Origin, alert, pod_namespace
 from raft_exporter.web.api import Parts
 from raft_exporter.web.app import make_app
 from raft_exporter.web.server import FULL, WebServer
@@ -229,13 +229,16 @@ class Sidecar:
         self._clock.limit = self.state.thresholds.unit
         isolated = self.state.isolated
         transitions = self.state.detect(now)
+        failed = self.health.errors.keys()
         began, ended = self.health.update(self.state, now, self._status())
+        for check in sorted(self.health.errors.keys() - failed):
+            error = repr(self.health.errors[check])
+            event(_log, logging.ERROR, "internal error in a health check", check=check, error=error)
         self._evidence.add_detection(now)
         self._events.record_states(transitions, now)
         self._events.record_leader(self.state, now)
-        names = self.state.names() if began or ended else {}
-        self._events.raised(began, names)
-        self._events.cleared(ended, names, now)
+        self._events.raised(began)
+        self._events.cleared(ended)
         if self.state.isolated is not isolated:
             self._events.record(EntryKind.REJOINED if isolated else EntryKind.ISOLATED)
         known = self.state.configuration is not None
@@ -246,7 +249,7 @@ class Sidecar:
     def _alerts(self) -> list[dict[str, Any]]:
         """Return the alerts for Alertmanager."""
         now, wall, config = self._now(), self._wall(), self._config
-        problems = not_replaced(self.health.agreed(self.state, now))
+        problems = self.health.verdict(self.state, now).notifications if self.health.active else ()
         if not problems:
             return []
         members = {peer: member.server for peer, member in self.state.members.items()}
@@ -274,6 +277,7 @@ class Sidecar:
             node_failure=self._node.failure,
             clocks=dict(self._others.clocks),
             test_alert=self._real() < self._test_alert_until,
+            disabled=frozenset(self._config.checks.disabled),
         )
 
     def _restore(self, stored: Stored) -> None:
@@ -330,6 +334,7 @@ class Sidecar:
             report=lambda: self._others.report(
                 self.health.report(self.state, self._now()), self.overrides.entries()
             ),
+            sealed=lambda: self.state.is_own_node_sealed(self._now()),
             evidence=self._evidence.export,
             checkup=self.checkup,
             restart_advice=lambda peer: restart_advice(self.state, self.health, peer, self._now()),

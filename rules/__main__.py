@@ -11,11 +11,17 @@ import yaml
 from raft_exporter.cli.site_rules import GROUPING
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Subject
+from raft_exporter.health.parts import LOSE_A_VOTER
 from rules import texts
+from rules.inhibitions import with_inhibitions
 
 FILE: Final = Path(__file__).parent / "raft.alerts.yml"
 RULES: Final = Path(__file__).parent / "raft.rules.yml"
 SOURCE: Final = Path(__file__).parent / "raft.rules.in"
+ALERTMANAGER_FILES: Final = [
+    Path(__file__).parents[1] / "deploy" / folder / "alertmanager.yml"
+    for folder in ("alertmanager", "compose")
+]
 
 _RULES_HEAD: Final = """\
 # Generated from rules/raft.rules.in by `make rules`. raft.alerts.yml has the alerts of the health checks.
@@ -80,6 +86,7 @@ def recording_rules() -> str:
     text = re.sub(r"OWN\((\w+)\)", r'"\1", "$1", "exported_\1", "(.+)"', text)
     for word, names in (
         ("CLUSTER_CHECKS", (check.name for check in CHECKS if check.subject is Subject.CLUSTER)),
+        ("LOST_VOTER_CHECKS", LOSE_A_VOTER),
         ("ONE_SIDECAR_CHECKS", (check.name for check in CHECKS if check.needs_one_sidecar)),
     ):
         text = text.replace(word, "|".join(names))
@@ -93,3 +100,5 @@ def _completed(found: re.Match[str]) -> str:
 if __name__ == "__main__":
     RULES.write_text(recording_rules(), encoding="utf-8")
     FILE.write_text(document(), encoding="utf-8")
+    for path in ALERTMANAGER_FILES:
+        path.write_text(with_inhibitions(path.read_text(encoding="utf-8")), encoding="utf-8")

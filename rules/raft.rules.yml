@@ -65,7 +65,7 @@ groups:
           or on (cluster, namespace, check, peer) label_replace(cluster:raft_health_check:active, "name", "$1", "peer", "(.+)")
           unless on (cluster, namespace, check) (
             cluster:raft_health_check:active{check="quorum_at_risk"} and on (cluster, namespace) instance_peer:raft_override_expiry:last
-            unless on (cluster, namespace) cluster:raft_health_check:active{check=~"peer_(offline|stalled|flapping)|(leader|replication)_stalled|disk_full"}
+            unless on (cluster, namespace) cluster:raft_health_check:active{check=~"peer_offline|peer_stalled|peer_flapping|leader_stalled|replication_stalled|follower_lagging|disk_full"}
           )
 
   - name: raft.prometheus

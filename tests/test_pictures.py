@@ -13,7 +13,7 @@ from pictures.camera import camera, chromium
 from pictures.incident import AlertRow, Event, Incident, Notice, Row, Span, alert_rows, notices_of, row, spans
 from pictures.timeline import WIDTH, Scale, clock, document, label, lanes, timeline
 from raft_exporter.cluster.states import State
-from raft_exporter.demo.receiver import Alert, Notification
+from raft_exporter.demo.receiver import Notification, NotifiedAlert
 
 README = (Path(__file__).resolve().parents[1] / "README.md").read_text()
 SVG = "{http://www.w3.org/2000/svg}"
@@ -159,7 +159,7 @@ def test_each_alert_has_a_row_in_order_of_time():
 def test_each_alert_fires_and_resolves_once():
     def notification(at, *alerts):
         alerts_sent = tuple(
-            Alert(status, {"alertname": name}, {"description": "d"}) for name, status in alerts
+            NotifiedAlert(status, {"alertname": name}, {"description": "d"}) for name, status in alerts
         )
         return Notification("pager", "firing", "g", alerts_sent, at)
 

@@ -13,8 +13,8 @@ from raft_exporter.cli.exit_codes import reported
 from raft_exporter.cli.output import show, show_json
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.cli.terminal import Terminal
-from raft_exporter.health.assessment import OK, UNKNOWN
 from raft_exporter.health.checks.check import Severity
+from raft_exporter.health.verdict import OK, UNKNOWN
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.cluster_view import HealthView
 from raft_exporter.views.terminal.problems import Paragraph, problems

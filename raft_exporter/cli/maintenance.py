@@ -5,9 +5,11 @@ from __future__ import annotations
 import signal
 import sys
 import time
+from contextlib import suppress
 from typing import Final
 
 import click
+from msgspec.structs import replace
 
 from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.health import problems_of
@@ -18,12 +20,17 @@ from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.cluster.override import IGNORE, MAX_SECONDS
 from raft_exporter.health.restart import RestartAdvice
+from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.api_responses import ActiveOverride
 from raft_exporter.views.terminal.problems import Paragraph
 from raft_exporter.views.wording import local_time
 from raft_exporter.web.client import SidecarClient
 
 _STOP_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+
+_RESERVED_WITHIN: Final = 10.0
+"""Seconds that the sidecars get for the reservation, however short the wait is."""
+_INTERVAL: Final = 0.25
 
 
 @click.group()
@@ -60,16 +67,17 @@ def start(
 ) -> None:
     """Wait until MEMBER can be stopped without a risk for the quorum, and mute its alerts.
 
-    MEMBER is its id, name, address or host. Default: the server of this sidecar. If several members wait, the
-    first one is next. The maintenance ends by itself when the member was down and has caught up. The exit
-    code is 1 if it was not safe in time. An override of the member that lasts longer stays as it is.
+    MEMBER is its id, name, address or host. Default: the server of this sidecar. The sidecars of most voters
+    reserve the restart for one member at a time. The maintenance ends by itself when the member was down and
+    has caught up. The exit code is 1 if it was not safe and reserved in time. An override of the member that
+    lasts longer stays as it is.
     """
     peer = client.restart_advice(member).id
     previous = _override_of(client, peer)
     advice: RestartAdvice | None = None
     if previous is not None and previous.expires_in_seconds >= patience + seconds:
         override = previous  # it mutes the alerts, and reserves the restart
-        advice = wait_until_safe(lambda: client.restart_advice(peer), patience)
+        advice = _wait_for_turn(client, peer, patience)
     else:
         _interrupt_on_signals()
         began, own = time.monotonic(), None
@@ -77,7 +85,7 @@ def start(
             override = own = client.set_override(
                 peer, IGNORE, patience + seconds, author, reason, until_online=True
             ).override
-            advice = wait_until_safe(lambda: client.restart_advice(peer), patience)
+            advice = _wait_for_turn(client, peer, patience)
         finally:
             if (advice is None or not advice.safe) and _is_active(client, peer, own, (author, reason)):
                 _restore(client, peer, previous, time.monotonic() - began, author)
@@ -107,6 +115,25 @@ def end(client: SidecarClient, member: str, reason: str | None, author: str) -> 
         return
     client.clear_override(advice.id, author, reason)
     show(f"the maintenance of {advice.name} has ended")
+
+
+def _wait_for_turn(client: SidecarClient, peer: str, patience: float) -> RestartAdvice:
+    """Return an advice that is safe only if the other sidecars have also reserved the restart."""
+
+    def ask() -> RestartAdvice:
+        advice = client.restart_advice(peer)
+        return replace(advice, safe=False, reasons=(advice.not_reserved,)) if _is_pending(advice) else advice
+
+    began = time.monotonic()
+    with suppress(ClientError):  # the wait below reports it
+        while time.monotonic() - began < _RESERVED_WITHIN and _is_pending(client.restart_advice(peer)):
+            time.sleep(_INTERVAL)
+    return wait_until_safe(ask, max(patience - (time.monotonic() - began), 0.0))
+
+
+def _is_pending(advice: RestartAdvice) -> bool:
+    """Return whether only the reservation is missing. A sidecar before version 0.3.0 makes none."""
+    return advice.safe and advice.reserved is False
 
 
 def _override_of(client: SidecarClient, peer: str) -> ActiveOverride | None:

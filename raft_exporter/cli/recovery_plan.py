@@ -23,8 +23,9 @@ from raft_exporter.web.client import SidecarClient
 def recovery_plan(client: SidecarClient, lost: tuple[str, ...]) -> None:
     """Show how to recover a cluster that has lost its quorum.
 
-    LOST are the ids, names or addresses of the members that are destroyed. Default: those that are offline.
-    The command changes nothing. Run it on the host of a remaining member.
+    LOST are the ids, names or addresses of the members that are destroyed. Default: those whose own
+    sidecar reports that their process is gone. The command changes nothing. Run it on the host of a
+    remaining member.
     """
     view = client.cluster()
     if view.node.removed:

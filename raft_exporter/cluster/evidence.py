@@ -285,7 +285,8 @@ class ProbeResult(Struct, frozen=True, tag=True):
     request that was sent has had no answer. ``certificate_left`` is the time until the member's certificate
     expires. All are in seconds. ``other_id`` is the id in the answer if another node answered.
     ``answered_id`` is the id in the answer of a member that is only known by its address. If the probe failed
-    because the certificate has expired, ``certificate_left`` is 0.
+    because the certificate has expired, ``certificate_left`` is 0. ``sealed``: its sidecar has no report,
+    because the member has been sealed since that sidecar started.
     """
 
     peer: str
@@ -300,6 +301,7 @@ class ProbeResult(Struct, frozen=True, tag=True):
     certificate_left: float | None = None
     other_id: str = ""
     answered_id: str = ""
+    sealed: bool = False
 
 
 class ReportedMember(Struct, frozen=True):
@@ -309,7 +311,9 @@ class ReportedMember(Struct, frozen=True):
     since the last heartbeat, status or answered TLS probe, and ``raft`` since the last answered Raft probe.
     ``refusals`` is the number of refused probes since the last contact, and ``refused_for`` the time
     between the first and the last of them. ``host`` is the time since the last answer of its host, and
-    ``unanswered`` means that its main loop does not answer, although its host does.
+    ``unanswered`` means that its main loop does not answer, although its host does. ``unconnected`` is the
+    time for which the probes can't connect to its Raft port, None if they can. ``never_connected``: they
+    never could.
     """
 
     peer: str
@@ -320,6 +324,8 @@ class ReportedMember(Struct, frozen=True):
     refused_for: float = 0.0
     host: float | None = None
     unanswered: bool = False
+    unconnected: float | None = None
+    never_connected: bool = False
 
 
 class SidecarPaused(Struct, frozen=True, tag=True):
@@ -334,6 +340,40 @@ class ReportedLog(Struct, frozen=True):
     term: int | None = None
 
 
+class ReportedVoter(Struct, frozen=True):
+    """The standing of a voter for another sidecar, with the values of :mod:`raft_exporter.health.voters`."""
+
+    peer: str
+    standing: str
+    absence: str = ""
+    confirms: bool = False
+
+
+class ReportedOverride(Struct, frozen=True):
+    """An override of another sidecar. ``set_at`` is a Unix time by the clock of the host where it was set."""
+
+    peer: str
+    set_at: float
+    until_online: bool = False
+
+
+class Assessment(Struct, frozen=True):
+    """What another sidecar concludes from its own evidence, besides its active checks.
+
+    ``leader`` is empty if it knows none. ``confirming`` are the checks that are true, but not active yet. It
+    can't run the ``blind`` checks, and its configuration turns off the ``disabled`` ones. ``reserved`` is
+    the member for which it has reserved the next restart.
+    """
+
+    leader: str = ""
+    voters: tuple[ReportedVoter, ...] = ()
+    confirming: tuple[tuple[str, str], ...] = ()
+    blind: tuple[str, ...] = ()
+    disabled: tuple[str, ...] = ()
+    overrides: tuple[ReportedOverride, ...] = ()
+    reserved: str = ""
+
+
 class Report(Struct, frozen=True, tag=True):
     """The report of another sidecar, whose node is ``reporter``.
 
@@ -345,7 +385,7 @@ class Report(Struct, frozen=True, tag=True):
     ``api_down``: its API does not answer its sidecar. ``causes`` has the name of the cause for some of the
     ``checks``. ``address`` and ``cluster_id`` are those of that node, ``leader`` is the id of its leader, and
     ``commit_seconds`` how long a commit usually took while it led. ``follows``: that node reports that it
-    is not the leader.
+    is not the leader. Sidecars before version 0.3.0 send no ``assessment``.
     """
 
     reporter: str
@@ -368,6 +408,7 @@ class Report(Struct, frozen=True, tag=True):
     leader: str = ""
     commit_seconds: float | None = None
     follows: bool = False
+    assessment: Assessment | None = None
 
 
 class OtherReport(Struct, frozen=True, tag=True):

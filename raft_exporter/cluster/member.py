@@ -107,6 +107,8 @@ class Member:
         """When ``last_log_index`` was reported."""
         self.log_changed_at = NEVER
         """When this index was first reported."""
+        self.log_grew_after = NEVER
+        """The last time at which its log is known to have been shorter."""
         self.certificate_end: float | None = None
         """When its certificate expires. None if it has none, or if it is unknown."""
         self.evidence = MemberEvidence(armed_at=now, grace_until=self.grace_until, contact_at=contact_at)
@@ -121,7 +123,10 @@ class Member:
         """When its own sidecar last knew ``last_log_index``."""
         self.answered_at = NEVER
         """The last answer to a probe of its Raft port."""
+        self.sealed_at = NEVER
+        """When its own sidecar last answered, without a report, that it is sealed."""
         self._probe_failed = False
+        self._connected_at = NEVER
         self._probed_log_at = self._refused_at = self._witnessed_at = NEVER
         self._first_bad_answer_at = NEVER
 
@@ -220,6 +225,8 @@ class Member:
         if at >= self.log_at:
             if last_log_index != self.last_log_index:
                 self.log_changed_at = at
+            if self.last_log_index is not None and last_log_index > self.last_log_index:
+                self.log_grew_after = self.log_at
             self.last_log_index, self.log_at = last_log_index, at
 
     def add_witness(self, row: ReportedMember, at: float) -> None:
@@ -253,8 +260,11 @@ class Member:
             self.evidence.sidecar_host_at = max(self.evidence.sidecar_host_at, host_at)
             if result.outcome is Outcome.OK:
                 self.sidecar_at = at
+            self.sealed_at = at if result.sealed else NEVER
             return
         self.evidence.host_at = max(self.evidence.host_at, host_at)
+        if result.outcome is not Outcome.REFUSED:
+            self._connected_at = max(self._connected_at, host_at)
         self.other_id = result.other_id
         if result.outcome is Outcome.BAD_ANSWER and result.certificate_left is not None:
             self.certificate_end = at + result.certificate_left
@@ -339,7 +349,21 @@ class Member:
             host=age(host_at, now),
             unanswered=known.main_loop_stopped
             or (known.asks_main_loop and probe_unanswered(known, thresholds)),
+            unconnected=self.unconnected_for(thresholds, now),
+            never_connected=self.never_connected,
         )
+
+    def unconnected_for(self, thresholds: Thresholds, now: float) -> float | None:
+        """Return the seconds for which the probes can't connect to its Raft port. None if they can."""
+        seconds = max(now - max(self._connected_at, self.evidence.armed_at), 0.0)
+        is_refused = self._refused_at > self._connected_at
+        is_silent = self.evidence.unanswered > 0 and seconds >= thresholds.host_fresh
+        return seconds if self._probe_failed and (is_refused or is_silent) else None
+
+    @property
+    def never_connected(self) -> bool:
+        """Whether no probe has connected yet. A firewall may be meant to stop only the sidecar."""
+        return self._connected_at == NEVER
 
     def is_unreachable(self, thresholds: Thresholds, now: float, heartbeats: HeartbeatSource) -> bool:
         """Return whether the member and its host have not answered lately, although they should have."""

@@ -30,6 +30,9 @@ class ReportedContact(Struct, frozen=True):
     """The last answer of the member's host."""
     unanswered: bool
     """The member does not answer that sidecar, although its host does."""
+    unconnected: float | None = None
+    """The seconds for which that sidecar can't connect to the member's Raft port. None if it can."""
+    never_connected: bool = False
 
 
 class ReceivedReport(Struct, frozen=True):
@@ -175,4 +178,6 @@ def _contact(row: ReportedMember, at: float, thresholds: Thresholds) -> Reported
         refused=row.refusals > 1 and row.refused_for >= thresholds.refusal_span,
         host_at=NEVER if row.host is None else at - row.host,
         unanswered=row.unanswered,
+        unconnected=0.0 if row.unconnected is None and row.refusals else row.unconnected,
+        never_connected=row.never_connected,
     )

@@ -188,7 +188,7 @@ class ClusterState:
             log=self._own_log(now),
             has_leader=self._has_leader(now),
             sealed=self.is_sealed(self.node.id, now),
-            api_down=self.is_api_down(self.node.id, now),
+            api_down=self.is_api_down,
             address=self.node.address,
             cluster_id=self.node.opinion.cluster_id if self.node_up(now) else "",
             leader=self.node.leader_id if self._has_leader(now) else "",
@@ -280,19 +280,22 @@ class ClusterState:
         """Return the role of the node, or unknown without a recent status."""
         return self.node.role if self.node_up(now) else Role.UNKNOWN
 
+    def is_own_node_sealed(self, now: float) -> bool:
+        """Return whether the node runs, but is sealed. Its id can be unknown then."""
+        return now - self.node.sealed_at < 3 * self.thresholds.unit
+
     def is_sealed(self, peer: str, now: float) -> bool:
         """Return whether the sidecar of a member reports that it runs, but is sealed."""
         if peer == self.node.id:
-            return now - self.node.sealed_at < 3 * self.thresholds.unit
-        received = self.reports.own_report(peer, self.thresholds, now)
-        return received is not None and received.report.sealed
+            return self.is_own_node_sealed(now)
+        if received := self.reports.own_report(peer, self.thresholds, now):
+            return received.report.sealed
+        return now - self.members[peer].sealed_at < self.thresholds.suspect_after
 
-    def is_api_down(self, peer: str, now: float) -> bool:
-        """Return whether the API of a member does not answer its own sidecar."""
-        if peer == self.node.id:
-            return self.inputs.up.get("node") is False
-        received = self.reports.own_report(peer, self.thresholds, now)
-        return received is not None and received.report.api_down
+    @property
+    def is_api_down(self) -> bool:
+        """Whether the API of the node does not answer."""
+        return self.inputs.up.get("node") is False
 
     def _all_follow(self, reports: Mapping[str, ReceivedReport], now: float) -> bool:
         """Return whether each voter reports that it does not lead, or is gone. One that hangs can lead."""

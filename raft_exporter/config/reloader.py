@@ -137,6 +137,7 @@ def _with_reloadable_keys(running: Config, new: Config) -> Config:
         web=replace(running.web, token_file=new.web.token_file, config_file=new.web.config_file),
         peers=new.peers,
         cluster=new.cluster,
+        checks=new.checks,
         reports=new.reports,
         policy=new.policy,
         log=new.log,

@@ -6,6 +6,7 @@ sections have defaults.
 
 from __future__ import annotations
 
+import difflib
 from collections.abc import Callable
 from typing import Annotated, Final, Literal, TypeAlias, get_args
 
@@ -14,6 +15,7 @@ from msgspec import Meta, Struct
 from raft_exporter.cluster.thresholds import Policy
 from raft_exporter.config import addresses, alert_labels, durations, names, urls
 from raft_exporter.config.strict_yaml import Notation
+from raft_exporter.health.checks import CHECKS
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.text import shown
 from raft_exporter.runtime.unix_socket import SOCKET
@@ -22,6 +24,7 @@ DEFAULT_OBSERVER_SOCKET = "unix:/run/raft-exporter/observer.sock"
 DEFAULT_LISTEN = ":19641"
 EARLIER_LISTEN = ":9641"
 """The default of the first version. Its scrape jobs, probes and ``reports.url`` use it."""
+_CHECK: Final = "the name of a health check or of its alert"
 
 
 def _checked(read: Callable[[str], object]) -> Callable[[str], str]:
@@ -202,9 +205,12 @@ class ApiConfig(Struct, frozen=True):
         Meta(description="File with the API token, or for basic authentication with 'user:password'."),
     ] = None
     basic_auth: Annotated[
-        bool,
-        Meta(description="Use basic authentication instead of a token. rqlite always uses it."),
-    ] = False
+        bool | None,
+        Meta(
+            description="Use basic authentication instead of a token. rqlite always uses it. Default: as in "
+            "the description of 'node.system', else false."
+        ),
+    ] = None
     login: Annotated[
         LoginConfig,
         Meta(description="For Vault and OpenBao: log in instead of using 'token_file'."),
@@ -511,6 +517,29 @@ class ClusterConfig(Struct, frozen=True):
     ] = None
 
 
+def _check_name(text: str) -> str:
+    """Return the name of a health check, also for the name of its alert."""
+    names = {check.alert: check.name for check in CHECKS} | {check.name: check.name for check in CHECKS}
+    if text not in names:
+        close = "".join(
+            f" (did you mean {each!r}?)" for each in difflib.get_close_matches(text[:64], names, n=1)
+        )
+        raise ConfigError([f"expected {_CHECK}, got {shown(text)}{close}"])
+    return names[text]
+
+
+class ChecksConfig(Struct, frozen=True):
+    """The health checks."""
+
+    disabled: Annotated[
+        tuple[Annotated[str, Notation(_CHECK, _check_name)], ...],
+        Meta(
+            description="Checks that raise no alert, and are not shown. Use the same list on all hosts. The "
+            "writes, the failure tolerance and the advice about restarts still depend on them."
+        ),
+    ] = ()
+
+
 class Config(Struct, frozen=True):
     """The whole configuration. The docstring of each section describes it."""
 
@@ -522,6 +551,7 @@ class Config(Struct, frozen=True):
     peers: tuple[PeerConfig, ...] = ()
     """The members, if no source reports them. All hosts can have the same list."""
     cluster: ClusterConfig = ClusterConfig()
+    checks: ChecksConfig = ChecksConfig()
     alertmanager: AlertmanagerConfig = AlertmanagerConfig()
     reports: ReportsConfig = ReportsConfig()
     policy: Policy = Policy()

@@ -16,7 +16,7 @@ from msgspec import Struct
 _MAX_BODY: Final = 1 << 20
 
 
-class Alert(Struct, frozen=True):
+class NotifiedAlert(Struct, frozen=True):
     """An alert in a notification."""
 
     status: str
@@ -35,7 +35,7 @@ class Notification(Struct, frozen=True, rename="camel"):
     receiver: str
     status: str
     group_key: str
-    alerts: tuple[Alert, ...]
+    alerts: tuple[NotifiedAlert, ...]
     at: float = 0.0
 
 

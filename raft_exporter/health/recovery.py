@@ -1,4 +1,7 @@
-"""Decides whether a cluster has to be recovered with ``peers.json``, and with which members."""
+"""Whether a cluster has to be recovered with ``peers.json``, and with which members.
+
+A member is lost only if the sidecar on its host reports that its process is gone, or if the operator says so.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +14,7 @@ from raft_exporter.cluster.evidence import Suffrage
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.states import Reason, State
 
-_UNCLEAR: Final = {State.SUSPECT, State.UNKNOWN}
+_UNCLEAR: Final = {State.SUSPECT, State.UNKNOWN, State.OFFLINE}
 """The states of members that may be lost. An isolated sidecar reports all others as unknown."""
 
 
@@ -32,12 +35,14 @@ class Known(Protocol):
     def removed(self) -> bool: ...  # noqa: D102
     @property
     def sealed(self) -> bool: ...  # noqa: D102
+    @property
+    def process_runs(self) -> bool | None: ...  # noqa: D102
 
 
 _M = TypeVar("_M", bound=Known)
 
 
-class Verdict(Enum):
+class Remedy(Enum):
     """What the cluster needs."""
 
     NOTHING = auto()
@@ -55,7 +60,7 @@ class Verdict(Enum):
 class RecoveryPlan(Generic[_M]):
     """Which members the recovered cluster has, and which entries of the log it may lack."""
 
-    verdict: Verdict
+    remedy: Remedy
     survivors: tuple[_M, ...]
     """The members that run, sealed or not."""
     lost: tuple[_M, ...]
@@ -68,33 +73,35 @@ class RecoveryPlan(Generic[_M]):
     """The entries that other members had more than these voters, at their last answers. None if unknown."""
 
 
-def plan_recovery(members: Iterable[_M], lost: Collection[str] = (), *, blocked: bool) -> RecoveryPlan[_M]:
-    """Plan the recovery without the members that are offline, and without those in ``lost``.
+def plan_recovery(
+    members: Iterable[_M], lost: Collection[str] = (), *, blocked: bool, works: bool
+) -> RecoveryPlan[_M]:
+    """Plan the recovery without the members whose process is gone, and without those in ``lost``.
 
-    ``blocked``: the sidecar has found a lost quorum, or another problem that stops the writes.
+    The verdict has a problem that stops the writes (``blocked``), or it says that the cluster ``works``.
     """
     present = [each for each in members if not each.removed]
-    gone = [each for each in present if each.id in lost or (_is_offline(each) and not each.sealed)]
-    unclear = [
-        each for each in present if each not in gone and each.judged_state in _UNCLEAR and not each.sealed
-    ]
+    gone = [each for each in present if each.id in lost or _is_gone(each)]
+    unclear = [each for each in present if each not in gone and not _remains(each)]
     survivors = [each for each in present if each not in gone and each not in unclear]
     remaining = _voters(survivors)
     needed = majority(len(_voters(present)))
     voters = remaining or survivors
-    if sum(not each.sealed for each in remaining) >= needed:
-        verdict = Verdict.REPAIR if blocked else Verdict.NOTHING
+    if works:
+        remedy = Remedy.NOTHING
+    elif sum(not each.sealed for each in remaining) >= needed:
+        remedy = Remedy.REPAIR if blocked or any(map(hangs, remaining)) else Remedy.NOTHING
     elif len(remaining) >= needed:
-        verdict = Verdict.UNSEAL
+        remedy = Remedy.UNSEAL
     elif unclear:
-        verdict = Verdict.CLARIFY
-    elif any(each.judged_state is State.STALLED for each in voters):
-        verdict = Verdict.REPAIR_SURVIVORS
+        remedy = Remedy.CLARIFY
+    elif any(map(hangs, voters)):
+        remedy = Remedy.REPAIR_SURVIVORS
     else:
-        verdict = Verdict.RECOVER
+        remedy = Remedy.RECOVER
     kept, newest = _last_entry(voters), _last_entry(each for each in present if each not in voters)
     return RecoveryPlan(
-        verdict=verdict,
+        remedy=remedy,
         survivors=tuple(survivors),
         lost=tuple(gone),
         unclear=tuple(unclear),
@@ -105,13 +112,21 @@ def plan_recovery(members: Iterable[_M], lost: Collection[str] = (), *, blocked:
 
 
 def runs(member: Known) -> bool:
-    """Return whether a process answers at the address of the member, so that it can't be lost."""
-    answers = member.reason is Reason.BAD_ANSWER or member.judged_state not in {*_UNCLEAR, State.OFFLINE}
-    return answers or member.sealed
+    """Return whether a process of the member answers, or hangs, so that it can't be lost."""
+    return _remains(member) or (member.reason is Reason.BAD_ANSWER and member.process_runs is not False)
 
 
-def _is_offline(member: Known) -> bool:
-    return member.judged_state is State.OFFLINE
+def hangs(member: Known) -> bool:
+    """Return whether the process of a member exists, but does not answer."""
+    return member.reason in {Reason.PROCESS_SILENT, Reason.MAIN_LOOP_SILENT}
+
+
+def _remains(member: Known) -> bool:
+    return member.judged_state not in _UNCLEAR or member.sealed or bool(member.process_runs) or hangs(member)
+
+
+def _is_gone(member: Known) -> bool:
+    return member.judged_state is State.OFFLINE and member.process_runs is False and not member.sealed
 
 
 def _voters(members: Iterable[_M]) -> list[_M]:

@@ -1,4 +1,4 @@
-"""Decides whether a member may be restarted now without a risk for the quorum."""
+"""Whether a member may be restarted now. A yes needs proof in the verdict that the quorum stays."""
 
 from __future__ import annotations
 
@@ -7,15 +7,16 @@ from typing import Final
 
 from msgspec import Struct
 
-from raft_exporter.cluster.leadership import leadership
+from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import State
-from raft_exporter.health.assessment import REMOVED, Assessment
+from raft_exporter.health.alerts import Alert
+from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.causes import EXPIRED
-from raft_exporter.health.checks.check import Problem, Restart
+from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.needs import LOGS
 from raft_exporter.health.health_checks import HealthChecks
-from raft_exporter.health.voters import UNSEEN_LOG, Standing
+from raft_exporter.health.verdict import ALONE, REMOVED, Verdict
+from raft_exporter.health.voters import UNSEEN_LOG, Absence, Standing
 
 _TRAILING_LOGS: Final = 10_240
 """The log entries that hashicorp/raft keeps after a snapshot (``Config.TrailingLogs``)."""
@@ -34,86 +35,128 @@ class RestartAdvice(Struct, frozen=True):
     """How long it can be away before it needs a snapshot to catch up. Null: there is no limit now."""
     urgent: str = ""
     """What to do if it comes before all other members, because it is a leader that blocks the writes."""
+    reserved: bool | None = None
+    """Whether most sidecars have reserved the next restart for it. It needs an override for that."""
+    not_reserved: str = ""
+    """Why they have not."""
 
 
-def restart_advice(state: ClusterState, health: HealthChecks, peer: str, now: float) -> RestartAdvice:
+def restart_advice(
+    state: ClusterState, health: HealthChecks, peer: str, now: float, verdict: Verdict | None = None
+) -> RestartAdvice:
     """Return whether the member ``peer`` may be restarted at the observed time ``now``."""
-    assessment = health.assessment(state, now)
-    reasons = tuple(_reasons(state, health, assessment, peer, now))
-    name, first = state.names()[peer], _with(Restart.FIRST, health.active)
+    verdict = verdict or health.verdict(state, now)
+    not_reserved = _why_not_reserved(state, health, peer, now)
+    waiting = () if not not_reserved else tuple(_overrides(state, health, peer, now))
+    reasons = tuple(_reasons(state, health, verdict, peer, waiting))
+    first = _with(Restart.FIRST, verdict.alerts)
     return RestartAdvice(
         id=peer,
-        name=name,
+        name=state.names()[peer],
         safe=not reasons,
         reasons=reasons,
-        leader=peer == assessment.leader,
+        leader=peer == verdict.leader,
         away_seconds=_TRAILING_LOGS / health.log.growth if health.log.growth else None,
-        urgent=first.action(name) if first is not None and first.peer == peer else "",
+        urgent=first.step if first is not None and first.peer == peer else "",
+        reserved=not not_reserved,
+        not_reserved=not_reserved,
     )
 
 
-def _with(restart: Restart, problems: Iterable[Problem]) -> Problem | None:
-    return next((problem for problem in problems if problem.restart is restart), None)
+def _with(restart: Restart, alerts: Iterable[Alert]) -> Alert | None:
+    return next((each for each in alerts if each.restart is restart), None)
+
+
+def _why_not_reserved(state: ClusterState, health: HealthChecks, peer: str, now: float) -> str:
+    if peer not in health.reservation.waiting(state, now):
+        return "The restart is not reserved: the member is not in maintenance."
+    voters = {each.server.id for each in state.members.voters}
+    supporters = health.reservation.supporters(state, peer, now)
+    if len(supporters) >= majority(len(voters)):
+        return ""
+    silent = voters - {state.node.id, *state.reports.credible(state.thresholds, now)}
+    why = f" There is no report from the sidecar of {state.names_of(silent)}." if silent else ""
+    return f"The restart is not reserved: that needs the sidecars of {majority(len(voters))} voters.{why}"
+
+
+def _overrides(state: ClusterState, health: HealthChecks, peer: str, now: float) -> Iterator[str]:
+    """Yield the other members that may be stopped at any moment."""
+    names = state.names()
+    for other in health.reservation.waiting(state, now):
+        if other != peer:
+            override = state.overrides.get(other)
+            what = f"({override.state}): {override.reason}" if override else "at another sidecar"
+            yield f"{names[other]} has an override {what}."
 
 
 def _reasons(
-    state: ClusterState, health: HealthChecks, assessment: Assessment, peer: str, now: float
+    state: ClusterState, health: HealthChecks, verdict: Verdict, peer: str, waiting: Iterable[str]
 ) -> Iterator[str]:
-    """Yield why the member must not be restarted now."""
+    """Yield why the member must not be restarted now. ``waiting`` are the reasons of other overrides."""
     if state.current_members is not None:
         if peer != state.node.id:
             yield REMOVED
         return
-    if not state.speaks_for_cluster:
-        why = (
-            "is in another cluster than most voters"
-            if state.identities.is_outsider
-            else "reaches no majority of the voters"
-        )
+    if verdict.alone and verdict.vote.process_runs(peer) is not False:
+        why = "is in another cluster than most voters" if state.identities.is_outsider else ALONE
         yield f"This node {why}. Ask the sidecar of another node."
         return
-    first = _with(Restart.FIRST, health.active)
-    if first is None and _with(Restart.FIRST, health.confirming) is not None:
+    if any(BY_NAME[name].restart is not Restart.ANY for name in health.errors):
+        yield "A health check has failed with an internal error. Ask the sidecar of another node."
+        return
+    first = _with(Restart.FIRST, verdict.alerts)
+    if first is None and _with(Restart.FIRST, verdict.confirming) is not None:
         yield "The leader may be stalled. Ask again in a few seconds."
         return
-    if first is not None:
-        if first.peer == peer:
-            return  # the cluster accepts no writes until then
-        yield f"{first.summary} Restart it first."
-    yield from _overrides(state, peer)
-    member = state.members[peer]
-    if not member.is_voter or member.detected.state in {State.OFFLINE, State.STALLED}:
+    if first is None or first.peer != peer:
+        yield from () if first is None else (f"{first.summary} Restart it first.",)
+        yield from waiting
+    if state.members[peer].is_voter:
+        yield from _reasons_of_voter(
+            state, health, verdict, peer, is_first=first is not None and first.peer == peer
+        )
+
+
+def _reasons_of_voter(
+    state: ClusterState, health: HealthChecks, verdict: Verdict, peer: str, *, is_first: bool
+) -> Iterator[str]:
+    voter = verdict.voters[peer]
+    is_lost = voter.standing is Standing.LOST
+    if is_lost and voter.absence is Absence.CATCHING_UP:
+        yield f"{state.names()[peer]} probably installs a snapshot. A restart would begin that again."
+    elif is_lost and voter.absence is not Absence.RECOVERING and verdict.vote.is_proven_lost(peer):
         return  # the quorum does not depend on it
-    if expired := [each for each in health.active if each.cause is EXPIRED]:
+    elif expired := [each for each in verdict.alerts if each.cause is EXPIRED]:
         yield f"{expired[0].summary} A server that restarts can't connect again."
-    elif leadership(state, now).exists is False:
+    elif verdict.has_leader is False:
         yield "The cluster has no leader."
-    elif risk := list(_risk(state, health, assessment, peer)):
+    elif risk := list(_risk(state, health, verdict, peer, keeps_reserve=not (is_lost or is_first))):
         yield from risk
-    elif (problem := _with(Restart.NO_OTHER, health.active)) and assessment.voters[peer].absence is None:
-        yield problem.summary
+    elif not (is_lost or is_first or voter.absence):
+        forbidding = (
+            each for each in verdict.alerts if each.restart is Restart.NO_OTHER or each.blocks_writes
+        )
+        yield from [each.summary for each in forbidding if each.peer != peer][:1]
 
 
-def _overrides(state: ClusterState, peer: str) -> Iterator[str]:
-    own, names = state.overrides.get(peer), state.names()
-    for other, override in state.overrides.items():
-        # If several members wait for their maintenance, the first one is next.
-        if other != peer and other in names and (own is None or override.set_at < own.set_at):
-            yield f"{names[other]} has an override ({override.state}): {override.reason}."
-
-
-def _risk(state: ClusterState, health: HealthChecks, assessment: Assessment, peer: str) -> Iterator[str]:
+def _risk(
+    state: ClusterState, health: HealthChecks, verdict: Verdict, peer: str, *, keeps_reserve: bool
+) -> Iterator[str]:
     """Yield why the other voters can't do without this one."""
-    quorum, names = assessment.quorum, state.names()
+    quorum, names = verdict.quorum, state.names()
     if quorum is None:
-        yield assessment.unknown
+        yield verdict.unknown
         return
     others = [each.server.id for each in state.members.voters if each.server.id != peer]
-    doubts = {each: text for each in others if (text := _doubt(state, assessment, each))}
-    unseen = [each for each in others if each not in doubts and health.log.behind.get(each) is None]
+    doubts = {each: text for each in others if (text := _doubt(state, verdict, each, peer))}
+    counting = [each for each in others if each not in doubts]
+    # While the writes are blocked, there are no new entries.
+    unseen = [
+        each for each in counting if health.log.behind.get(each) is None and verdict.writes is not False
+    ]
     # Clusters of five or more voters must still be able to lose one more.
-    reserve = 1 if quorum.voters >= 5 else 0
-    spare = len(others) - len(doubts) - quorum.quorum
+    reserve = 1 if quorum.voters >= 5 and keeps_reserve else 0
+    spare = len(counting) - quorum.quorum
     if spare < reserve:
         yield from (f"{names[each]} {text}." for each, text in doubts.items())
         lost = "the cluster has no quorum" if spare < 0 else "the next failure loses the quorum"
@@ -121,11 +164,21 @@ def _risk(state: ClusterState, health: HealthChecks, assessment: Assessment, pee
     elif spare - len(unseen) < reserve:
         how = " Run raft-exporter doctor: it names the missing setting." if LOGS in health.blind else ""
         yield f"The sidecar can't see the log of {state.names_of(unseen)}, so it may be behind.{how}"
+    elif verdict.vote.witnesses.keys().isdisjoint(counting):
+        yield (
+            f"The sidecar can't tell whether {state.names_of(counting)} reach each other: it has no "
+            "report from them. Ask the sidecar of one of them."
+        )
 
 
-def _doubt(state: ClusterState, assessment: Assessment, peer: str) -> str:
-    """Return why a voter can't replace another one now, or an empty text."""
-    voter, member = assessment.voters[peer], state.members[peer]
-    if voter.standing is not Standing.COUNTS and voter is not UNSEEN_LOG:
+def _doubt(state: ClusterState, verdict: Verdict, peer: str, restarted: str) -> str:
+    """Return why a voter can't replace the ``restarted`` one now, or an empty text."""
+    voter, member = verdict.voters[peer], state.members[peer]
+    if voter.standing is not Standing.COUNTS and voter != UNSEEN_LOG:
         return voter.cause
-    return "has not answered the last probe" if member.evidence.unanswered or member.evidence.refusals else ""
+    if member.evidence.unanswered or member.evidence.refusals:
+        return "has not answered the last probe"
+    cut_off = {each for each in verdict.vote.cannot_connect(peer) if verdict.voters[each].confirms} - {
+        restarted
+    }
+    return f"is unreachable from {state.names_of(cut_off)}" if cut_off else ""

@@ -76,6 +76,8 @@ class SidecarStatus(Struct, frozen=True):
     """By how many seconds the clock of each member's sidecar is ahead."""
     test_alert: bool = False
     """An operator tests the way of the alerts."""
+    disabled: frozenset[str] = frozenset()
+    """The names of the checks that the configuration turns off."""
 
 
 class Growth:

@@ -1,4 +1,4 @@
-"""Whether each voter counts, and the quorum that follows. No other module decides this.
+"""Whether each voter counts for one sidecar, and the quorum that follows from any such standings.
 
 A voter counts if it can confirm a write now. It is lost only if there is evidence that it can't.
 """
@@ -6,17 +6,18 @@ A voter counts if it can confirm a write now. It is lost only if there is eviden
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from enum import Enum, StrEnum, auto
+from enum import StrEnum, auto
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
-from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.override import IGNORE
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
+from raft_exporter.health import progress
 from raft_exporter.health.logs import CAUGHT_UP, LogHistory, has_recent_log
 
 
@@ -30,7 +31,7 @@ class Standing(StrEnum):
     UNKNOWN = "unknown"
 
 
-class Absence(Enum):
+class Absence(StrEnum):
     """Why a voter is missing. It decides how long the cluster may be without it until there is an alert."""
 
     REPEATED = auto()
@@ -49,6 +50,11 @@ class Voter(Struct, frozen=True):
     """None: it is not missing, or that is not certain."""
     confirms: bool = False
     """The present leader can use it for a majority."""
+
+    @property
+    def is_unknown(self) -> bool:
+        """Whether nothing is known about it. With an unknown log alone, it still confirms writes."""
+        return self.standing is Standing.UNKNOWN and not self.confirms
 
 
 class Quorum(Struct, frozen=True):
@@ -81,6 +87,7 @@ class Troubles(Struct, frozen=True):
 
 _COUNTS: Final = Voter(Standing.COUNTS, confirms=True)
 UNSEEN_LOG: Final = Voter(Standing.UNKNOWN, "has a log that the sidecar can't see", confirms=True)
+_UNREACHABLE: Final = Voter(Standing.AT_RISK, "works, but this node can't connect to it", confirms=True)
 _PROBABLY_SNAPSHOT: Final = "is back, but its log has not caught up: it probably installs a snapshot"
 
 
@@ -101,25 +108,18 @@ def quorum_of(state: ClusterState, voters: Mapping[str, Voter], now: float) -> Q
     needed = majority(len(present)) if present else 0
     online = unknown = counting = unseen = possible = 0
     for peer, voter in present.items():
-        detected, shown = state.members[peer].detected.state, state.shown_state(peer)
-        forced = peer in state.overrides and state.overrides[peer].state != IGNORE
-        works = voter.confirms or (detected is State.ONLINE and voter.standing is not Standing.LOST)
-        online += shown is State.ONLINE if forced else works
-        unknown += shown is State.UNKNOWN
-        counting += voter.standing is Standing.COUNTS and shown is State.ONLINE
-        unseen += voter is UNSEEN_LOG and shown is State.ONLINE
+        forced = state.overrides[peer].state if peer in state.overrides else IGNORE
+        is_online = state.members[peer].detected.state is State.ONLINE
+        works = voter.confirms or (is_online and voter.standing is not Standing.LOST)
+        online += works if forced == IGNORE else forced == State.ONLINE
+        unknown += voter.is_unknown if forced == IGNORE else forced == State.UNKNOWN
+        counting += voter.standing is Standing.COUNTS and forced in {IGNORE, State.ONLINE}
+        unseen += voter == UNSEEN_LOG and forced in {IGNORE, State.ONLINE}
         possible += voter.standing is not Standing.LOST
-    lost = possible < needed and not _has_shrunk(state, now)
+    lost = possible < needed and not progress.leads_fewer_members(state, now)
     tolerance = counting + unseen - needed if lost else max(counting + unseen - needed, 0)
     is_known = not unknown and not (unseen and tolerance > 0)
     return Quorum(len(present), needed, online, unknown, tolerance if is_known else None, lost)
-
-
-def _has_shrunk(state: ClusterState, now: float) -> bool:
-    """Return whether static members may have left the cluster. A leader without a majority steps down."""
-    leader = state.members.get(leadership(state, now).id or "")
-    works = leader is not None and now - leader.main_loop_heard_at < state.thresholds.suspect_after
-    return works and state.configuration is None
 
 
 def _removed(state: ClusterState, peer: str) -> Voter:
@@ -130,7 +130,11 @@ def _removed(state: ClusterState, peer: str) -> Voter:
 
 def _voter(state: ClusterState, member: Member, log: LogHistory, troubles: Troubles, now: float) -> Voter:
     peer = member.server.id
-    voter = _failure(state, member, log, troubles, now) or _doubt(state, member, log, troubles, now)
+    failure = _failure(state, member, log, troubles, now)
+    if failure is None:
+        voter = _doubt(state, member, log, troubles, now)
+    else:
+        voter = _unless_refuted(failure, state, member, log, now)
     if _fails_repeatedly(state, member, now):
         if voter in {_COUNTS, UNSEEN_LOG}:
             return Voter(Standing.AT_RISK, "goes offline again and again", Absence.REPEATED, confirms=True)
@@ -144,7 +148,7 @@ def _voter(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
 def _failure(
     state: ClusterState, member: Member, log: LogHistory, troubles: Troubles, now: float
 ) -> Voter | None:
-    """Return why a voter is lost, or None if it is not."""
+    """Return why a voter seems to be missing, or None if it does not."""
     peer, detected = member.server.id, member.detected
     cause, absence = f"is {detected.state}", Absence.FAILED
     behind = log.behind.get(peer)
@@ -156,6 +160,8 @@ def _failure(
         absence = Absence.RECOVERING
     elif peer in troubles.full_disk:
         cause = "has a full disk"
+        if detected.state is State.ONLINE and behind is not None and behind <= CAUGHT_UP:
+            return Voter(Standing.AT_RISK, cause, absence)  # root can still use the reserved blocks
     elif detected.reason is Reason.INSTALLING_SNAPSHOT:
         cause, absence = "installs a snapshot", Absence.CATCHING_UP
     elif peer in log.returning and (detected.reason is Reason.MAIN_LOOP_SILENT or without_entries):
@@ -167,6 +173,19 @@ def _failure(
     return Voter(Standing.LOST, cause, absence)
 
 
+def _unless_refuted(
+    failure: Voter, state: ClusterState, member: Member, log: LogHistory, now: float
+) -> Voter:
+    """Progress beats inference: a voter that takes part is not lost, whatever refusals or free space say."""
+    if progress.is_behind_firewall(state, member, now):
+        return _UNREACHABLE
+    if not progress.stores_entries(member, log, now):
+        return failure
+    if member.detected.state in {State.OFFLINE, State.STALLED}:
+        return _UNREACHABLE
+    return replace(failure, standing=Standing.AT_RISK, confirms=True)
+
+
 def _doubt(state: ClusterState, member: Member, log: LogHistory, troubles: Troubles, now: float) -> Voter:
     """Return the standing of a voter that is not lost."""
     peer, detected = member.server.id, member.detected.state
@@ -176,7 +195,7 @@ def _doubt(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
         return Voter(Standing.AT_RISK, "is suspect")
     if detected is State.ASYMMETRIC:
         # If the leader fails, the two ends of the broken connection can't vote for each other.
-        return Voter(Standing.AT_RISK, "is asymmetric", confirms=_leader_reaches(state, peer, now))
+        return Voter(Standing.AT_RISK, "is asymmetric", confirms=progress.leader_reaches(state, peer, now))
     if peer in troubles.without_leader:
         return Voter(Standing.AT_RISK, "has no contact with the leader")
     if peer in troubles.partitioned:
@@ -184,14 +203,6 @@ def _doubt(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
     if (behind := log.behind.get(peer) or 0.0) > CAUGHT_UP:
         return Voter(Standing.AT_RISK, f"is {behind:.0f} s behind the log of the leader", confirms=True)
     return _COUNTS if has_recent_log(member, now) else UNSEEN_LOG
-
-
-def _leader_reaches(state: ClusterState, peer: str, now: float) -> bool:
-    """Return whether a member is the leader, or the sidecar of the leader has contact with it."""
-    credible = state.reports.credible(state.thresholds, now)
-    leader = leadership(state, now).id or state.reports.leader(state.thresholds, now)
-    contact = credible[leader].members.get(peer) if leader in credible else None
-    return peer == leader or (contact is not None and now - contact.contact_at < state.thresholds.gone_after)
 
 
 def _fails_repeatedly(state: ClusterState, member: Member, now: float) -> bool:

@@ -253,7 +253,7 @@ class NodeSources:
                 self._state.inputs,
                 tls=api.tls,
                 headers=lambda: headers_of(
-                    self.kind or api.kind, self._token or token.read(), basic=api.basic_auth
+                    self.kind or api.kind, self._token or token.read(), basic=bool(api.basic_auth)
                 ),
                 interval=lambda: prometheus.interval or self._state.thresholds.unit / 2,
                 clock=self._now,

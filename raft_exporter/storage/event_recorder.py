@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Final
 
 from raft_exporter.cluster.leadership import leadership
@@ -11,7 +11,7 @@ from raft_exporter.cluster.member import Transition
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
-from raft_exporter.health.checks.check import Problem
+from raft_exporter.health.alerts import Alert, Cleared
 from raft_exporter.runtime.logs import event
 from raft_exporter.storage.events import Entry, EntryKind, EventLog, evidence_ages
 
@@ -76,16 +76,23 @@ class EventRecorder:
         missing = leader.exists is False or (member is not None and member.detected.state in _FAILED)
         self._leaderless_since = (since or now) if missing and not state.isolated else None
 
-    def raised(self, problems: Iterable[Problem], names: Mapping[str, str]) -> None:
-        """Record that health checks became active. ``names`` are those of the members by id."""
-        self._record([self._check(EntryKind.CHECK_RAISED, problem, names) for problem in problems])
+    def raised(self, alerts: Iterable[Alert]) -> None:
+        """Record that problems of the verdict began."""
+        self._record(
+            [self._check(EntryKind.CHECK_RAISED, each, blocks_writes=each.blocks_writes) for each in alerts]
+        )
 
-    def cleared(self, problems: Iterable[Problem], names: Mapping[str, str], now: float) -> None:
-        """Record that health checks were cleared at the observed time ``now``."""
+    def cleared(self, ended: Iterable[Cleared]) -> None:
+        """Record that problems of the verdict ended."""
         self._record(
             [
-                self._check(EntryKind.CHECK_CLEARED, problem, names, before_for=max(now - problem.since, 0.0))
-                for problem in problems
+                self._check(
+                    EntryKind.CHECK_CLEARED,
+                    each.alert,
+                    before_for=max(each.at - each.alert.since, 0.0),
+                    replaced_by=each.replaced_by or None,
+                )
+                for each in ended
             ]
         )
 
@@ -110,15 +117,13 @@ class EventRecorder:
             evidence=evidence_ages(evidence, now) if evidence else {},
         )
 
-    def _check(self, kind: EntryKind, problem: Problem, names: Mapping[str, str], **fields: Any) -> Entry:
-        name = names.get(problem.peer, problem.peer)
+    def _check(self, kind: EntryKind, alert: Alert, **fields: Any) -> Entry:
         return self._entry(
             kind,
-            peer=problem.peer or None,
-            name=name if name != problem.peer else None,
-            check=problem.check.name,
-            summary=problem.summary,
-            replaced_by=problem.replaced_by or None,
+            peer=alert.peer or None,
+            name=alert.name if alert.name != alert.peer else None,
+            check=alert.check.name,
+            summary=alert.summary,
             **fields,
         )
 

@@ -77,6 +77,8 @@ class Entry(Struct, frozen=True, omit_defaults=True):
     """For how many seconds before that this node had no leader that worked."""
     replaced_by: str | None = None
     """The health check that replaced a cleared one. The problem is not solved then."""
+    blocks_writes: bool | None = None
+    """The verdict whether a raised check blocks the writes. Null if too few sidecars have it."""
 
 
 class EventLog:

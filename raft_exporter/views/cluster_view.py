@@ -19,10 +19,12 @@ from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.config.schema import DEFAULT_LISTEN
-from raft_exporter.health.assessment import OK, Assessment
+from raft_exporter.health.alerts import Alert
 from raft_exporter.health.checks import past_summary
-from raft_exporter.health.checks.check import Need, Problem, Severity
+from raft_exporter.health.checks.check import Need, Severity
 from raft_exporter.health.health_checks import HealthChecks
+from raft_exporter.health.parts import is_form
+from raft_exporter.health.verdict import OK, Verdict
 from raft_exporter.health.voters import Quorum, Standing
 from raft_exporter.views.discovery import RUNBOOK_PATH
 
@@ -141,6 +143,8 @@ class MemberView(Struct, frozen=True):
     """The cluster was recovered without it, so it must never run with its old data."""
     raft_id: str = ""
     """Its id in the Raft configuration, if ``id`` is only its address, and its Raft port names the id."""
+    process_runs: bool | None = None
+    """Whether its process runs, as the sidecar on its host sees it. Null if that sidecar does not say."""
 
 
 class SightView(Struct, frozen=True):
@@ -187,6 +191,8 @@ class CheckView(Struct, frozen=True):
     active_in_seconds: float = 0.0
     effect: str = ""
     ends_in_seconds: float = 0.0
+    part_of: str = ""
+    """The check that notifies in its place, because this one is a consequence or a milder form."""
 
 
 class BlindSpot(Struct, frozen=True):
@@ -202,11 +208,11 @@ class BlindSpot(Struct, frozen=True):
 
 
 class HealthView(Struct, frozen=True):
-    """The active health checks, the most important first, and those that are being confirmed or are ending.
+    """The verdict: the agreed problems, the most important first, and those being confirmed or ending.
 
-    ``status`` is the highest severity of a check that is not muted. Without one, it is ``ok``, or ``unknown``
-    if the sidecar can't tell: ``unknown`` says why. ``writes``: whether the cluster accepts writes, null if
-    that is unknown.
+    ``status`` is ``critical`` while writes are blocked, else the highest severity of a check that is not
+    muted. Without one, it is ``ok``, or ``unknown`` if the sidecar can't tell: ``unknown`` says why.
+    ``writes``: whether clients can write through most servers, null if that is unknown.
     """
 
     status: str
@@ -218,6 +224,12 @@ class HealthView(Struct, frozen=True):
     blind: tuple[BlindSpot, ...] = ()
     unknown_check: str = ""
     """The listed check whose summary has the same content as ``unknown``, if there is one."""
+    leader: str | None = None
+    """The id of the leader of the cluster, even if the node of this sidecar does not know it."""
+    has_leader: bool | None = None
+    """Whether the cluster has a leader. Its id can be unknown. Null if the sidecars can't tell."""
+    alone: bool = False
+    """It looks as if no majority works, but too few other sidecars report to confirm it."""
 
 
 class ClusterView(Struct, frozen=True):
@@ -231,6 +243,12 @@ class ClusterView(Struct, frozen=True):
     thresholds_seconds: dict[str, float]
     health: HealthView = HealthView(OK, ())
 
+    @property
+    def leadership(self) -> tuple[str | None, bool | None]:
+        """The leader, and whether there is one. Without a verdict about it, this is what the node reports."""
+        source = self.node if self.health.has_leader is None and not self.health.alone else self.health
+        return source.leader, source.has_leader
+
 
 def cluster_view(
     state: ClusterState,
@@ -243,63 +261,63 @@ def cluster_view(
 ) -> ClusterView:
     """Return the view at the observed time ``now`` and the Unix time ``wall``. Members are sorted by name."""
     names, checks = state.names(), health or HealthChecks()
-    assessment = checks.assessment(state, now)
+    verdict = checks.verdict(state, now)
     members = (
-        _with_standing(member_view(state, peer, name, now, wall), state, assessment)
+        _with_standing(member_view(state, peer, name, now, wall), state, verdict)
         for peer, name in sorted(names.items(), key=itemgetter(1))
     )
     return ClusterView(
         version=__version__,
         node=replace(node_view(state, now, system), server_dir=checks.sidecar.server_dir or None),
-        quorum=QuorumView.of(assessment.quorum, state.configuration.index if state.configuration else None),
+        quorum=QuorumView.of(verdict.quorum, state.configuration.index if state.configuration else None),
         members=tuple(members),
         reporters=_reporters(state, names, now),
         thresholds_seconds=state.thresholds.thresholds(),
-        health=HealthView(OK, ())
-        if health is None
-        else _health_view(state, health, assessment, now, runbook),
+        health=HealthView(OK, ()) if health is None else _health_view(state, health, verdict, now, runbook),
     )
 
 
-def _with_standing(member: MemberView, state: ClusterState, assessment: Assessment) -> MemberView:
-    voter = assessment.voters.get(member.id)
+def _with_standing(member: MemberView, state: ClusterState, verdict: Verdict) -> MemberView:
+    voter, role = verdict.voters.get(member.id), member.role
+    if not member.own and verdict.leader is not None:
+        is_away = member.judged_state is State.OFFLINE and not (voter and voter.confirms)
+        role = Role.UNKNOWN if is_away else Role.LEADER if member.id == verdict.leader else Role.FOLLOWER
     return replace(
         member,
-        if_it_fails=assessment.if_it_fails(state, member.id),
+        role=role,
+        if_it_fails=verdict.if_it_fails(state, member.id),
         standing=None if voter is None else voter.standing,
         cause="" if voter is None else voter.cause,
+        process_runs=verdict.vote.process_runs(member.id),
     )
 
 
 def _health_view(
-    state: ClusterState, health: HealthChecks, assessment: Assessment, now: float, runbook: str
+    state: ClusterState, health: HealthChecks, verdict: Verdict, now: float, runbook: str
 ) -> HealthView:
-    names, active = state.names(), health.active
-
-    def view(problem: Problem) -> CheckView:
-        check, since = problem.check, max(now - problem.since, 0.0)
-        cause = next((each for each in active if each.replaces(problem)), None)
-        name = names.get(problem.peer, problem.peer)
+    def view(alert: Alert) -> CheckView:
+        check, whole, since = alert.check, alert.part_of, max(now - alert.since, 0.0)
         return CheckView(
             check=check.name,
             severity=check.severity,
-            peer=problem.peer or None,
-            summary=problem.summary,
-            action=problem.action(name) if cause is None else f"Solve {cause.check.name} first.",
+            peer=alert.peer or None,
+            summary=alert.summary,
+            action=f"Solve {whole[0]} first." if whole and is_form(alert.key, whole) else alert.step,
             since_seconds=since,
-            muted=problem.peer in state.overrides,
+            muted=alert.muted,
             runbook_url=f"{runbook}#{check.alert.lower()}",
-            active_in_seconds=max(problem.raise_after - since, 0.0),
-            effect=check.effect or ("Writes continue." if assessment.writes else ""),
+            active_in_seconds=max(alert.raise_after - since, 0.0),
+            effect=check.effect or ("Writes continue." if verdict.writes else ""),
+            part_of=whole[0] if whole else "",
         )
 
     ending = (
         replace(
-            view(problem),
-            summary=past_summary(problem.check.name, names.get(problem.peer, problem.peer)),
-            ends_in_seconds=max(ends_at - now, 0.0),
+            view(each.alert),
+            summary=past_summary(each.alert.check.name, each.alert.name),
+            ends_in_seconds=max(each.ends_at - now, 0.0),
         )
-        for problem, ends_at in health.ending
+        for each in health.history.ending
     )
     blind = (
         BlindSpot(
@@ -311,14 +329,17 @@ def _health_view(
         for need, checks in health.blind.items()
     )
     return HealthView(
-        status=assessment.status,
-        checks=tuple(map(view, active)),
-        unknown=assessment.unknown,
-        confirming=tuple(map(view, health.confirming)),
+        status=verdict.status,
+        checks=tuple(map(view, verdict.alerts)),
+        unknown=verdict.unknown,
+        confirming=tuple(map(view, verdict.confirming)),
         ending=tuple(ending),
-        writes=assessment.writes,
+        writes=verdict.writes,
         blind=tuple(blind),
-        unknown_check=assessment.unknown_check,
+        unknown_check=verdict.unknown_check,
+        leader=verdict.leader,
+        has_leader=verdict.has_leader,
+        alone=verdict.alone,
     )
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import platform
-import re
 from collections.abc import Callable, Iterable, Iterator, Set
 from functools import lru_cache
 from itertools import chain
@@ -20,13 +19,15 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.cluster.thresholds import WITHOUT_EFFECT
 from raft_exporter.config.reloader import Reloads
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.check import Problem, Subject
+from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.health_checks import HealthChecks
+from raft_exporter.health.voters import quorum_of
 from raft_exporter.runtime.logs import OUTPUT
 from raft_exporter.views import metrics
 from raft_exporter.views.cluster_view import member_view, node_view
 from raft_exporter.views.metrics import Metric
+from raft_exporter.views.problem_labels import ProblemLabels
 from raft_exporter.views.process_metrics import process_metrics
 from raft_exporter.views.text_format import Buckets, Family, Sample, render
 
@@ -42,6 +43,7 @@ _FAILURES: Final = [each for each in Outcome if each is not Outcome.OK]
 _FEW_HEARTBEAT_BOUNDS: Final = (0.001, 0.005, 0.025, 0.1, 0.5, 2.5)
 _FEW_PROBE_BOUNDS: Final = dict.fromkeys(ProbeKind, _FEW_HEARTBEAT_BOUNDS[1:]) | {ProbeKind.SIDECAR: ()}
 _WHILE_ACTIVE: Final = {
+    metrics.ALERT.name,
     metrics.HEALTH_CHECK_ACTIVE.name,
     metrics.PEER_OVERRIDE_ACTIVE.name,
     metrics.PEER_OVERRIDE_END.name,
@@ -63,11 +65,6 @@ _NEVER_REJECTED: Final = {
 """Released series that are always 0."""
 _LOOKBACK: Final = 300.0
 """Seconds for which Prometheus uses the last value of a series that ended while it restarted."""
-_NUMBER: Final = re.compile(r"\b\d+\b")
-_CAUSE_SECONDS: Final = 600.0
-"""Each text of a cause is a new series, so its numbers change only so often."""
-_CAUSE_LENGTH: Final = 200
-"""In characters. A label value above the limit of a scrape job fails the whole scrape."""
 
 
 class Exposition:
@@ -97,7 +94,7 @@ class Exposition:
             name: {} for name in _WHILE_ACTIVE_IF_SMALL
         }
         self._heartbeats, self._heartbeats_at = 0, NEVER
-        self._causes: dict[tuple[str, str, str], tuple[str, float]] = {}
+        self._labels = ProblemLabels(state)
         self._state = state
         self._now = now
         self._perf = perf
@@ -139,7 +136,7 @@ class Exposition:
 
     def _with_ended(self, metric: Metric, samples: Iterable[Sample], now: float) -> list[Sample]:
         """Add a 0 for each series that ended lately, so that its alert ends also if Prometheus restarts."""
-        values, peer = dict(samples), metric.labels.index("peer")
+        values, peer = dict(samples), metric.labels.index("raft_peer" if metric is metrics.ALERT else "peer")
         known = {"", self._state.node.id, *self._state.members}
         seen = self._active_at[metric.name] | {labels: now for labels, value in values.items() if value}
         recent = {labels: at for labels, at in seen.items() if now - at < _LOOKBACK and labels[peer] in known}
@@ -190,44 +187,31 @@ class Exposition:
             metrics.CLUSTER_MEMBERS,
             [((each,), suffrages.count(each) if suffrages else None) for each in Suffrage],
         )
-        assessment = self._health.assessment(state, now)
-        quorum = assessment.quorum
+        verdict = self._health.verdict(state, now)
+        quorum, writes = verdict.quorum, verdict.writes
+        if verdict.alone:  # Prometheus can still compare what each sidecar finds by itself
+            quorum = quorum_of(state, self._health.voters(state, now), now)
+            writes = False if any(each.check.stops_writes for each in verdict.suspected) else None
         yield metrics.CLUSTER_QUORUM, _one(quorum.quorum if quorum else None)
         online = quorum.voters_online if quorum and not quorum.voters_unknown else None
         yield metrics.CLUSTER_VOTERS_ONLINE, _one(online)
         yield metrics.CLUSTER_FAILURE_TOLERANCE, _one(quorum.failure_tolerance if quorum else None)
         yield metrics.CONFIGURATION_INDEX, _one(state.configuration.index if state.configuration else None)
-        problems = [
-            each for each in self._health.active if not each.reported and each.peer not in state.overrides
-        ]
+        problems = [each for each in self._health.active if each.peer not in state.overrides]
         active = {(each.check.name, each.peer): self._wall() - (now - each.since) for each in problems}
         own, ones = state.node.id or "", dict.fromkeys(sorted(active), 1)
         # Released rules for a lost quorum read the 0 of node_isolated.
         zeros = {(NODE_ISOLATED.name, own): 0} if small else _inactive_checks(own, tuple(state.members))
         yield metrics.HEALTH_CHECK, (zeros | ones).items()
         yield metrics.HEALTH_CHECK_ACTIVE, ones.items()
-        yield metrics.HEALTH_CHECK_CAUSE, self._with_causes(problems, now)
+        yield metrics.HEALTH_CHECK_CAUSE, self._labels.causes(problems, now)
         yield metrics.HEALTH_CHECK_SINCE, sorted(active.items())
-        yield metrics.WRITES, _one(assessment.writes)
+        yield metrics.WRITES, _one(writes)
+        yield metrics.ALERT, self._labels.alerts(self._health.history.held(now), now)
+        yield metrics.ALONE, _one(verdict.alone)
 
         blind = {check.name for checks in self._health.blind.values() for check in checks}
         yield metrics.BLIND_CHECK, [((name,), 1) for name in sorted(blind)]
-
-    def _with_causes(self, problems: Iterable[Problem], now: float) -> list[Sample]:
-        """Return a sample for each problem with a known cause, or with details in its summary."""
-        before, self._causes = self._causes, {}
-        samples: list[Sample] = []
-        for problem in problems:
-            check, peer, step = problem.check, problem.peer, problem.cause.name if problem.cause else ""
-            usual = check.summary.format(member=self._state.names().get(peer, peer) or "this node")
-            cause = problem.summary.removeprefix(usual).strip()
-            if cause or step:
-                key = check.name, peer, _NUMBER.sub("", cause)
-                known, at = before.get(key, ("", NEVER))
-                short = cause if len(cause) <= _CAUSE_LENGTH else f"{cause[: _CAUSE_LENGTH - 3]}..."
-                self._causes[key] = (known, at) if now - at < _CAUSE_SECONDS else (short, now)
-                samples.append(((check.name, peer, self._causes[key][0], step), 1))
-        return samples
 
     def _led_lately(self, now: float) -> bool:
         """Return whether members have answered heartbeats of this node lately."""
@@ -239,7 +223,9 @@ class Exposition:
     def _peers(self, now: float, small: bool) -> Iterator[Family]:
         rows: dict[Metric, list[Sample]] = {metric: [] for metric in _OF_PEERS}
         wall, led_lately = self._wall(), self._led_lately(now)
-        named = {problem.peer for problem in self._health.active}
+        named = {peer for _, peer in self._health.history.active} | {
+            each.peer for each in self._health.active
+        }
         if self._state.role(now) is Role.LEADER:
             named.add(self._state.node.id or "")
         for peer, member in self._state.members.items():

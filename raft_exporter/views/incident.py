@@ -10,6 +10,7 @@ from msgspec import Struct
 
 from raft_exporter.health.checks import CHECKS, STOP_WRITES, past_summary
 from raft_exporter.health.checks.check import Severity
+from raft_exporter.health.vote import is_most
 from raft_exporter.runtime.text import one_line
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
@@ -99,25 +100,29 @@ def active(events: Sequence[Event], until: float, checks: Iterable[CheckView] = 
 
 
 def blocked(events: Mapping[str, Sequence[Event]], periods: Mapping[str, Sequence[Period]]) -> list[Span]:
-    """Return when the cluster accepted no writes, as most sidecars detected it, or the only one that can.
+    """Return when the cluster accepted no writes. ``events`` and ``periods`` have those of each sidecar.
 
-    ``events`` and ``periods`` have those of each sidecar.
+    The verdict says so. Elections, and the events of sidecars without a verdict, count if most have them.
     """
-    alone, changes = [], []
+    certain, changes = [], []
     for reporter, own in events.items():
         stops = [each for each in periods[reporter] if each.raised.check in STOP_WRITES]
+        stops = [each for each in stops if each.raised.blocks_writes is not False]
         elections = [(each.at - each.leaderless_for, each.at) for each in own if each.leaderless_for]
-        alone += [each.span for each in stops if each.raised.check in _ONE_SIDECAR]
+        certain += [
+            each.span for each in stops if each.raised.blocks_writes or each.raised.check in _ONE_SIDECAR
+        ]
         for start, end in union([each.span for each in stops] + elections):
             changes += [(start, 1), (end, -1)]
-    agreed, count, majority = [], 0, len(events) // 2 + 1
+    count, began = 0, None
     for at, change in sorted(changes):
-        if change > 0 and count + change == majority:
-            began = at
-        elif change < 0 and count == majority:
-            agreed.append((began, at))
         count += change
-    return union(alone + agreed)
+        if is_most(count, len(events)):
+            began = at if began is None else began
+        elif began is not None:
+            certain.append((began, at))
+            began = None
+    return union(certain)
 
 
 def union(spans: Sequence[Span]) -> list[Span]:

@@ -166,7 +166,8 @@ CONFIGURATION_INDEX: Final = Metric(
 HEALTH_CHECK: Final = Metric(
     "raft_health_check",
     _G,
-    "Whether the health check is active and not muted. peer is the member that it is about, or empty.",
+    "Whether the health check is active at this sidecar, and not muted. peer is the member that it is about, "
+    "or empty.",
     ("check", "peer"),
 )
 # The name begins with raft_cluster_, because released lists of the metrics to keep have that pattern.
@@ -191,7 +192,24 @@ HEALTH_CHECK_SINCE: Final = Metric(
     "Unix time since when each active health check has had its reason.",
     ("check", "peer"),
 )
-WRITES: Final = Metric("raft_cluster_writes_possible", _G, f"Whether the cluster accepts writes. {_UNKNOWN}")
+WRITES: Final = Metric(
+    "raft_cluster_writes_possible", _G, f"Whether clients can write through most servers. {_UNKNOWN}"
+)
+# The labels have a prefix, so that no label of a target collides with them.
+ALERT: Final = Metric(
+    "raft_cluster_alert",
+    _G,
+    "1 for each problem on which the sidecars agree, unless it is muted or a part of another one. It stays "
+    "for a minute after the problem, and is then 0 for five minutes. raft_text says what is wrong. raft_step "
+    "is the first step, which continues in raft_step_rest. The texts can change in any version.",
+    ("raft_check", "raft_peer", "raft_name", "raft_cause", "raft_text", "raft_step", "raft_step_rest"),
+)
+ALONE: Final = Metric(
+    "raft_cluster_alone",
+    _G,
+    "1 if it looks to this sidecar as if no majority works, but too few other sidecars report to confirm it. "
+    "If this is 1 for all sidecars that answer, the quorum is lost.",
+)
 
 BLIND_CHECK: Final = Metric(
     "raft_health_check_blind",

@@ -9,9 +9,9 @@ from pathlib import PurePosixPath
 from typing import Final, TypeAlias
 
 from raft_exporter.cluster.evidence import Suffrage
-from raft_exporter.cluster.states import REASONS, State
+from raft_exporter.cluster.states import REASONS
 from raft_exporter.health.checks import STOP_WRITES
-from raft_exporter.health.recovery import RecoveryPlan, Verdict, plan_recovery, runs
+from raft_exporter.health.recovery import RecoveryPlan, Remedy, hangs, plan_recovery, runs
 from raft_exporter.runtime.text import one_line
 from raft_exporter.sources.node_api.registry import class_of
 from raft_exporter.views.cluster_view import ClusterView, MemberView, NodeView
@@ -27,8 +27,8 @@ _IDS_SINCE: Final = 3
 def plan_of(view: ClusterView, lost: Iterable[str] = ()) -> Plan:
     """Return the plan for the cluster that a sidecar reports. ``lost`` are the ids of destroyed members."""
     problems = (*view.health.checks, *view.health.confirming)
-    blocked = view.quorum.lost or any(each.check in STOP_WRITES for each in problems)
-    return plan_recovery(view.members, set(lost), blocked=blocked)
+    blocked = view.quorum.lost or view.health.alone or any(each.check in STOP_WRITES for each in problems)
+    return plan_recovery(view.members, set(lost), blocked=blocked, works=bool(view.health.writes))
 
 
 def advice(plan: Plan, node: NodeView) -> tuple[str, list[str]]:
@@ -36,24 +36,24 @@ def advice(plan: Plan, node: NodeView) -> tuple[str, list[str]]:
 
     After an empty line, a step has lines that must be shown as they are.
     """
-    match plan.verdict:
-        case Verdict.NOTHING:
+    match plan.remedy:
+        case Remedy.NOTHING:
             return "The remaining members are a quorum. The cluster needs no recovery.", []
-        case Verdict.REPAIR:
-            step = "Enough voters run, but the cluster accepts no writes. Solve the problem above."
+        case Remedy.REPAIR:
+            step = "Enough voters run, but the cluster may accept no writes. Solve the problem above."
             return _NOT_YET, [step, f"Repair the voters that it names. {_AGAIN}"]
-        case Verdict.UNSEAL:
+        case Remedy.UNSEAL:
             sealed = _names(each for each in plan.survivors if each.sealed)
             return _NOT_YET, [f"Unseal {sealed}. The cluster then recovers by itself, and nothing is lost."]
-        case Verdict.CLARIFY:
+        case Remedy.CLARIFY:
             return _NOT_YET, [one_line(each) for each in _first_checks(plan)]
-        case Verdict.REPAIR_SURVIVORS:
-            stalled = _names(each for each in plan.voters if each.judged_state is State.STALLED)
+        case Remedy.REPAIR_SURVIVORS:
+            stalled = _names(each for each in plan.voters if hangs(each))
             return _NOT_YET, [
                 f"A recovered cluster would need the stalled voters {stalled}. Repair them.",
                 _AGAIN,
             ]
-        case Verdict.RECOVER:
+        case Remedy.RECOVER:
             return "This cluster has lost its quorum. To recover it:", _steps(plan, node)
 
 

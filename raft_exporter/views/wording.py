@@ -59,11 +59,11 @@ def names(view: ClusterView) -> dict[str, str]:
 
 
 def leader_text(view: ClusterView) -> str:
-    """Return the leader that the node follows."""
-    node = view.node
-    if node.leader is not None:
-        return f"leader {names(view).get(node.leader, node.leader)}"
-    return "no leader" if node.has_leader is False else "leader unknown"
+    """Return the leader of the cluster."""
+    leader, exists = view.leadership
+    if leader is not None:
+        return f"leader {names(view).get(leader, leader)}"
+    return "no leader" if exists is False else "leader unknown"
 
 
 def margin(quorum: QuorumView) -> tuple[str, str]:

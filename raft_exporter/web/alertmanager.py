@@ -1,4 +1,4 @@
-"""Sends the alerts of the health checks to Alertmanager, also while Prometheus is down.
+"""Sends the problems of the verdict to Alertmanager, also while Prometheus is down.
 
 The alerts have the same labels as those of the Prometheus rules, so that Alertmanager merges them. They are
 never resolved by a message: they end five minutes after the last one.
@@ -21,7 +21,7 @@ import aiohttp
 
 from raft_exporter.cluster.evidence import Server
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
-from raft_exporter.health.checks.check import Problem
+from raft_exporter.health.alerts import Alert
 from raft_exporter.runtime.errors import RaftExporterError, StartError, system_reason
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.tasks import Tasks
@@ -90,15 +90,14 @@ def pod_namespace(file: Path = _NAMESPACE_FILE) -> str:
 
 
 def alert(
-    problem: Problem, members: Mapping[str, Server], origin: Origin, age: float, wall: float
+    problem: Alert, members: Mapping[str, Server], origin: Origin, age: float, wall: float
 ) -> dict[str, Any]:
     """Return the alert for a problem that is ``age`` seconds old. ``members`` has the members by id."""
     check, member = problem.check, members.get(problem.peer)
-    name = (member and member.name) or problem.peer
     labels = {
         "alertname": check.alert,
         "check": check.name,
-        "name": name,
+        "name": (member and member.name) or problem.peer,
         "peer": problem.peer,
         "severity": check.severity,
     }
@@ -106,22 +105,13 @@ def alert(
     return {
         "labels": origin.labels | {label: value for label, value in labels.items() if value},
         "annotations": {
-            "summary": f"{origin.place}: {check.headline.format(member=name or 'a node without id')}",
-            "description": f"{problem.summary} {problem.action(name)}{address} Cluster: {origin.place}.",
+            "summary": f"{origin.place}: {problem.title}",
+            "description": f"{problem.summary} {problem.step}{address} Cluster: {origin.place}.",
             **origin.links(check.alert),
         },
         "startsAt": _rfc3339(wall - age),
         "endsAt": _rfc3339(wall + _VALID_SECONDS),
     }
-
-
-def not_replaced(problems: Sequence[Problem]) -> list[Problem]:
-    """Return the problems that no other one of the same member replaces."""
-    return [
-        problem
-        for problem in problems
-        if not any(other.peer == problem.peer and other.replaces(problem) for other in problems)
-    ]
 
 
 class Alertmanager:

@@ -20,6 +20,7 @@ from raft_exporter.config import Config
 from raft_exporter.health.restart import RestartAdvice
 from raft_exporter.runtime.errors import RaftExporterError, StoreError
 from raft_exporter.runtime.text import is_text, one_line, shown
+from raft_exporter.sources.sidecars.report import SEALED_WITHOUT_ID, WITHOUT_ID
 from raft_exporter.storage import database
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
 from raft_exporter.storage.overrides import OverrideService
@@ -40,7 +41,7 @@ from raft_exporter.web.access import REPORT, Access, came_through_socket
 
 DEFAULT_EVENTS: Final = 100
 
-_QUERY: Final = re.compile(rb'(https?://[^"?]*)\?[^"]*')
+_QUERY: Final = re.compile(r"(https?://[^?]*)\?.*", re.IGNORECASE | re.DOTALL)
 """A URL with a query, which can contain a password."""
 
 _LISTED: Final = 10
@@ -69,6 +70,7 @@ class Parts(Struct, frozen=True, kw_only=True):
     reload: Callable[[], Awaitable[Sequence[str]]]
     wall: Callable[[], float]
     store_error: Callable[[], str] = str
+    sealed: Callable[[], bool] = bool
 
 
 LAST_NUMBER: Final = 2**63 - 1
@@ -144,7 +146,7 @@ class Handlers:
     async def _report(self, _: web.Request) -> web.Response:
         body = self._parts.report()
         if body is None:
-            raise web.HTTPServiceUnavailable(reason="the id of the node is not known yet")
+            raise web.HTTPServiceUnavailable(reason=SEALED_WITHOUT_ID if self._parts.sealed() else WITHOUT_ID)
         return web.Response(body=body, content_type="application/json")
 
     async def _cluster(self, _: web.Request) -> web.Response:
@@ -195,8 +197,10 @@ class Handlers:
     async def _configuration(self, _: web.Request) -> web.Response:
         config = msgspec.to_builtins(self._parts.configuration())
         config["policy"] |= WITHOUT_EFFECT
-        body = _QUERY.sub(rb"\1?hidden", msgspec.json.encode(config))
-        return web.Response(body=body, content_type="application/json")
+        config["node"]["api"]["basic_auth"] = bool(config["node"]["api"]["basic_auth"])  # released as a flag
+        return web.Response(
+            body=msgspec.json.encode(_without_queries(config)), content_type="application/json"
+        )
 
     async def _test_alert(self, request: web.Request) -> web.Response:
         self._access.check_change(request)
@@ -265,6 +269,15 @@ class Handlers:
         if len(found) > 1:
             raise web.HTTPBadRequest(reason=f"{shown(name)} fits several members: {_listed(found)}")
         return found[0].id if found else None
+
+
+def _without_queries(value: object) -> object:
+    """Return a part of the configuration without the query of any URL."""
+    if isinstance(value, dict):
+        return {key: _without_queries(each) for key, each in value.items()}
+    if isinstance(value, list | tuple):
+        return [_without_queries(each) for each in value]
+    return _QUERY.sub(r"\1?hidden", value) if isinstance(value, str) else value
 
 
 def _may_be_first_client(request: web.Request) -> bool:

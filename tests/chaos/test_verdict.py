@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 import pytest
 
-from raft_exporter.demo.receiver import Alert, Notification
+from raft_exporter.demo.receiver import Notification, NotifiedAlert
 from tests.chaos import verdict
 from tests.chaos.timeline import Span
 from tests.chaos.verdict import Usage, Violation
@@ -140,7 +140,7 @@ def test_errors_in_the_log_are_crashes_except_those_about_a_full_disk() -> None:
 
 
 def page(name: str, status: str = "firing") -> Notification:
-    return Notification("pager", status, name, (Alert(status, {"alertname": name}, {}),))
+    return Notification("pager", status, name, (NotifiedAlert(status, {"alertname": name}, {}),))
 
 
 def killed(count: int, seconds: float) -> list[Fault]:

@@ -156,3 +156,20 @@ def test_a_wrong_name_is_final_only_if_the_members_are_known(sidecar, members, n
     with pytest.raises(ClientError, match=name) as caught:
         SidecarClient(sidecar.url).restart_advice(name)
     assert isinstance(caught.value, UnknownMemberError) is final
+
+
+@pytest.mark.parametrize(("reserved_after", "code"), [(6.0, 0), (60.0, 1)])
+def test_it_needs_the_reservation_and_waits_for_that_in_any_case(
+    sidecar, clock, monkeypatch, reserved_after, code
+):
+    due, usual = clock.now + reserved_after, SidecarClient.restart_advice
+
+    def advice(self, peer):
+        return replace(
+            usual(self, peer), reserved=clock.now >= due, not_reserved="The restart is not reserved."
+        )
+
+    monkeypatch.setattr(SidecarClient, "restart_advice", advice)
+    result = run(*START, "--wait", "0s")
+    assert (result.exit_code, len(active(sidecar))) == (code, 1 - code)
+    assert ("- The restart is not reserved." in result.stdout) == bool(code)

@@ -19,9 +19,11 @@ from raft_exporter.cluster.histogram import BOUNDS
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
+from raft_exporter.health.alerts import Alert
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.trends import SidecarStatus
-from raft_exporter.views.cluster_view import member_view, node_view
+from raft_exporter.views.cluster_view import cluster_view, member_view, node_view
+from raft_exporter.views.recovery import plan_of
 
 N1, N2, N3, N4, N5 = (Server(id=f"n{i}", address=f"10.0.0.{i}:7000") for i in (1, 2, 3, 4, 5))
 FIVE = (N1, N2, N3, N4, N5)
@@ -36,14 +38,14 @@ def examples(names, rows):
 
 
 class Story:
-    """A cluster state, its health checks and its clock. n1 is the node of this sidecar."""
+    """A cluster state, its health checks and its clock. By default, n1 is the node of this sidecar."""
 
-    def __init__(self, *servers, h=1.0):
+    def __init__(self, *servers, h=1.0, node=N1):
         self.now = 0.0
         self.table = ClusterState(Thresholds.of(h), (), self.now)
         self.health = HealthChecks()
         self.sidecar = SidecarStatus()
-        self.take(NodeIdentity(id="n1", address=N1.address, heartbeat_timeout=h))
+        self.take(NodeIdentity(id=node.id, address=node.address, heartbeat_timeout=h))
         self.take(Configuration(servers=servers or (N1, N2, N3), index=1))
 
     @classmethod
@@ -82,22 +84,30 @@ class Story:
         while self.now < until:
             before = self.names()
             self.repeat(min(self.now + every, until), *evidence, every=every)
-            began, ended = self.health.update(self.table, self.now, self.sidecar)
-            assert self.names() - before == set(map(name_of, began))
-            assert before - self.names() == set(map(name_of, ended))
-            assert all(each.summary for each in began)
-            raised += [(self.now, name_of(each)) for each in began]
+            self.health.update(self.table, self.now, self.sidecar)
+            assert not self.health.errors
+            assert all(self.summaries())
+            raised += [
+                (self.now, name_of(each)) for each in self.health.active if name_of(each) not in before
+            ]
         return raised
 
-    def assessment(self):
-        return self.health.assessment(self.table, self.now)
+    def verdict(self):
+        return self.health.verdict(self.table, self.now)
+
+    def plan(self):
+        return plan_of(cluster_view(self.table, self.now, 0.0, self.health))
 
     def names(self):
-        """Return the active checks."""
+        """Return the checks that are active at this sidecar, whatever the others report."""
         return set(map(name_of, self.health.active))
 
     def summaries(self):
         return [problem.summary for problem in self.health.active]
+
+    def agreed(self):
+        """Return the problems of the verdict."""
+        return set(map(name_of, self.verdict().alerts))
 
     def override(self, peer, state):
         self.table.overrides[peer] = Override(self.now, "n1", state, 1e9, "ann", "planned work", peer)
@@ -137,7 +147,7 @@ def status(role=Role.FOLLOWER, leader="n2", contact=0.1, **more):
         "role": role,
         "term": 3,
         "last_log_index": 10,
-        "commit_index": 9,
+        "commit_index": 10,
         "applied_index": 8,
         "snapshot_index": 0,
         "fsm_pending": 0,
@@ -192,6 +202,11 @@ def report(reporter, *rows, **more):
     return Report(reporter=reporter, members=rows, **more)
 
 
+def gone(reporter, *checks):
+    """The report of a sidecar whose own node refuses its probes."""
+    return report(reporter, row(reporter, refusals=3, refused_for=1.0), checks=checks)
+
+
 def reaches(reporter, *peers, age=0.1):
     """A report with recent contacts to these members."""
     return report(reporter, *(row(peer, raft=age) for peer in peers))
@@ -205,3 +220,9 @@ def cannot_reach(reporter, *peers, silence=5.0):
 def unreachable(peer):
     """A probe that neither the member nor its host answers."""
     return unanswered(peer, host_age=None)
+
+
+def agreed(check, peer="", name="", summary=""):
+    """A problem of a verdict, with the usual texts of its check."""
+    title, step = check.headline.format(member=name), check.step(None, name)
+    return Alert(check, peer, name, None, title, summary or check.summary, step, 0.0, 0.0, own=True)

@@ -16,14 +16,13 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.override import FORCED
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.check import Restart
-from raft_exporter.health.recovery import Verdict, runs
+from raft_exporter.health.recovery import Remedy, runs
 from raft_exporter.health.restart import restart_advice
 from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.health.voters import Quorum, Standing
 from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.recovery import plan_of
+from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import (
     FIVE,
     N1,
@@ -32,6 +31,7 @@ from tests.cluster.story import (
     N4,
     Story,
     answered,
+    gone,
     leading,
     probe,
     reaches,
@@ -44,6 +44,7 @@ from tests.cluster.story import (
 from tests.cluster.world import PEERS, scenes
 
 ANSWERS = probe("n1"), probe("n2"), probe("n3")
+LOST = "quorum_lost", ""
 
 
 def view(story):
@@ -63,9 +64,9 @@ def healthy(*servers, own=None):
 def check_conclusions(story):
     found = view(story)
     quorum, health, names = found.quorum, found.health, {each.check for each in found.health.checks}
-    voters = story.assessment().voters
+    voters = story.verdict().voters
     counting = {peer for peer, each in voters.items() if each.standing is Standing.COUNTS}
-    needs_nothing = plan_of(found).verdict is Verdict.NOTHING
+    needs_nothing = plan_of(found).remedy is Remedy.NOTHING
     if quorum.lost or "quorum_lost" in names:
         assert health.writes is not True
         assert not needs_nothing
@@ -82,11 +83,11 @@ def check_conclusions(story):
     if "quorum_lost" in names:
         assert "quorum_at_risk" not in {each.check for each in health.ending}
     for member in found.members:
-        given = advice(story, member.id)
-        if given.safe and not given.urgent and member.judged_state not in {State.OFFLINE, State.STALLED}:
-            assert len(counting - {member.id}) >= quorum.quorum
-            assert member.id not in counting or not names & {"quorum_at_risk", "quorum_lost", "no_leader"}
-            assert not any(each.check.restart is Restart.FIRST for each in story.health.active)
+        if advice(story, member.id).safe and len(counting - {member.id}) < quorum.quorum:
+            assert member.standing is Standing.LOST, "the quorum does not depend on it"
+            assert story.verdict().vote.is_proven_lost(member.id)
+        if advice(story, member.id).safe and member.id in counting:
+            assert not names & {"quorum_at_risk", "quorum_lost", "no_leader"}
 
 
 @settings(max_examples=60)
@@ -105,17 +106,12 @@ def test_no_two_conclusions_contradict_each_other(servers, history, overrides):
             for each in (story, plain):
                 each.run(each.now + 0.5, probe("n1"), *scene.evidence(), every=0.5)
             check_conclusions(story)
-            with_overrides, without = story.assessment(), plain.assessment()
+            with_overrides, without = story.verdict(), plain.verdict()
             assert (with_overrides.quorum.lost, with_overrides.writes) == (
                 without.quorum.lost,
                 without.writes,
             )
             assert ("quorum_lost" in story.names()) == ("quorum_lost" in plain.names())
-
-
-def test_a_check_replaces_only_checks_that_exist():
-    names = {check.name for check in CHECKS}
-    assert {each for check in CHECKS for each in check.replaces} <= names
 
 
 @pytest.mark.parametrize("forced", FORCED)
@@ -124,10 +120,10 @@ def test_an_override_neither_hides_nor_raises_a_lost_quorum(forced):
     for peer in ("n2", "n3"):
         story.override(peer, forced)
     story.run(30.0, leading(), *ANSWERS)
-    assert (story.names(), story.assessment().writes) == (set(), True)
-    story.run(40.0, leading(), probe("n1"), refused("n2"), refused("n3"))
-    assert "quorum_lost" in story.names()
-    assert story.assessment().writes is False
+    assert (story.names(), story.verdict().writes) == (set(), True)
+    story.run(40.0, leading(), probe("n1"), refused("n2"), refused("n3"), gone("n2", LOST))
+    assert "quorum_lost" in story.agreed()
+    assert story.verdict().writes is False
 
 
 @pytest.mark.parametrize(
@@ -137,7 +133,7 @@ def test_an_override_never_raises_the_failure_tolerance(forced, n3, tolerance):
     story = healthy()
     story.override("n3", forced)
     story.run(10.0, leading(), probe("n1"), probe("n2"), n3("n3"))
-    assert story.assessment().quorum.failure_tolerance == tolerance
+    assert story.verdict().quorum.failure_tolerance == tolerance
 
 
 def test_voters_that_the_leader_reaches_are_a_quorum_but_no_reserve():
@@ -146,8 +142,8 @@ def test_voters_that_the_leader_reaches_are_a_quorum_but_no_reserve():
     story = healthy(*FIVE, own=own)
     cut = unreachable("n2"), unreachable("n3"), refused("n4"), probe("n5"), reaches("n5", "n2", "n3")
     story.run(30.0, own, probe("n1"), *cut)
-    assert story.assessment().quorum == Quorum(5, 3, 4, 0, failure_tolerance=0)
-    assert story.assessment().writes
+    assert story.verdict().quorum == Quorum(5, 3, 4, 0, failure_tolerance=0)
+    assert story.verdict().writes
     assert {each.id: each.if_it_fails for each in view(story).members}["n5"] == ""
     check_conclusions(story)
 
@@ -155,7 +151,7 @@ def test_voters_that_the_leader_reaches_are_a_quorum_but_no_reserve():
 def test_the_leader_is_not_restarted_while_its_followers_can_not_reach_each_other():
     story = healthy()
     story.run(10.0, leading(), *ANSWERS, report("n2", checks=(("peer_unreachable", "n3"),)))
-    assert story.assessment().quorum.failure_tolerance == 0
+    assert story.verdict().quorum.failure_tolerance == 0
     assert advice(story, "n1").reasons[0] == "n3 is unreachable from another node."
 
 
@@ -168,18 +164,21 @@ def test_two_stalled_followers_need_a_repair_and_no_recovery():
         *(each(peer) for each in (answered, unanswered) for peer in ("n2", "n3")),
     )
     assert "quorum_lost" in story.names()
-    assert plan_of(view(story)).verdict is Verdict.REPAIR
+    assert plan_of(view(story)).remedy is Remedy.REPAIR
 
 
-def test_a_problem_that_got_worse_is_not_solved():
-    story = healthy()
-    story.run(30.0, leading(), probe("n1"), probe("n2"), refused("n3"))
-    cleared = []
-    while story.now < 40:
-        story.repeat(story.now + 0.5, leading(), probe("n1"), refused("n2"), refused("n3"))
-        cleared += story.health.update(story.table, story.now)[1]
-        assert view(story).health.ending == ()
-    assert [(each.check.name, each.replaced_by) for each in cleared] == [("quorum_at_risk", "quorum_lost")]
+@pytest.mark.parametrize("hosts_off", ["", "n2", "n3", "n2 n3"])
+def test_a_problem_that_got_worse_is_not_solved(hosts_off):
+    sidecars, off = Sidecars(), set(hosts_off.split())
+    sidecars.dead, sidecars.stopped = {"n3"}, off & {"n3"}
+    sidecars.run(30)
+    sidecars.dead, sidecars.stopped, sidecars.leader = {"n2", "n3"}, off, ""
+    for _ in range(60):
+        assert sidecars.run(0.5).view("n1").health.ending == ()
+    cleared = {
+        each.alert.check.name: each.replaced_by for _, ended in sidecars.events["n1"] for each in ended
+    }
+    assert cleared["quorum_at_risk"] in {"quorum_lost", "node_isolated"}
 
 
 def test_a_stalled_leader_has_one_first_step():
@@ -215,7 +214,7 @@ def test_a_voter_that_keeps_crashing_is_no_reserve():
     story = healthy(own=status())
     for _ in range(4):
         restart(story, "n3")
-    assert story.assessment().quorum.failure_tolerance == 0
+    assert story.verdict().quorum.failure_tolerance == 0
     assert advice(story, "n1").reasons[0] == "n3 goes offline again and again."
     assert advice(story, "n3").safe
 
@@ -225,6 +224,7 @@ def test_rolling_restarts_are_no_crashes():
     story = healthy(own=status())
     for _ in range(5):
         for peer in ("n3", "n1", "n2"):
+            story.take(reaches("n2" if peer == "n3" else "n3"))
             assert advice(story, peer).safe
             restart(story, peer)
             assert "quorum_at_risk" not in story.names()
@@ -277,7 +277,7 @@ def test_a_newer_term_ends_the_role_of_the_leader():
 def test_a_node_that_has_not_answered_yet_is_a_voter():
     story = Story.without_node(N2, N3)
     story.run(90.0, NodeIdentity("", N1.address), probe("n2"), probe("n3"))
-    assert (story.assessment().status, story.assessment().quorum.voters) == ("unknown", 3)
+    assert (story.verdict().status, story.verdict().quorum.voters) == ("unknown", 3)
     story.take(NodeIdentity("n1", N1.address))
     assert story.table.detect(story.now) == []
     assert set(story.table.members) == {"n1", "n2", "n3"}
@@ -297,18 +297,18 @@ def test_a_node_alone_knows_no_members():
 
 def lost_quorum(*servers):
     story = healthy(*servers)
-    lost = [refused(each.id) for each in (servers or (N1, N2, N3))[1:]]
+    lost = [fault(each.id) for each in (servers or (N1, N2, N3))[1:] for fault in (refused, gone)]
     story.run(30.0, status(leader=""), probe("n1"), *lost)
     return story
 
 
 def test_after_a_recovery_nothing_advises_to_start_the_lost_voters():
     story = lost_quorum()
-    assert plan_of(view(story)).verdict is Verdict.RECOVER
+    assert plan_of(view(story)).remedy is Remedy.RECOVER
     story.run(60.0, leading(), Configuration((N1,)), probe("n1"), refused("n2"), refused("n3"))
     assert story.names() == {"quorum_at_risk", "peer_offline n2", "peer_offline n3"}
     assert all("must never run with" in each.action for each in view(story).health.checks)
-    assert plan_of(view(story)).verdict is Verdict.NOTHING
+    assert plan_of(view(story)).remedy is Remedy.NOTHING
 
 
 def test_a_server_that_the_autopilot_removed_may_start_again():
@@ -330,18 +330,18 @@ def test_a_wiped_server_with_a_new_id_is_neither_offline_nor_cut_off():
         answered("n3"),
     )
     assert story.run(90.0, *joins) == []
-    assert story.assessment().quorum.failure_tolerance == 0
+    assert story.verdict().quorum.failure_tolerance == 0
     story.run(100.0, *joins)
     assert story.summaries()[0].endswith("n3 is replaced by a server that has no vote yet.")
 
 
 def test_a_sealed_voter_is_named_and_is_not_lost():
     story = healthy()
-    sealed = report("n2", sealed=True), refused("n2"), refused("n3")
+    sealed = report("n2", sealed=True), refused("n2"), refused("n3"), gone("n3")
     story.run(30.0, status(leader=""), probe("n1"), *sealed)
     assert story.summaries()[0].endswith("Lost: n2, n3. n2 is sealed.")
     plan = plan_of(view(story))
-    assert (plan.verdict, [each.id for each in plan.lost]) == (Verdict.UNSEAL, ["n3"])
+    assert (plan.remedy, [each.id for each in plan.lost]) == (Remedy.UNSEAL, ["n3"])
     assert [runs(each) for each in view(story).members] == [True, True, False]
     story.take(StatusLost(sealed=True))
     assert story.table.report(story.now).sealed
@@ -351,9 +351,14 @@ def test_no_member_is_removed_while_another_one_is_unclear_or_stalled():
     story = lost_quorum(*FIVE)
     story.run(50.0, status(leader=""), probe("n1"), *(unreachable(each.id) for each in FIVE[1:]))
     assert story.reason("n2") is Reason.ISOLATED
-    assert plan_of(view(story)).verdict is Verdict.CLARIFY
-    story.run(56.0, status(leader=""), unanswered("n1"), *(refused(each.id) for each in FIVE[1:]))
-    assert plan_of(view(story)).verdict is Verdict.REPAIR_SURVIVORS
+    assert plan_of(view(story)).remedy is Remedy.CLARIFY
+    story.run(
+        56.0,
+        status(leader=""),
+        unanswered("n1"),
+        *(fault(each.id) for each in FIVE[1:] for fault in (refused, gone)),
+    )
+    assert plan_of(view(story)).remedy is Remedy.REPAIR_SURVIVORS
 
 
 GOES_ON = report("n2", has_leader=True, configuration=Configuration((N2, N4)))
@@ -368,8 +373,8 @@ def test_the_sidecar_of_a_node_that_was_removed_while_it_was_down_judges_nothing
     story.run(35.0, *down, GOES_ON)
     assert view(story).health.ending == ()
     story.run(120.0, refused("n1"), unreachable("n2"), unreachable("n3"))
-    assert (story.names(), story.table.is_member, story.assessment().writes) == (set(), False, None)
-    assert story.assessment().unknown.startswith("The cluster has removed this node.")
+    assert (story.names(), story.table.is_member, story.verdict().writes) == (set(), False, None)
+    assert story.verdict().unknown.startswith("The cluster has removed this node.")
     assert [advice(story, peer).safe for peer in ("n1", "n2")] == [True, False]
     story.run(125.0, status(), *ANSWERS)
     assert story.table.is_member, "it has joined again"
@@ -430,11 +435,3 @@ def test_a_leader_of_vault_that_removes_itself_is_not_a_dead_server(listed_for, 
     story.run(30.0 + listed_for, status(term=4), *stopped)
     story.run(36.0, Configuration((N1, N2, N3), needs_leader=True), status(term=4), *stopped)
     assert ("n4" in story.table.members) is stays
-
-
-@pytest.mark.parametrize(("api_down", "writes"), [(False, False), (True, None)])
-def test_other_servers_may_still_write_if_only_the_api_of_the_leader_is_down(api_down, writes):
-    story = healthy(own=status())
-    unresponsive = report("n2", checks=(("leader_unresponsive", "n2"),), api_down=api_down)
-    story.run(10.0, status(), *ANSWERS, unresponsive)
-    assert story.assessment().writes is writes

@@ -118,7 +118,7 @@ def test_a_lost_quorum_has_the_cause_that_all_lost_voters_share(system, evidence
     story = healthy(system)
     story.run(50.0, leading(), probe("n1"), refused("n2"), evidence)
     assert causes(story)["quorum_lost"] == cause
-    assert story.health.active[0].action("").endswith("do not delete any data.")
+    assert story.verdict().suspected[0].step.endswith("do not delete any data.")
 
 
 def test_a_lost_quorum_is_not_solved_when_the_lost_hosts_vanish():
@@ -126,7 +126,7 @@ def test_a_lost_quorum_is_not_solved_when_the_lost_hosts_vanish():
     story.run(30.0, leading(), probe("n1"), refused("n2"), refused("n3"))
     gone = (probe(peer, Outcome.LOCAL_ERROR, None) for peer in ("n2", "n3"))
     story.run(60.0, status(Role.CANDIDATE, "", None), probe("n1"), *gone)
-    assert (story.names(), story.health.ending) == ({"node_isolated n1"}, ())
+    assert (story.names(), story.health.history.ending) == ({"node_isolated n1"}, [])
 
 
 def test_a_proxy_does_not_hide_that_the_own_node_has_ended():
@@ -164,7 +164,7 @@ def test_no_member_may_restart_while_a_certificate_has_expired():
 def test_a_voter_without_contact_to_the_leader_does_not_count():
     story = healthy()
     story.run(12.0, leading(), *ALL, report("n3", checks=(("no_leader", ""),)))
-    assert story.assessment().quorum.failure_tolerance == 0
+    assert story.verdict().quorum.failure_tolerance == 0
     assert advice(story, "n2").reasons[0] == "n3 has no contact with the leader."
 
 
@@ -224,7 +224,7 @@ def test_gossip_that_disagrees_with_raft_names_the_member_that_is_cut_off(node, 
     story = healthy("consul", node=node)
     story.run(35.0, ServerOpinion(failed_in_gossip=failed), node, *ALL)
     assert causes(story) == {found: "gossip"}
-    assert story.assessment().writes is not False
+    assert story.verdict().writes is not False
     assert not advice(story, found[-2:]).urgent
 
 
@@ -239,8 +239,9 @@ def test_another_sidecar_reports_the_cause_that_only_it_can_see():
     story = healthy("consul", node=status())
     checks, why = (("leader_unresponsive", "n2"),), (("leader_unresponsive", "n2", "gossip"),)
     story.run(12.0, status(), *ALL, report("n2", row("n2", raft=0.1), checks=checks, causes=why))
-    assert causes(story) == {"leader_unresponsive n2": "gossip"}
-    assert story.summaries()[0].startswith("The gossip of the other servers")
+    (alert,) = story.verdict().alerts
+    assert (alert.key, alert.cause.name) == (checks[0], "gossip")
+    assert alert.summary.startswith("The gossip of the other servers")
     assert story.health.report(story.table, story.now).causes == ()
 
 

@@ -42,6 +42,7 @@ from tests.cluster.story import (
     Story,
     answered,
     examples,
+    gone,
     greeted,
     leading,
     name_of,
@@ -160,10 +161,10 @@ def test_a_member_that_goes_offline_again_and_again_is_flapping(story):
 def test_a_leader_that_commits_nothing_for_a_minute_is_a_problem(story):
     status = leading(last_log_index=20, commit_index=10)
     others = [probe(peer, last_log_index=20) for peer in ("n1", "n2", "n3")]
-    [(at, raised)] = story.run(70.0, status, *others)
-    assert raised == "commit_stalled"
+    [(at, raised), (_, page)] = story.run(70.0, status, *others)
+    assert (raised, page) == ("commit_stalled", "leader_unresponsive n1")
     assert 65 <= at < 66
-    assert story.summaries()[0] == "The leader commits no entries: 10 are waiting."
+    assert story.summaries()[1] == "The leader commits no entries: 10 are waiting."
 
 
 def test_a_log_that_grows_is_no_problem(story):
@@ -207,14 +208,14 @@ def test_an_override_mutes_the_checks_of_its_member(story):
 def test_a_follower_without_log_entries_does_not_count_towards_the_failure_tolerance(story):
     status = leading(last_log_index=20, commit_index=20)
     evidence = [status, probe("n1"), probe("n2", last_log_index=20)]
-    assert story.assessment().quorum == Quorum(3, 2, 3, 0, failure_tolerance=1)
+    assert story.verdict().quorum == Quorum(3, 2, 3, 0, failure_tolerance=1)
     raised = story.run(40.0, *evidence, probe("n3", last_log_index=15))
     assert raised == [(14.75, "replication_stalled n3"), (30.0, "quorum_at_risk")]
     assert story.summaries()[1] == "n3 answers, but receives no log entries."
-    assert story.assessment().quorum == Quorum(3, 2, 2, 0, failure_tolerance=0)
+    assert story.verdict().quorum == Quorum(3, 2, 2, 0, failure_tolerance=0)
     story.run(45.0, *evidence, probe("n3", last_log_index=20))
     assert story.names() == set()
-    assert story.assessment().quorum == Quorum(3, 2, 3, 0, failure_tolerance=1)
+    assert story.verdict().quorum == Quorum(3, 2, 3, 0, failure_tolerance=1)
 
 
 def test_a_follower_that_returned_has_time_until_the_leader_sends_entries(story):
@@ -472,29 +473,33 @@ def test_a_member_that_answers_with_another_id_is_a_problem():
     assert checks(story.run(90.0, probe("n1"), *wrong)) == ["state_unknown n1"]
     text = "The state of n2, n3 is unknown"
     assert story.summaries()[0] == f"{text}: n2 answers as xn2, n3 answers as xn3."
-    assert story.assessment().unknown == f"{text}."
+    assert story.verdict().unknown == f"{text}."
     story.run(100.0, *ANSWERS)
-    assert (story.names(), story.assessment().unknown) == (set(), "")
+    assert (story.names(), story.verdict().unknown) == (set(), "")
 
 
 def test_members_that_are_not_probed_on_purpose_are_no_problem():
     story = Story()
     assert story.run(200.0, status()) == []
-    assert story.assessment().unknown == "The state of n3 is unknown."
+    assert story.verdict().unknown == "The state of n3 is unknown."
 
 
 @pytest.mark.parametrize(
     ("until", "evidence", "text"),
     [
-        (50.0, [refused("n2"), refused("n3")], "The cluster has lost its quorum. 1 of"),
-        (5.0, [status(leader=""), probe("n2"), probe("n3")], "This node has no contact with a leader."),
+        (50.0, [refused("n2"), refused("n3"), gone("n2", ("quorum_lost", ""))], "The cluster has lost its"),
+        (
+            5.0,
+            [status(leader=""), probe("n2"), probe("n3"), report("n2", checks=(("no_leader", ""),))],
+            "This node has no contact with a leader.",
+        ),
     ],
 )
 def test_a_new_sidecar_does_not_know_that_all_is_well(until, evidence, text):
     """No check is active at first, because the cluster may be starting."""
     story = Story()
     assert story.run(until, probe("n1"), *evidence) == []
-    unknown = story.assessment().unknown
+    unknown = story.verdict().unknown
     assert unknown.startswith(text)
     assert unknown.endswith("This is not confirmed yet.")
     view = cluster_view(story.table, story.now, 0.0, story.health)
@@ -538,7 +543,7 @@ def vote(reporter, *checks, isolated=False):
 def test_an_alert_needs_the_votes_of_most_sidecars(story, votes, agreed):
     story.run(40.0, leading(), *N3_DOWN)
     story.take(*votes)
-    assert set(map(name_of, story.health.agreed(story.table, story.now))) == agreed
+    assert set(map(name_of, story.verdict().notifications)) == agreed
 
 
 def test_an_override_prevents_the_alerts_of_its_member(story):
@@ -546,18 +551,18 @@ def test_an_override_prevents_the_alerts_of_its_member(story):
     story.override("n3", IGNORE)
     story.sidecar = SidecarStatus(reload_failed=True)
     story.run(42.0, leading(), *N3_DOWN)
-    assert [name_of(each) for each in story.health.agreed(story.table, story.now)] == ["reload_failed n1"]
+    assert [name_of(each) for each in story.verdict().notifications] == ["reload_failed n1"]
 
 
 def test_problems_that_only_another_sidecar_can_detect_are_shown_but_not_passed_on(story):
     active = ("store_failing", "n2"), ("store_failing", "n3"), ("commit_stalled", ""), ("peer_offline", "n3")
     report = vote("n2", *active, ("follower_lagging", "n9"), ("unheard_of", ""))
-    assert checks(story.run(6.0, leading(), *ANSWERS, report)) == ["commit_stalled", "store_failing n2"]
-    assert story.summaries() == [
+    assert story.run(6.0, leading(), *ANSWERS, report) == []
+    assert [each.summary for each in story.verdict().alerts] == [
         "The leader appends entries but commits none.",
         "The sidecar of n2 can't read or write its database.",
     ]
-    assert story.health.agreed(story.table, story.now) == []
+    assert story.verdict().notifications == ()
     assert story.health.report(story.table, story.now).checks == ()
 
 
@@ -574,9 +579,9 @@ def test_a_sidecar_without_members_has_no_problem():
         assert health.update(state, now, SidecarStatus(expected_voters=3)) == ([], [])
     health.update(state, 60.0)
     assert list(map(name_of, health.active)) == ["state_unknown"]
-    assert health.assessment(state, 0.0).unknown == "The sidecar does not know the members of the cluster."
+    assert health.verdict(state, 0.0).unknown == "The sidecar does not know the members of the cluster."
     health.update(state, 61.0, SidecarStatus(node_error="the node is sealed"))
-    assert health.assessment(state, 0.0).unknown.endswith(
+    assert health.verdict(state, 0.0).unknown.endswith(
         "does not know the members of the cluster: the node is sealed."
     )
     ((problem,), _) = HealthChecks().update(state, 120.0, SidecarStatus(store_errors=1))
@@ -607,7 +612,7 @@ def test_an_override_at_another_sidecar_prevents_the_alerts_of_its_member_until_
     story.run(5.0, leading(), *ANSWERS)
     story.run(6.0, leading(), *ANSWERS, Report("n3", (), muted=(("n3", seconds),)))
     story.run(60.0, leading(), *N3_DOWN)
-    assert set(map(name_of, story.health.agreed(story.table, story.now))) == agreed
+    assert set(map(name_of, story.verdict().notifications)) == agreed
 
 
 def test_a_leader_whose_main_loop_disappears_from_its_telemetry_is_stalled(story):
@@ -681,8 +686,8 @@ def test_the_sidecar_of_the_leader_reports_its_main_loop_to_the_others(story):
 def test_a_member_with_a_full_disk_does_not_count_for_the_quorum(story):
     story.run(10.0, leading(), *ANSWERS)
     raised = story.run(40.0, leading(), *ANSWERS, report("n3", checks=(("disk_full", "n3"),)))
-    assert checks(raised) == ["disk_full n3", "quorum_at_risk"]
-    assert story.assessment().quorum == Quorum(3, 2, 2, 0, failure_tolerance=0)
+    assert checks(raised) == ["quorum_at_risk"]
+    assert story.verdict().quorum == Quorum(3, 2, 3, 0, failure_tolerance=0)
 
 
 @pytest.mark.parametrize(
@@ -708,7 +713,7 @@ def test_a_leader_that_answers_slowly_is_no_problem(story, seconds):
     """A request is open at all times, but each one is answered."""
     while story.now < 60:
         assert unserved(story, story.now + seconds, IDLE, *ANSWERS) == []
-        assert seconds > 2 or story.assessment().status == "ok"
+        assert seconds > 2 or story.verdict().status == "ok"
 
 
 def test_a_request_that_is_no_longer_sent_proves_nothing(story):
@@ -719,10 +724,10 @@ def test_a_request_that_is_no_longer_sent_proves_nothing(story):
 
 def test_a_leader_that_serves_no_requests_is_a_problem(story):
     story.run(10.0, IDLE, *ANSWERS, RequestServed(served=True))
-    assert story.assessment().writes
+    assert story.verdict().writes
     raised = unserved(story, 25.0, IDLE, *ANSWERS)
     assert raised == [(20.25, "leader_unresponsive n1")]
-    assert story.assessment().writes is False
+    assert story.verdict().writes is False
     story.run(30.0, IDLE, *ANSWERS, RequestServed(served=True))
     assert story.names() == set()
 
@@ -732,7 +737,7 @@ def test_a_former_leader_that_stays_active_is_a_problem_but_the_cluster_accepts_
     story.run(10.0, IDLE, *ANSWERS)
     assert story.run(29.0, *deposed) == []  # a normal step-down ends sooner
     assert checks(story.run(35.0, *deposed)) == ["leader_deposed n1"]
-    assert (story.assessment().writes, story.assessment().leader) == (True, "n2")
+    assert (story.verdict().writes, story.verdict().leader) == (True, "n2")
     story.run(40.0, status(Role.FOLLOWER, "n2"), *ANSWERS)
     assert story.names() == set()
 
@@ -762,22 +767,22 @@ def test_a_leader_that_is_frozen_or_killed_is_not_only_unresponsive(story):
 def test_a_solved_problem_is_shown_until_its_alert_ends(story):
     alive = (leading(), probe("n1"), probe("n2"))
     story.run(40.0, *alive, refused("n3"))
-    assert story.health.ending == ()
+    assert story.health.history.ending == []
     story.run(50.0, *alive, probe("n3"))
     view = cluster_view(story.table, story.now, 0.0, story.health).health
     assert [each.check for each in view.ending] == ["quorum_at_risk", "peer_offline"]
     assert 50 < view.ending[0].ends_in_seconds < 60
     assert view.ending[0].effect == "Writes continue."
     story.run(200.0, *alive, probe("n3"), every=1.0)
-    assert story.health.ending == ()
+    assert story.health.history.ending == []
 
 
-def test_a_sidecar_that_only_lost_its_own_leader_does_not_know_about_writes(story):
+def test_a_sidecar_that_only_lost_its_own_leader_does_not_say_that_the_cluster_has_none(story):
     alone = (status(leader=""), probe("n2"), probe("n3"))
     story.run(30.0, *alone)
-    assert story.assessment().writes is False
+    assert (story.names(), story.verdict().writes) == ({"no_leader"}, None)
     story.run(31.0, *alone, report("n2", leads=True))
-    assert story.assessment().writes is None
+    assert (story.verdict().leader, story.agreed()) == ("n2", set())
 
 
 def test_a_sidecar_says_what_it_cannot_see(story):
@@ -837,4 +842,4 @@ def test_the_restarts_of_a_rolling_restart_do_not_add_up(story, heartbeat_timeou
     for down, up in (("n2", "n3"), ("n3", "n2")):
         assert story.run(story.now + 9, IDLE, probe("n1"), probe(up), refused(down)) == []
         assert story.run(story.now + 3.25, IDLE, probe("n1"), probe(up), probe(down)) == []
-    assert story.health.confirming == ()
+    assert story.verdict().confirming == ()

@@ -148,7 +148,7 @@ def test_the_sidecar_in_the_smaller_cluster_names_its_own_node():
     others = (report("n2", address=N2.address, cluster_id="a"), of_n3(cluster_id="a"))
     story.run(40.0, ServerOpinion(cluster_id="b"), leading(), *ALL, *others)
     assert causes(story) == {"two_clusters n1": None}
-    assert story.assessment().writes is None
+    assert story.verdict().writes is None
     assert "another cluster" in advice(story, "n2").reasons[0]
 
 

@@ -217,7 +217,13 @@ class Cluster(RuleBasedStateMachine):
             assert member.server == self.servers[peer]
             assert detected.down or detected.state is not State.OFFLINE
             silence = self.now - max(self.armed[peer], self.contacts.get(peer, 0.0))
-            assert detected.state is not State.ONLINE or silence < POLICY.suspect_after + EPSILON
+            # If its port does not answer us, the contact of another sidecar with its process is enough.
+            heard = (
+                min(silence, self.now - member.evidence.reported_at)
+                if member.evidence.unanswered
+                else silence
+            )
+            assert detected.state is not State.ONLINE or heard < POLICY.suspect_after + EPSILON
             if self.table.isolated and peer != "n1" and silence >= POLICY.suspect_after:
                 assert detected.state not in {State.SUSPECT, State.ASYMMETRIC, State.ONLINE} or (
                     detected.reason is Reason.REFUSED
@@ -240,9 +246,24 @@ class Cluster(RuleBasedStateMachine):
 
 
 Cluster.TestCase.settings = settings(
-    max_examples=40, stateful_step_count=12, report_multiple_bugs=False, phases=[Phase.generate]
+    derandomize=True,
+    max_examples=40,
+    stateful_step_count=12,
+    report_multiple_bugs=False,
+    phases=[Phase.generate],
 )
 TestCluster = Cluster.TestCase
+
+
+def test_a_port_that_closes_the_probes_and_then_does_not_answer_is_online_if_others_have_heartbeats():
+    cluster = Cluster()
+    cluster.begin(full=True)
+    heard = {"heartbeats": frozenset(), "content": ("heartbeats", "nothing", "nothing")}
+    cluster.repeat(Scene(10, behaviour=("answers", "answers", "misleads"), **heard))
+    cluster.repeat(Scene(10, behaviour=("answers", "answers", "freezes"), **heard))
+    member = cluster.table.members["n4"]
+    assert member.detected.state is State.ONLINE
+    assert member.without_contact(cluster.now) > POLICY.suspect_after
 
 
 def test_the_state_machine_reaches_every_state():

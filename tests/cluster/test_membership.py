@@ -50,7 +50,7 @@ def test_static_members_are_used_until_the_node_reports_its_configuration():
 def test_the_own_node_counts_without_an_address():
     story = Story.without_node(N2, N3)
     story.take(NodeIdentity(id="n1", address=""))
-    assert story.assessment().quorum.voters == 3
+    assert story.verdict().quorum.voters == 3
 
 
 def test_a_static_member_stays_online_if_raft_has_another_address_for_it():
@@ -255,7 +255,7 @@ def test_a_member_that_was_removed_while_offline_is_shown_but_is_no_voter():
     assert (left.peer, left.after) == ("n3", None)
     assert story.table.members["n3"].removed
     assert story.state("n3") is State.OFFLINE
-    quorum = story.assessment().quorum
+    quorum = story.verdict().quorum
     assert (quorum.voters, quorum.failure_tolerance) == (2, 0)
     assert story.repeat(60.0, leading(), probe("n2"), refused("n3")) == [], "its series continue"
 

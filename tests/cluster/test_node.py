@@ -19,7 +19,7 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.leadership import leadership, role_of
 from raft_exporter.cluster.states import State
-from raft_exporter.health.voters import Quorum
+from raft_exporter.health.voters import Quorum, quorum_of
 from raft_exporter.views.cluster_view import node_view
 from tests.cluster.story import N1, N2, N3, Story, examples, leading, probe, status, unanswered
 
@@ -123,18 +123,18 @@ def test_only_voters_count_in_the_quorum():
     observer = Server(id="n4", address="10.0.0.4:7000", suffrage=Suffrage.NONVOTER)
     story = Story(N1, N2, N3, observer)
     story.detect(leading(), probe("n2"), probe("n4"), at=1.0)
-    assert story.assessment().quorum == Quorum(3, 2, 2, 1, None)
+    assert story.verdict().quorum == Quorum(3, 2, 2, 1, None)
 
 
 def test_an_unknown_voter_is_no_failure():
-    assert Story.without_node().assessment().quorum is None, "no member is known"
+    assert Story.without_node().verdict().quorum is None, "no member is known"
     story = Story(N1, N2)
     story.detect(leading(), at=60.0)
-    assert story.assessment().quorum == Quorum(
+    assert story.verdict().quorum == Quorum(
         voters=2, quorum=2, voters_online=1, voters_unknown=1, failure_tolerance=None
     )
     story.detect(probe("n2"), at=60.1)
-    assert story.assessment().quorum == Quorum(2, 2, 2, 0, 0)
+    assert story.verdict().quorum == Quorum(2, 2, 2, 0, 0)
 
 
 def test_up_depends_on_the_status_or_else_on_the_probe(story):
@@ -169,7 +169,8 @@ def test_quorum_arithmetic(states, expected, lost):
     for member, state in zip(story.table.members.values(), states, strict=True):
         member.detected = replace(member.detected, state=state)
         member.add_log(10, story.now)
-    assert story.assessment().quorum == replace(expected, lost=lost)
+    voters = story.health.voters(story.table, story.now)
+    assert quorum_of(story.table, voters, story.now) == replace(expected, lost=lost)
 
 
 def test_a_new_leader_has_no_term_until_it_reports_one(story):

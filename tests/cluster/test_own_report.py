@@ -15,7 +15,15 @@ def test_a_report_contains_the_ages_of_direct_contacts(story):
     rows = story.rows(11.0)
     assert rows["n1"] == ReportedMember(peer="n1", silence=0.25, heartbeat=0.25, raft=1.0, host=1.0)
     assert rows["n2"] == ReportedMember(peer="n2", silence=1.0, heartbeat=1.25, raft=1.0, host=1.0)
-    assert rows["n3"] == ReportedMember(peer="n3", silence=11.0, refusals=2, refused_for=0.75, host=0.25)
+    assert rows["n3"] == ReportedMember(
+        peer="n3",
+        silence=11.0,
+        refusals=2,
+        refused_for=0.75,
+        host=0.25,
+        unconnected=11.0,
+        never_connected=True,
+    )
     assert (sent.configuration, sent.checks) == (story.table.configuration, ())
 
 

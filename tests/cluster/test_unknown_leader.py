@@ -1,6 +1,6 @@
 """Programs that do not name their leader: only the Raft ports are known, or only the role of each node."""
 
-from raft_exporter.cluster.evidence import NodeIdentity, NodeStatus, RequestServed, Role
+from raft_exporter.cluster.evidence import LeaderHeard, NodeIdentity, NodeStatus, RequestServed, Role
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.health.checks.causes import FROZEN, MAY_LEAD
 from raft_exporter.health.trends import SidecarStatus
@@ -24,13 +24,13 @@ def causes(story):
 def test_a_voter_that_hangs_may_be_the_leader():
     story = started()
     story.run(8, *N3_HANGS)
-    assert story.assessment().status == "unknown"
-    assert "If n3 leads, no writes are possible." in story.assessment().unknown
+    assert story.verdict().status == "unknown"
+    assert "If n3 leads, no writes are possible." in story.verdict().unknown
     story.run(40, *N3_HANGS)
     assert causes(story)["peer_offline"] is MAY_LEAD
     assert causes(story)["quorum_at_risk"].name == MAY_LEAD.name
     assert all("If n3 leads, no writes are possible." in each for each in story.summaries())
-    assert story.assessment().writes is None
+    assert story.verdict().writes is None
 
 
 def test_a_voter_that_hangs_does_not_lead_if_the_other_logs_grow():
@@ -95,3 +95,9 @@ def test_static_members_that_have_left_in_order_are_no_lost_quorum(role, check):
     story.run(5, *ALL, leading())
     story.run(40, NodeStatus(role, heartbeats=False), probe("n1"), refused("n2"), refused("n3"))
     assert story.names() & {"quorum_at_risk", "quorum_lost"} == {check}
+
+
+def test_the_heartbeats_of_a_leader_without_a_name_show_that_writes_work():
+    evidence = (*ALL, FOLLOWS, LeaderHeard())
+    verdict = started(*evidence).verdict()
+    assert (verdict.leader, verdict.has_leader, verdict.writes) == (None, True, True)

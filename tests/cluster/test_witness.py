@@ -61,7 +61,7 @@ def advice(story, peer):
 
 
 def test_an_open_port_and_the_report_of_its_sidecar_make_a_member_online(story):
-    assert (story.assessment().status, story.assessment().quorum.failure_tolerance) == ("ok", 1)
+    assert (story.verdict().status, story.verdict().quorum.failure_tolerance) == ("ok", 1)
     assert (story.table.members["n3"].last_log_index, story.table.members["n3"].term) == (10, 3)
     assert advice(story, "n2").safe
 
@@ -121,7 +121,7 @@ def test_a_port_that_refuses_the_old_certificate_is_no_failure():
     story = Story()
     story.run(5.0, status(), probe("n1"), probe("n2"), probe("n3"))
     assert story.run(60.0, *OTHERS, *N3_WORKS) == []
-    assert story.assessment().quorum.failure_tolerance == 1
+    assert story.verdict().quorum.failure_tolerance == 1
 
 
 def test_an_unknown_log_is_not_safe(story):
@@ -131,9 +131,9 @@ def test_an_unknown_log_is_not_safe(story):
     story.run(110.0, *OTHERS, *without_log)
     assert "doctor" in advice(story, "n2").reasons[0]
     assert advice(story, "n3").safe
-    assert story.assessment().quorum.failure_tolerance is None
+    assert story.verdict().quorum.failure_tolerance is None
     story.run(115.0, leading(), closed("n1"), refused("n2"), *without_log)
-    assert story.assessment().quorum.failure_tolerance == 0
+    assert story.verdict().quorum.failure_tolerance == 0
 
 
 def test_a_member_whose_probe_is_open_is_not_ready(story):
@@ -201,7 +201,7 @@ def test_a_voter_that_installs_a_snapshot_is_missing_and_has_time_for_it(evidenc
     busy(story, 30.0, lambda _: [refused("n3")])
     while story.now < 108:
         busy(story, story.now + 0.5, lambda _: evidence)
-        assert story.assessment().quorum.failure_tolerance == 0
+        assert story.verdict().quorum.failure_tolerance == 0
         assert not advice(story, "n2").safe
         assert "quorum_at_risk" not in story.names()
     busy(story, 125.0, lambda _: evidence)
@@ -228,7 +228,7 @@ def test_a_majority_may_install_a_snapshot_for_a_short_time():
         each for peer in ("n2", "n3") for each in (closed(peer), witness(peer, installing_snapshot=True))
     ]
     assert story.run(24.0, leading(), closed("n1"), *installs) == []
-    assert story.assessment().writes is None
+    assert story.verdict().writes is None
     assert story.run(30.0, leading(), closed("n1"), *installs) == [(25.25, "quorum_lost")]
 
 
@@ -237,9 +237,9 @@ def test_a_member_without_a_known_log_has_caught_up_after_some_time():
     busy(story, 20.0, level)
     busy(story, 30.0, lambda _: [refused("n3")])
     busy(story, 40.0, lambda _: alive)
-    assert story.assessment().quorum.failure_tolerance == 0
+    assert story.verdict().quorum.failure_tolerance == 0
     assert busy(story, 200.0, lambda _: alive) == []
-    assert (story.assessment().status, story.assessment().quorum.failure_tolerance) == ("ok", None)
+    assert (story.verdict().status, story.verdict().quorum.failure_tolerance) == ("ok", None)
 
 
 def test_a_member_that_returns_without_its_sidecar_is_unknown_and_not_behind():

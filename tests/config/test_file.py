@@ -203,7 +203,7 @@ def test_an_invalid_value_is_one_error_with_its_key(key, value, expected, any_lo
         (
             "zz: {}",
             "zz: expected a known key, got 'zz' (known here: node, web, observer, telemetry, probe, peers, "
-            "cluster, alertmanager, reports, policy, store, log)",
+            "cluster, checks, alertmanager, reports, policy, store, log)",
         ),
         (
             "node: {heartbeat-timeout: 1s}",
@@ -496,3 +496,12 @@ def test_any_bytes_give_a_configuration_or_errors(tmp_path_factory, content):
     path = tmp_path_factory.getbasetemp() / "any.yaml"
     path.write_bytes(content)
     assert all(fault.isprintable() for fault in read(lambda: config.load(path)))
+
+
+def test_checks_are_turned_off_by_their_names_or_those_of_their_alerts():
+    assert config.parse("checks: {disabled: [clock_differs, RaftDiskFullSoon]}", "f").checks.disabled == (
+        "clock_differs",
+        "disk_full_soon",
+    )
+    with pytest.raises(ConfigError, match=r"checks.disabled\[0\]: .* \(did you mean 'clock_differs'\?\)"):
+        config.parse("checks: {disabled: clock_difers}", "f")

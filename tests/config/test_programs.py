@@ -1,9 +1,12 @@
 """``node.system`` and ``--system`` set the defaults of a program."""
 
 import pytest
+from msgspec import Struct
+from msgspec.structs import asdict
 
 from raft_exporter.cli.flags import with_flags
 from raft_exporter.config import Config, parse
+from raft_exporter.config.programs import PROGRAMS
 from raft_exporter.runtime.errors import ConfigError
 
 
@@ -26,6 +29,22 @@ def test_a_url_without_a_path_gets_that_of_the_program(given, url):
 def test_the_configuration_overrides_single_keys_of_a_description():
     found = node("node: {system: weaviate, heartbeat_timeout: 1s, api: {fields: {id: host}}}")
     assert (found.heartbeat_timeout, found.api.fields.id, found.api.fields.role) == (1, "host", "raft.state")
+
+
+@pytest.mark.parametrize(("text", "expected"), [("", True), ("basic_auth: false", False)])
+def test_a_key_with_the_usual_default_overrides_the_description_too(text, expected):
+    assert node(f"node: {{system: weaviate, api: {{{text}}}}}").api.basic_auth is expected
+
+
+def test_a_description_sets_only_keys_whose_default_means_unset():
+    """Otherwise, the configuration could not set such a key back to its default."""
+
+    def defaults(given):
+        for name, default in asdict(type(given)()).items():
+            value = getattr(given, name)
+            yield from defaults(value) if isinstance(value, Struct) else [default] * (value != default)
+
+    assert {default for each in PROGRAMS.values() for default in defaults(each.node)} == {None}
 
 
 def test_the_flag_replaces_the_whole_description_of_the_file():

@@ -2,7 +2,7 @@
 
 import requests
 
-from raft_exporter.demo.receiver import Alert, Receiver
+from raft_exporter.demo.receiver import NotifiedAlert, Receiver
 
 BODY = {
     "version": "4",
@@ -34,7 +34,7 @@ def test_notifications_are_recorded():
     (kept,) = receiver.notifications
     assert (kept.receiver, kept.status, kept.group_key) == ("ticket", "firing", BODY["groupKey"])
     labels = {"alertname": "RaftPeerOffline", "peer": "n2"}
-    assert kept.alerts == (Alert("firing", labels, {"summary": "A member is offline."}),)
+    assert kept.alerts == (NotifiedAlert("firing", labels, {"summary": "A member is offline."}),)
     assert kept.alerts[0].name == "RaftPeerOffline"
     assert kept.at > 0
 

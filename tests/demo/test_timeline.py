@@ -3,7 +3,7 @@
 import pytest
 
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.demo.receiver import Alert, Notification
+from raft_exporter.demo.receiver import Notification, NotifiedAlert
 from raft_exporter.demo.timeline import (
     Notice,
     format_timeline,
@@ -91,7 +91,9 @@ def test_repeated_reports_are_one_line_with_a_count():
 
 def notification(at, *alerts):
     sent = tuple(
-        Alert(status, {"alertname": "RaftPeerOffline", "peer": peer}, {"summary": "A member is offline."})
+        NotifiedAlert(
+            status, {"alertname": "RaftPeerOffline", "peer": peer}, {"summary": "A member is offline."}
+        )
         for peer, status in alerts
     )
     return Notification("ticket", alerts[0][1], "group", sent, at=at)

@@ -78,4 +78,4 @@ def test_the_sidecar_runs_until_the_restart_is_safe_and_mutes_the_alerts(clock):
         options = ["--url", sidecar.url]
         result = CliRunner().invoke(main, [*arguments, *options], env={"RAFT_EXPORTER_TOKEN": TOKEN})
     assert (program, result.exit_code) == ("raft-exporter", 0)
-    assert clock.now == 100.0 + 19 * 0.5 + 2.0
+    assert clock.now == 100.0 + 18 * 0.5 + 2.0

@@ -9,7 +9,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from raft_exporter.demo.receiver import Alert, Notification
+from raft_exporter.demo.receiver import Notification, NotifiedAlert
 
 _SUBJECT_LABELS: Final = ("peer", "reporter", "instance")
 
@@ -70,6 +70,6 @@ class AlertLog:
         return all(statuses[-1] == "resolved" for statuses in self.status_changes().values())
 
 
-def _received_alert(notification: Notification, alert: Alert) -> ReceivedAlert:
+def _received_alert(notification: Notification, alert: NotifiedAlert) -> ReceivedAlert:
     subject = next((alert.labels[label] for label in _SUBJECT_LABELS if label in alert.labels), "")
     return ReceivedAlert(notification.receiver, alert.name, subject)

@@ -27,6 +27,8 @@ ON_NO_PANEL = {
     "raft_peer_override_active",
     "raft_peer_override_end_timestamp_seconds",
     "raft_cluster_check_active",
+    "raft_cluster_alert",  # the table of the problems also works with sidecars that lack these two
+    "raft_cluster_alone",
     "raft_exporter_https",
     "raft_exporter_api_requests_total",  # it is for a comparison with the limits of the server
     "raft_peer_transitions_total",  # it draws the marks of the state changes

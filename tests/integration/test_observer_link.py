@@ -78,4 +78,6 @@ def test_the_observer_reconnects_after_a_restart_of_the_node(cluster):
     node.start()
     for metrics in until_healthy(cluster).values():
         assert metrics.value("raft_peer_transitions_total", peer=node.id, to="offline") == 1
-        assert metrics.value("raft_cluster_failure_tolerance") == 1
+    until(
+        "all sidecars agree", lambda: scrape(sidecar).value("raft_cluster_failure_tolerance") == 1, PATIENCE
+    )

@@ -3,10 +3,11 @@
 import pytest
 
 from raft_exporter.cluster.evidence import NodeIdentity, NodeStatus, Role, Server
-from raft_exporter.health.checks.check import Problem
+from raft_exporter.health.alerts import Cleared
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.incident import blocked
+from tests.cluster.story import agreed
 from tests.storage.sidecar import Sidecar
 
 
@@ -46,5 +47,5 @@ def test_an_election_blocks_the_writes_while_most_nodes_have_no_leader():
 @pytest.mark.parametrize(("replacement", "expected"), [("", None), ("quorum_lost", "quorum_lost")])
 def test_a_cleared_check_names_the_check_that_replaced_it(replacement, expected):
     sidecar = Sidecar()
-    sidecar.recorder.cleared([Problem(QUORUM_AT_RISK, 0.0, 0.0, "", replaced_by=replacement)], {}, 1.0)
+    sidecar.recorder.cleared([Cleared(agreed(QUORUM_AT_RISK), 1.0, replacement)])
     assert [each.replaced_by for each in sidecar.events()] == [expected]

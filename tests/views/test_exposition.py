@@ -43,6 +43,7 @@ from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Problem
 from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
+from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.runtime.log_rate import LogRate
 from raft_exporter.runtime.logs import Output
 from raft_exporter.views.cluster_view import cluster_view
@@ -231,6 +232,11 @@ def test_cluster_metrics() -> None:
     assert scrape.value("raft_configuration_index") == 4
 
 
+def with_active(problems):
+    """Return health checks whose active ones are the result of ``problems``."""
+    return type("Checks", (HealthChecks,), {"active": property(lambda _: problems())})()
+
+
 def test_an_active_check_is_1_unless_an_override_mutes_it() -> None:
     table = watched()
     active = [
@@ -246,13 +252,7 @@ def test_an_active_check_is_1_unless_an_override_mutes_it() -> None:
             wall=lambda: WALL,
             lag=lambda: 0.0,
             store_errors=lambda: 0,
-            health=SimpleNamespace(  # type: ignore[arg-type]
-                active=active,
-                blind={},
-                quorum=lambda _: None,
-                free_disk=None,
-                assessment=lambda *_: SimpleNamespace(quorum=None, writes=True),
-            ),
+            health=with_active(lambda: active),
         ).collect(small=small)
         return {(check, peer): bool(value) for (check, peer), value in dict(families)[metric]}
 
@@ -273,8 +273,7 @@ def test_an_active_check_is_1_unless_an_override_mutes_it() -> None:
 
 
 def test_a_cause_has_the_details_and_is_no_new_series_for_each_number() -> None:
-    health, clock = SimpleNamespace(blind={}, free_disk=None), SimpleNamespace(now=NOW)
-    health.assessment = lambda *_: SimpleNamespace(quorum=None, writes=True)
+    active, clock = [], SimpleNamespace(now=NOW)
     exposition = Exposition(
         watched(),
         now=lambda: clock.now,
@@ -282,11 +281,11 @@ def test_a_cause_has_the_details_and_is_no_new_series_for_each_number() -> None:
         wall=lambda: WALL,
         lag=lambda: 0.0,
         store_errors=lambda: 0,
-        health=health,  # type: ignore[arg-type]
+        health=with_active(lambda: active),
     )
 
     def causes(summary: str, later: float = 1.0) -> list[str]:
-        health.active = [Problem(PEER_OFFLINE, 0.0, 0.0, summary, "n3")]
+        active[:] = [Problem(PEER_OFFLINE, 0.0, 0.0, summary, "n3")]
         clock.now += later
         return [labels[2] for labels, _ in dict(exposition.collect())[HEALTH_CHECK_CAUSE]]
 
@@ -295,6 +294,13 @@ def test_a_cause_has_the_details_and_is_no_new_series_for_each_number() -> None:
     assert causes("n3 is offline. It lacks 80 entries.", later=599) == ["It lacks 5 entries."]
     assert causes("n3 is offline. It lacks 90 entries.") == ["It lacks 90 entries."]
     assert causes("n3 is offline: it is sealed.") == ["n3 is offline: it is sealed."]
+    for text in (
+        "Lost: vault-{}.",
+        "Lost: n{}, n4.",
+        "The others use 10.0.0.{}:8201.",
+        "Lost: {}.b.example.",
+    ):
+        assert [causes(text.format(number)) for number in (2, 1)] == [[text.format(2)], [text.format(1)]]
     assert causes("x" * 500) == ["x" * 197 + "..."]
 
 

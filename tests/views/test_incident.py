@@ -2,6 +2,7 @@
 
 import pytest
 from markdown_it import MarkdownIt
+from msgspec.structs import replace
 
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.storage.events import EntryKind
@@ -46,6 +47,12 @@ def test_writes_were_blocked_if_most_sidecars_detected_it():
     )
     assert "Writes were blocked for at least 5.00s:" in text
     assert "| 3m20s | critical | The cluster had no leader. | no_leader |" in text
+
+
+@pytest.mark.parametrize(("name", "blocks"), [("quorum_lost", True), ("leader_unresponsive", False)])
+def test_the_verdict_in_an_event_needs_no_vote(name, blocks):
+    events = [replace(check(100.0, RAISED, name), blocks_writes=blocks), check(120.0, CLEARED, name)]
+    assert ("Writes were blocked for at least 20s:" in written({"n1": events, "n2": [], "n3": []})) is blocks
 
 
 def test_only_the_sidecar_of_the_leader_detects_that_it_commits_nothing():

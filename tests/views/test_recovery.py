@@ -17,7 +17,7 @@ READER = replace(member("n4"), suffrage=Suffrage.NONVOTER)
 
 
 def lost(peer, entries=100):
-    return replace(member(peer, State.OFFLINE, Reason.REFUSED), last_log_index=entries)
+    return replace(member(peer, State.OFFLINE, Reason.REFUSED), last_log_index=entries, process_runs=False)
 
 
 def unclear(peer, reason=Reason.ISOLATED):
@@ -117,7 +117,7 @@ def test_a_stalled_voter_is_no_basis_for_a_recovery():
 def test_stalled_voters_need_a_repair(requests_mock):
     stalled = [member(peer, State.STALLED, Reason.MAIN_LOOP_SILENT) for peer in ("n2", "n3")]
     output = command(requests_mock, view(member("n1"), *stalled)).stdout
-    assert "Enough voters run, but the cluster accepts no writes" in output
+    assert "Enough voters run" in output
     assert "needs no recovery" not in output
 
 

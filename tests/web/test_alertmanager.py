@@ -13,20 +13,19 @@ from aiohttp.test_utils import TestServer
 
 from raft_exporter.cluster.evidence import Server
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
-from raft_exporter.health.checks.check import Problem
 from raft_exporter.health.checks.members import PEER_OFFLINE
-from raft_exporter.health.checks.node import DISK_FULL, DISK_FULL_SOON
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.web import alertmanager
-from raft_exporter.web.alertmanager import Alertmanager, Origin, alert, not_replaced, pod_namespace
+from raft_exporter.web.alertmanager import Alertmanager, Origin, alert, pod_namespace
+from tests.cluster.story import agreed
 from tests.serving import closed_port
 from tests.waiting import until
 
-OFFLINE = Problem(PEER_OFFLINE, 0.0, 0.0, "web-3 is offline: the Raft port refuses connections.", "n3")
+OFFLINE = agreed(PEER_OFFLINE, "n3", "web-3", "web-3 is offline: the Raft port refuses connections.")
 MEMBERS = {"n3": Server(id="n3", address="10.0.0.3:7000", name="web-3")}
 ORIGIN = Origin(cluster="orders", url="http://10.0.0.1:19641")
-LOST = Problem(QUORUM_LOST, 0.0, 0.0, "The cluster has lost its quorum.")
+LOST = agreed(QUORUM_LOST)
 ALERTS = [{"labels": {}}]
 
 
@@ -123,17 +122,6 @@ def test_an_alert_has_no_link_if_the_address_of_the_sidecar_is_unknown():
 def test_an_alert_of_the_cluster_names_no_member():
     labels = alert(LOST, MEMBERS, Origin(), age=0.0, wall=0.0)["labels"]
     assert labels == {"alertname": "RaftQuorumLost", "check": "quorum_lost", "severity": "critical"}
-
-
-def test_a_problem_is_not_sent_if_another_one_of_the_same_member_replaces_it():
-    full, soon = Problem(DISK_FULL, 0.0, 0.0, "", "n1"), Problem(DISK_FULL_SOON, 0.0, 0.0, "", "n1")
-    other = soon._replace(peer="n2")
-    assert not_replaced([full, soon, other, LOST]) == [full, other, LOST]
-
-
-def test_the_alert_of_an_abandoned_member_does_not_advise_to_start_it():
-    abandoned = alert(OFFLINE._replace(abandoned=True), MEMBERS, Origin(), age=0.0, wall=0.0)
-    assert "empty data directory" in abandoned["annotations"]["description"]
 
 
 async def test_a_new_alert_is_sent_immediately_and_once_to_each_url(server):

@@ -14,7 +14,7 @@ from raft_exporter.cluster.facts import MemberEvidence
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.config import Config, StoreConfig
-from raft_exporter.config.schema import PrometheusConfig, TelemetryConfig
+from raft_exporter.config.schema import AlertmanagerConfig, PrometheusConfig, TelemetryConfig
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.report import decode, encode
@@ -99,10 +99,20 @@ async def test_diagnostics_are_served_unchanged(client):
     assert await client.get("checkup") == (200, {"checks": [check]})
 
 
-async def test_the_configuration_hides_the_query_of_a_url(sidecar, client):
-    sidecar.config = Config(telemetry=TelemetryConfig(prometheus=PrometheusConfig(url="http://a/m?key=x")))
+@pytest.mark.parametrize(
+    "query", ["key=x", 'match[]={job="raft"}&token=x', "a=\\&token=x", "a=http://b/?token=x"]
+)
+async def test_the_configuration_hides_the_query_of_a_url(sidecar, client, query):
+    url = f"http://a/m?{query}"
+    sidecar.config = Config(
+        telemetry=TelemetryConfig(prometheus=PrometheusConfig(url=url)),
+        alertmanager=AlertmanagerConfig(urls=(url,)),
+    )
     _, config = await client.get("configuration")
-    assert config["telemetry"]["prometheus"]["url"] == "http://a/m?hidden"
+    assert (
+        config["telemetry"]["prometheus"]["url"] == config["alertmanager"]["urls"][0] == "http://a/m?hidden"
+    )
+    assert config["node"]["api"]["basic_auth"] is False
 
 
 # events

@@ -15,6 +15,8 @@ CHECKS: Final = tuple(
 )
 """The checks in the order of their definition, the most important first."""
 
+BY_NAME: Final = {check.name: check for check in CHECKS}
+
 STOP_WRITES: Final = frozenset(check.name for check in CHECKS if check.stops_writes)
 """The names of the checks during which the cluster accepts no writes."""
 

@@ -6,13 +6,22 @@ from collections.abc import Collection
 from typing import Final
 
 from raft_exporter.cluster.states import Reason, State
+from raft_exporter.health import progress
 from raft_exporter.health.checks.check import Cause, Seen
 from raft_exporter.health.logs import CATCH_UP_TIME
 from raft_exporter.health.voters import Absence
 
+IF_SAFE: Final = "if raft-exporter safe-to-restart allows it"
+"""A first step restarts a voter that still runs only with this condition."""
+
 REFUSED: Final = Cause("refused", "Start {member}. If it does not stay up, read the end of its log.")
 REFUSED_WITH_SEAL: Final = Cause(
     "refused_with_seal", "Start {member}, and unseal it. If it does not stay up, read the end of its log."
+)
+FIREWALL: Final = Cause(
+    "firewall",
+    "Check the firewalls between the servers, and the address on which {member} listens. It runs, so it "
+    "needs no start.",
 )
 SEALED: Final = Cause("sealed", "Unseal {member}. A restart does not help.")
 HOST_SILENT: Final = Cause(
@@ -23,7 +32,7 @@ HOST_SILENT: Final = Cause(
 FROZEN: Final = Cause(
     "frozen",
     "Look on the host of {member} for a paused process, a lack of memory, or a disk that hangs. Then restart "
-    "{member}.",
+    f"{{member}}, {IF_SAFE}.",
 )
 IF_IT_LEADS: Final = "If {member} leads, no writes are possible."
 MAY_LEAD: Final = Cause(
@@ -44,8 +53,8 @@ STRANGER: Final = Cause(
 )
 OTHER_CLUSTER: Final = Cause(
     "other_cluster",
-    "Take {member} out of the load balancer, and stop it. Move its data directory to a safe place: it has "
-    "the writes to the second cluster. Then let it join with an empty one.",
+    "Keep all data directories: either side can have your data. Compare raft-exporter status on the host of "
+    "{member} and on another server. Take the side without your data out of the load balancer.",
 )
 EXPIRED: Final = Cause(
     "expired",
@@ -81,7 +90,7 @@ SNAPSHOTS: Final = (SNAPSHOT, *SNAPSHOT_LOOPS.values())
 
 OFFLINE: Final = (
     *(REFUSED, REFUSED_WITH_SEAL, SEALED, HOST_SILENT, FROZEN, PROXY, STRANGER, OTHER_CLUSTER, EXPIRED),
-    *(RETURNING, MAY_LEAD),
+    *(RETURNING, MAY_LEAD, FIREWALL),
 )
 """The results of :func:`why_offline`."""
 LOST: Final = (*OFFLINE, *SNAPSHOTS, FULL_DISK)
@@ -107,8 +116,16 @@ def why_offline(seen: Seen, peer: str) -> tuple[Cause | None, str]:
         is_told = member is state.own or state.reports.own_report(peer, state.thresholds, seen.now)
         why = "its Raft port accepts connections, but no Raft node answers"
         return (PROXY, why) if is_told or not seen.sidecar.has_seal else (None, "")
+    return _by_reason(seen, peer)
+
+
+def _by_reason(seen: Seen, peer: str) -> tuple[Cause | None, str]:
+    """Return why a member is offline if nothing else answers at its address."""
+    state, member = seen.state, seen.state.members[peer]
     if may_lead(seen, peer):
         return MAY_LEAD, ""
+    if progress.runs_but_refuses(state, member, seen.now):
+        return FIREWALL, "it runs, but its Raft port refuses connections"
     not_running = REFUSED_WITH_SEAL if seen.sidecar.has_seal else REFUSED
     by_reason = {
         Reason.REFUSED: not_running,
@@ -121,12 +138,11 @@ def why_offline(seen: Seen, peer: str) -> tuple[Cause | None, str]:
 
 def may_lead(seen: Seen, peer: str) -> bool:
     """Return whether a voter hangs that can be the leader. A new leader would add an entry to the logs."""
-    members = seen.state.members
-    member = members[peer]
+    member = seen.state.members[peer]
     if seen.leader.exists is not None or not (member.is_voter and member.hangs):
         return False
     since = max(member.answered_at, member.evidence.armed_at) + seen.state.thresholds.suspect_after
-    return all(each.log_changed_at <= since for each in members.values())
+    return not progress.any_log_changed(seen.state, since)
 
 
 def has_expired(seen: Seen, peer: str) -> bool:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass
 from enum import Enum, StrEnum, auto
 from functools import cached_property
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, TypeAlias
 
 from msgspec import Struct
 
@@ -23,6 +23,9 @@ _FULL: Final = 2**20
 """Free bytes below which a disk is full."""
 
 NO_WRITES: Final = "No writes are possible."
+
+Key: TypeAlias = tuple[str, str]
+"""The name of a check, and the id of the member that it is about. The id is empty for the cluster."""
 
 
 class Severity(StrEnum):
@@ -65,6 +68,8 @@ class Seen:
     without_entries: Collection[str] = ()
     """The members for which an active check says that they store no log entries."""
     full_disk: Collection[str] = ()
+    commits_nothing: bool = False
+    """This node leads, and the check ``commit_stalled`` is active."""
 
     @cached_property
     def status(self) -> NodeStatus | None:
@@ -97,6 +102,12 @@ class Seen:
         free = self.sidecar.free_disk
         return free is not None and free < _FULL
 
+    def is_refuted(self, peer: str) -> bool:
+        """Return whether a voter takes part in the cluster, although it is offline or stalled here."""
+        voter = self.voters.get(peer)
+        has_failed = self.state.members[peer].detected.state in {State.OFFLINE, State.STALLED}
+        return has_failed and voter is not None and voter.confirms
+
     def name(self, peer: str) -> str:
         """Return the name of a member. Without a member, it is this node."""
         return self.state.names().get(peer, peer) or "this node"
@@ -110,8 +121,10 @@ class Cause(Struct, frozen=True):
     """``{member}`` is the name of the member, or of the lost voters."""
     summary: str = ""
     """What is wrong, if the summary of the check would mislead."""
-    blocks_all: bool = True
-    """False if writes through some servers still work, so that no restart is urgent."""
+    blocks_writes: bool | None = True
+    """Whether it proves that most writes fail, if its check is about that. None: if most sidecars have it."""
+    urgent: bool = True
+    """Whether the restart that its check asks for is the remedy."""
 
 
 class Found(NamedTuple):
@@ -175,8 +188,6 @@ class HealthCheck(Struct, frozen=True):
     """How long its alert stays after the check was cleared. A cause stays longer than its consequences."""
     abandoned_action: str = ""
     """Replaces ``action`` if the cluster was recovered without the member: it can form a second cluster."""
-    replaces: tuple[str, ...] = ()
-    """The checks, of the cluster or of the same member, that are part of this problem, or a milder form."""
     restart: Restart = Restart.ANY
     causes: tuple[Cause, ...] = ()
     """The causes that the condition can name."""
@@ -212,26 +223,14 @@ class Problem(NamedTuple):
     summary: str
     peer: str = ""
     progress: float = 0.0
-    reported: bool = False
-    """Another sidecar detected the problem. This one can't."""
     abandoned: bool = False
     hold: float = 0.0
-    replaced_by: str = ""
-    """The check that it turned into, if it was cleared without being solved."""
     cause: Cause | None = None
 
     @property
-    def restart(self) -> Restart:
-        """What it means for restarts."""
-        return self.check.restart if self.cause is None or self.cause.blocks_all else Restart.ANY
-
-    def action(self, name: str) -> str:
-        """Return the first thing to do. ``name`` is that of its member."""
-        return self.check.step(self.cause, name or "this node", abandoned=self.abandoned)
-
-    def replaces(self, other: Problem) -> bool:
-        """Return whether the other problem is part of this one, or a milder form of it."""
-        return other.check.name in self.check.replaces and other.peer in {"", self.peer}
+    def key(self) -> Key:
+        """What identifies it at all sidecars."""
+        return self.check.name, self.peer
 
 
 def after(multiple: float) -> Callable[[Thresholds], float]:

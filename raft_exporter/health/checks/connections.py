@@ -6,12 +6,14 @@ from collections.abc import Iterator
 from typing import Final
 
 from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.health import progress
 from raft_exporter.health.checks.check import Cause, Found, Seen
 
 _LOOPBACK: Final = Cause(
     "loopback",
     "While the other voters work, remove {member} from the cluster; transfer the leadership first if it "
-    "leads. Then set its real address, and let it join with an empty data directory.",
+    "leads. Then set its real address, move its data directory to a safe place, and let it join with an "
+    "empty one.",
     "{member} has a loopback address in the Raft configuration, so the other hosts can't connect to it.",
 )
 _ONE_WAY: Final = Cause(
@@ -30,11 +32,22 @@ GOSSIP_OF_LEADER: Final = Cause(
     "gossip",
     _GOSSIP.action,
     "The gossip of the other servers does not reach the leader {member}, so writes through them fail.",
-    blocks_all=False,
+    blocks_writes=None,
+    urgent=False,
 )
 """A server of Consul or Nomad forwards requests only to a leader that its gossip reaches."""
+PORT_OF_LEADER: Final = Cause(
+    "port_of_leader",
+    "Open the Raft port of {member} in the firewalls: the other servers forward requests to it. Until then, "
+    "send clients to {member}, or transfer the leadership.",
+    "Most servers can't connect to the Raft port of the leader {member}, so writes through them fail.",
+    urgent=False,
+)
+"""The leader keeps its office, because it opens the connections for heartbeats and entries itself."""
 CAUSES: Final = (_LOOPBACK, _ONE_WAY, _GOSSIP)
 
+_UNREACHABLE_AFTER: Final = 10.0
+"""Seconds for which most servers must be unable to connect to the leader, at least."""
 _GOSSIP_AFTER: Final = 20.0
 """Seconds for which the gossip of a follower must fail."""
 _REJOIN: Final = 35.0
@@ -55,8 +68,33 @@ def broken(seen: Seen) -> Iterator[Found]:
                 f"{seen.name(state.node.id or '')} can't connect to {seen.name(peer)}, but hears from it."
             )
             yield Found(summary, peer, cause=_ONE_WAY)
+    if seen.leader.exists is not False:  # otherwise, this node is the one behind the firewall
+        for peer, member in seen.failing.items():
+            if seen.is_refuted(peer) or progress.runs_but_refuses(state, member, seen.now):
+                summary = f"{seen.name(state.node.id or '')} can't connect to {seen.name(peer)}, which runs."
+                yield Found(summary, peer, cause=_ONE_WAY)
     followers = (peer for peer in failed_in_gossip(seen) if peer != seen.leader.id)
     yield from (Found(peer=peer, raise_after=_GOSSIP_AFTER, cause=_GOSSIP) for peer in followers)
+
+
+def unreachable_leader(seen: Seen) -> Iterator[Found]:
+    """Yield the leader if it works, but the sidecars of most voters can't connect to it any more."""
+    state, thresholds = seen.state, seen.state.thresholds
+    leader = progress.leader_of_any(state, seen.now) or ""
+    if leader not in seen.voters or not seen.voters[leader].confirms:
+        return
+    member = state.members[leader]
+    own = None if member.never_connected else member.unconnected_for(thresholds, seen.now)
+    seconds = {state.node.id or "": own}
+    for reporter, received in state.reports.credible(thresholds, seen.now).items():
+        if (contact := received.members.get(leader)) and not contact.never_connected:
+            seconds[reporter] = contact.unconnected
+    followers = (each.server.id for each in state.members.voters if each is not member)
+    failing = [each for peer in followers if (each := seconds.get(peer)) is not None]
+    if seen.quorum is not None and len(failing) >= seen.quorum.quorum:
+        # A leader that can't send either is replaced within this time.
+        wait = max(_UNREACHABLE_AFTER, 4 * thresholds.heartbeat_timeout)
+        yield Found(peer=leader, since=seen.now - min(failing), raise_after=wait, cause=PORT_OF_LEADER)
 
 
 def failed_in_gossip(seen: Seen) -> list[str]:

@@ -49,7 +49,7 @@ def _in_state(seen: Seen, states: Collection[State]) -> Iterator[Found]:
     """Yield the members in one of these states, with the reason."""
     for peer, member in seen.failing.items():
         detected = member.detected
-        if detected.state not in states:
+        if detected.state not in states or seen.is_refuted(peer):
             continue
         cause, why, more = None, "", ""
         if detected.state in {State.OFFLINE, State.RECOVERING}:
@@ -90,7 +90,6 @@ PEER_OFFLINE: Final = HealthCheck(
     keep_minutes=2,
     abandoned_action="The cluster was recovered without {member}, so it must never run with its old data. "
     "Add a server with an empty data directory instead.",
-    replaces=("peer_stalled", "peer_unreachable", "replication_stalled", "follower_lagging"),
     causes=causes.OFFLINE,
 )
 PEER_STALLED: Final = HealthCheck(
@@ -106,7 +105,6 @@ PEER_STALLED: Final = HealthCheck(
     Subject.MEMBER,
     evident=True,
     needs=(MAIN_LOOPS,),
-    replaces=("replication_stalled", "follower_lagging"),
     causes=(causes.FROZEN, causes.MAY_LEAD, *causes.SNAPSHOTS),
 )
 
@@ -135,7 +133,6 @@ REPLICATION_STALLED: Final = HealthCheck(
     "ping -M do -s 1472 from there to the leader. If both are right, read its log.",
     _replication_stalled,
     Subject.MEMBER,
-    replaces=("follower_lagging",),
     needs=(LOGS,),
     causes=(causes.FULL_DISK, *causes.SNAPSHOTS),
 )

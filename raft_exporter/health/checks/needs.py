@@ -120,6 +120,13 @@ DISK: Final = Need(
     "set node.data_dir, or use --data-dir",
     lambda seen: seen.sidecar.free_disk is not None,
 )
+WORKING_CODE: Final = Need(
+    "internal_error",
+    "the result of a check that failed with an internal error",
+    "report this bug, with the error in the log of the sidecar",
+    lambda _: True,
+)
+"""What a check lacks if its condition raises an exception."""
 EXPECTED_VOTERS: Final = Need(
     "expected_voters",
     "how many voters the cluster should have",

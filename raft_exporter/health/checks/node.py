@@ -68,8 +68,9 @@ NODE_REMOVED: Final = HealthCheck(
     after(60),
     "{member} runs, but it is not a member of the cluster.",
     "{member} ran, but it was not a member of the cluster.",
-    "Check the list of members on another server. Then stop {member}, or let it join the cluster again with "
-    "an empty data directory.",
+    "Check the list of members on another server. If {member} should be one, let it join again, and keep its "
+    "data: without it, a server in bootstrap mode starts a second cluster. If not, or after a recovery with "
+    "peers.json, stop it.",
     _node_removed,
     Subject.NODE,
     evident=True,
@@ -80,8 +81,8 @@ NODE_REMOVED: Final = HealthCheck(
 _ID_TWICE: Final = Cause(
     "id_twice",
     "Compare the node id of {member} with that of the server at the other address. If they are the same, "
-    "stop the newer server, and give it its own id and an empty data directory. Then let {member} join "
-    "again.",
+    "stop the newer server, give it its own id, and move its data directory to a safe place. Then let "
+    "{member} join again.",
     "The Raft configuration has the id of {member} at the address of another server.",
 )
 
@@ -154,7 +155,6 @@ DISK_FULL: Final = HealthCheck(
     Subject.NODE,
     evident=True,
     needs=(DISK,),
-    replaces=("disk_full_soon",),
 )
 DISK_FULL_SOON: Final = HealthCheck(
     "disk_full_soon",

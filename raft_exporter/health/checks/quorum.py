@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
+from itertools import chain, islice
 from typing import Final
 
 from msgspec.structs import replace
@@ -109,14 +110,14 @@ QUORUM_LOST: Final = HealthCheck(
     effect=NO_WRITES,
     evident=True,
     keep_minutes=3,
-    replaces=("quorum_at_risk", "no_leader"),
     restart=Restart.NO_OTHER,
     causes=(*dict.fromkeys(_WITHOUT_QUORUM.values()), _START_AND_UNSEAL),
 )
 _BOOTSTRAPPED: Final = Cause(
     "bootstrapped",
-    "Send clients to only one of the clusters, and keep all data directories. Then stop the servers of the "
-    "other one, remove bootstrap from their configuration, and let them join with empty data directories.",
+    "Send clients to only one of the clusters, the one with your data. Then stop the servers of the other "
+    "one, remove bootstrap from their configuration, move their data directories to a safe place, and let "
+    "them join.",
     "{member} and another server have each started a cluster of their own.",
 )
 
@@ -146,7 +147,6 @@ TWO_CLUSTERS: Final = HealthCheck(
     Subject.MEMBER,
     one_sidecar=True,
     keep_minutes=3,
-    replaces=("peer_offline", "peer_unreachable", "replication_stalled", "follower_lagging"),
     causes=(_BOOTSTRAPPED,),
 )
 _NOT_ACTIVE: Final = Cause(
@@ -205,7 +205,7 @@ NO_LEADER: Final = HealthCheck(
 
 def _leader_stalled(seen: Seen) -> Iterator[Found]:
     member = seen.failing.get(seen.leader.id or "")
-    if member is None or member.detected.state is not State.STALLED:
+    if member is None or member.detected.state is not State.STALLED or seen.is_refuted(member.server.id):
         return
     if member.detected.reason is Reason.MAIN_LOOP_SILENT and (heard_at := member.main_loop_heard_at) > NEVER:
         # Its heartbeats continue, so its followers elect no other leader: don't wait for that.
@@ -229,7 +229,6 @@ LEADER_STALLED: Final = HealthCheck(
     evident=True,
     keep_minutes=2,
     needs=(MAIN_LOOPS, LEADER),
-    replaces=("quorum_at_risk", "peer_stalled", "leader_unresponsive"),
     restart=Restart.FIRST,
 )
 
@@ -237,20 +236,44 @@ LEADER_STALLED: Final = HealthCheck(
 _AUDIT: Final = Cause(
     "audit",
     "Check each audit device on {member}, such as the disk of its audit log: the server answers no requests "
-    "while that is full or hangs, also after a restart. If they work, restart {member}.",
+    "while that is full or hangs, also after a restart. If they work, restart {member}, "
+    f"{causes.IF_SAFE}.",
 )
 _API_DOWN: Final = Cause(
     "api_down",
     "Check the firewall of the API port on the host of {member}, and its open files. If both are right, "
-    "restart {member}.",
+    f"restart {{member}}, {causes.IF_SAFE}.",
+    blocks_writes=False,  # the other servers forward their writes to another port
+    urgent=False,
+)
+_NO_COMMITS: Final = Cause(
+    "no_commits",
+    "Check the disks of the followers of {member} with df and iostat -x 1, then its own disk. Most voters "
+    "must store each entry.",
+    "The leader {member} appends entries, but commits none.",
+    urgent=False,  # the followers can be the cause
 )
 
 
 def _leader_unresponsive(seen: Seen) -> Iterator[Found]:
+    """Yield the leader if clients can't write, although it keeps its office. One cause is enough."""
+    gossip = (
+        Found(peer=peer, cause=connections.GOSSIP_OF_LEADER)
+        for peer in connections.failed_in_gossip(seen)
+        if peer == seen.leader.id
+    )
+    return islice(chain(connections.unreachable_leader(seen), gossip, _unserved(seen), _no_commits(seen)), 1)
+
+
+def _no_commits(seen: Seen) -> Iterator[Found]:
+    """Yield this node if it commits nothing, and no other page says why. RaftCommitStalled is a ticket."""
+    own = seen.state.node.id or ""
+    if seen.commits_nothing and own not in seen.failing and not (seen.quorum and seen.quorum.lost):
+        yield Found(peer=own, raise_after=0.0, cause=_NO_COMMITS)
+
+
+def _unserved(seen: Seen) -> Iterator[Found]:
     """Yield this node if its Raft works, and no other one leads. Its API may report nothing at all."""
-    if seen.leader.id in connections.failed_in_gossip(seen):
-        yield Found(peer=seen.leader.id or "", cause=connections.GOSSIP_OF_LEADER)
-        return
     state, node, own = seen.state, seen.state.node, seen.state.own
     if node.unserved_since is None or own is None or own.detected.state is not State.ONLINE:
         return
@@ -260,7 +283,7 @@ def _leader_unresponsive(seen: Seen) -> Iterator[Found]:
     waits = node.requested_at - since >= _SLOW_ANSWER and seen.now - node.requested_at < 2 * _SLOW_ANSWER
     if waits and state.reports.leader(state.thresholds, seen.now) in {None, node.id}:
         cause = _AUDIT if seen.sidecar.has_seal else None
-        if state.is_api_down(own.server.id, seen.now):
+        if state.is_api_down:
             cause = _API_DOWN
         # With ``progress``, each answer restarts the time.
         yield Found(peer=own.server.id, since=since, progress=since, cause=cause)
@@ -274,7 +297,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     "The leader {member} answers no requests, although its Raft works.",
     "The leader {member} answered no requests, although its Raft worked.",
     "Read the log of {member} for what it waits for, such as a full disk or an audit device. If that shows "
-    "no cause, restart {member}.",
+    f"no cause, restart {{member}}, {causes.IF_SAFE}.",
     _leader_unresponsive,
     Subject.MEMBER,
     effect="Writes may be blocked.",
@@ -282,7 +305,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     evident=True,
     needs=(REQUESTS,),
     restart=Restart.FIRST,
-    causes=(_AUDIT, _API_DOWN, connections.GOSSIP_OF_LEADER),
+    causes=(_AUDIT, _API_DOWN, connections.GOSSIP_OF_LEADER, connections.PORT_OF_LEADER, _NO_COMMITS),
 )
 
 
@@ -299,7 +322,8 @@ APPLY_STALLED: Final = HealthCheck(
     seconds(_STUCK),
     "The leader {member} commits entries, but does not apply them.",
     "The leader {member} committed entries, but did not apply them.",
-    "Restart {member}, so that another member leads. Then look in its log for what it waited for.",
+    f"Restart {{member}}, {causes.IF_SAFE}, so that another member leads. Then look in its log for what it "
+    "waited for.",
     _apply_stalled,
     Subject.MEMBER,
     effect="Writes get no answer.",
@@ -316,7 +340,7 @@ LEADER_DEPOSED: Final = HealthCheck(
     seconds(20),
     "{member} is not the leader, but still tells clients that it is active. Their writes fail.",
     "{member} was not the leader, but still told clients that it was active.",
-    "Send clients to the other servers. Then restart {member}, if raft-exporter safe-to-restart allows it.",
+    f"Send clients to the other servers. Then restart {{member}}, {causes.IF_SAFE}.",
     lambda seen: [Found()] if seen.status and seen.status.still_active else [],
     Subject.NODE,
 )

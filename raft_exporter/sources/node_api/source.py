@@ -151,7 +151,7 @@ class NodeSource(Poller):
         return self.adapter
 
     async def _connect(self, patience: float, token: Secret | None) -> Api:
-        return await self._api(patience, headers_of(self.kind, token, basic=self._node.api.basic_auth))
+        return await self._api(patience, headers_of(self.kind, token, basic=bool(self._node.api.basic_auth)))
 
     async def _ask_slow_leader(self, patience: float) -> None:
         """After a turn without a complete answer, find out whether the leader is only slow."""

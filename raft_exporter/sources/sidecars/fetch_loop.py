@@ -84,11 +84,10 @@ class FetchLoop(ABC):
         # The sidecar wrote the report at some time during the request. Assume the start.
         self._take(replace(report, age=took))
 
-    def _missed(self, outcome: Outcome, *, host_answered: bool) -> None:
+    def _missed(self, outcome: Outcome, *, host_answered: bool, sealed: bool = False) -> None:
         self._failures += 1
-        self._take(
-            ProbeResult(self.peer, ProbeKind.SIDECAR, outcome, host_age=0.0 if host_answered else None)
-        )
+        host_age = 0.0 if host_answered else None
+        self._take(ProbeResult(self.peer, ProbeKind.SIDECAR, outcome, host_age=host_age, sealed=sealed))
 
     async def _rest(self, began: float) -> None:
         """Wait until the next request. The last one began at ``began``. After a failure, do not wait long."""

@@ -29,7 +29,7 @@ from raft_exporter.sources.sidecars.addresses import SidecarPlace
 from raft_exporter.sources.sidecars.fetch_loop import FetchLoop, FetchTiming
 from raft_exporter.sources.sidecars.proof import HEADER, OutgoingRequest, Secrets
 from raft_exporter.sources.sidecars.refusals import HINTS, NoReportError, no_report
-from raft_exporter.sources.sidecars.report import MAX_BODY, Message, decode
+from raft_exporter.sources.sidecars.report import MAX_BODY, SEALED_WITHOUT_ID, Message, decode
 from raft_exporter.sources.sidecars.trust import ReportTrust
 
 _log = logging.getLogger(__name__)
@@ -137,7 +137,8 @@ class ReportFetcher(FetchLoop):
         ) as response:
             if response.status != 200:
                 reason = _STATUSES.get(response.status, "status")
-                raise NoReportError(Outcome.BAD_ANSWER, reason, response.status)
+                sealed = reason == "no_node" and await _says_sealed(response, question if required else None)
+                raise NoReportError(Outcome.BAD_ANSWER, reason, response.status, sealed=sealed)
             if response.content_type != _JSON:
                 raise NoReportError(Outcome.BAD_ANSWER, "content_type", response.content_type)
             proof = response.headers.get(HEADER)
@@ -185,7 +186,7 @@ class ReportFetcher(FetchLoop):
             error.outcome is Outcome.BAD_ANSWER and not self._authenticates
         )
         is_same_host = self.place.on_host or self._is_host_known
-        self._missed(error.outcome, host_answered=answered and is_same_host)
+        self._missed(error.outcome, host_answered=answered and is_same_host, sealed=error.sealed)
         self.hint = HINTS.get(error.reason or "", "")
         if error.reason is not None:
             self._callbacks.rejected(error.reason)
@@ -202,6 +203,14 @@ class ReportFetcher(FetchLoop):
                 detail=error.detail,
                 hint=self.hint,
             )
+
+
+async def _says_sealed(response: aiohttp.ClientResponse, question: OutgoingRequest | None) -> bool:
+    """Return whether a sidecar has no report because its node is sealed. It must answer the ``question``."""
+    body = await read_body(response, MAX_BODY) or b""
+    proof = response.headers.get(HEADER, "")
+    is_trusted = question is None or question.is_answered_by(proof, response.status, body)
+    return is_trusted and SEALED_WITHOUT_ID.encode() in body
 
 
 def _date(response: aiohttp.ClientResponse) -> float | None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 import zlib
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from functools import partial
 from typing import Final, Protocol
 
@@ -92,11 +92,10 @@ class OtherSidecars:
         for peer in self.clocks.keys() - self._state.members.keys():
             del self.clocks[peer]
         places = self._places()
+        voters = {each.server.id for each in self._state.members.voters}
+        chosen = choose_reporters(places, self._state.node.id, leadership(self._state, now).id, voters)
         self._fetchers.assign(
-            {
-                peer: _Target(places[peer], self.trust.at(places[peer].url))
-                for peer in choose_reporters(places, self._state.node.id, leadership(self._state, now).id)
-            }
+            {peer: _Target(places[peer], self.trust.at(places[peer].url)) for peer in chosen}
         )
         timing, calm = self._timing(), self._config.interval is None and self._state.is_calm(now)
         for fetcher in self._fetchers.workers():
@@ -175,12 +174,17 @@ class OtherSidecars:
         self._state.inputs.rejected[SOURCE, reason] += 1
 
 
-def choose_reporters(members: Iterable[str], own: str | None, leader: str | None) -> list[str]:
+def choose_reporters(
+    members: Iterable[str], own: str | None, leader: str | None, voters: Container[str] = ()
+) -> list[str]:
     """Return the members whose sidecars the sidecar of ``own`` asks for reports.
 
-    These are all others, or in a large cluster the leader and some others. Each sidecar has different ones.
+    These are all others, or in a large cluster the leader and some others, the voters first. Each sidecar
+    has different ones.
     """
     others = [peer for peer in members if peer != own]
     if len(others) > MAX_REPORTERS:
-        others.sort(key=lambda peer: (peer != leader, zlib.crc32(f"{own} {peer}".encode())))
+        others.sort(
+            key=lambda peer: (peer != leader, peer not in voters, zlib.crc32(f"{own} {peer}".encode()))
+        )
     return others[:MAX_REPORTERS]

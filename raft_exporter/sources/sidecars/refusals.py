@@ -43,7 +43,11 @@ HINTS: Final = {
 class NoReportError(Exception):
     """There is no valid report. ``reason`` is one of :data:`REJECTIONS`. None: there was no response."""
 
-    def __init__(self, outcome: Outcome, reason: str | None = None, detail: object = "") -> None:
+    def __init__(
+        self, outcome: Outcome, reason: str | None = None, detail: object = "", *, sealed: bool = False
+    ) -> None:
+        self.sealed = sealed
+        """The other sidecar does not know its node, because that is sealed."""
         self.outcome = outcome
         self.reason = reason
         self.detail = detail

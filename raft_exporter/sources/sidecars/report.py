@@ -1,7 +1,8 @@
 """The report that sidecars send each other, as JSON (docs/development/protocols.md).
 
-A report has only the direct evidence of its sidecar, so that no sidecar repeats the state of another one. It
-has ages instead of timestamps, so that the clocks do not need to agree. Only overrides have timestamps.
+A report has the direct evidence of its sidecar and its own assessment, but never the verdict: no sidecar
+repeats the vote of another one. It has ages instead of timestamps, so that the clocks do not need to agree.
+Only overrides have timestamps.
 """
 
 from __future__ import annotations
@@ -14,6 +15,7 @@ from msgspec import Meta, Struct
 from msgspec.structs import astuple
 
 from raft_exporter.cluster.evidence import (
+    Assessment,
     Configuration,
     Report,
     ReportedLog,
@@ -35,6 +37,10 @@ MAX_BODY: Final = 1024 * 1024
 MAX_ENTRIES: Final = 1000
 """The maximum number of members, of servers and of overrides."""
 
+WITHOUT_ID: Final = "the id of the node is not known yet"
+SEALED_WITHOUT_ID: Final = f"{WITHOUT_ID}: it is sealed"
+"""The errors of a sidecar that has no report. Vault names its id only while it is unsealed."""
+
 _MAX_ID: Final = 256
 _MAX_ADDRESS: Final = 1024
 _MAX_AHEAD: Final = 86400.0
@@ -43,6 +49,7 @@ _MAX_AHEAD: Final = 86400.0
 _Age = Annotated[float, Meta(ge=0, le=1e12)]
 _Count = Annotated[int, Meta(ge=0, le=2**63 - 1)]
 _Id = Annotated[str, Meta(min_length=1, max_length=_MAX_ID)]
+_Name = Annotated[str, Meta(max_length=_MAX_ID)]
 _Address = Annotated[str, Meta(max_length=_MAX_ADDRESS)]
 
 
@@ -72,7 +79,7 @@ class _Node(Struct):
     sealed: bool = False
     api_down: bool = False
     log: _Log | None = None
-    cluster_id: Annotated[str, Meta(max_length=_MAX_ID)] = ""
+    cluster_id: _Name = ""
     leader: _Address = ""
     commit_seconds: _Age | None = None
 
@@ -81,7 +88,7 @@ class _Server(Struct, omit_defaults=True):
     id: _Id
     address: _Address
     suffrage: Suffrage
-    name: Annotated[str, Meta(max_length=_MAX_ID)] = ""
+    name: _Name = ""
 
 
 class _Configuration(Struct):
@@ -90,7 +97,7 @@ class _Configuration(Struct):
 
 
 _SECONDS: Final = {
-    name: f"{name}_seconds" for name in ("silence", "heartbeat", "raft", "refused_for", "host")
+    name: f"{name}_seconds" for name in ("silence", "heartbeat", "raft", "refused_for", "host", "unconnected")
 }
 
 
@@ -104,17 +111,43 @@ class _Member(Struct, rename={"peer": "id", **_SECONDS}):
     refused_for: _Age = 0.0
     host: _Age | None = None
     unanswered: bool = False
+    unconnected: _Age | None = None
+    never_connected: bool = False
 
 
 class _Check(Struct, omit_defaults=True):
     check: _Id
-    peer: Annotated[str, Meta(max_length=_MAX_ID)] = ""
-    cause: Annotated[str, Meta(max_length=_MAX_ID)] = ""
+    peer: _Name = ""
+    cause: _Name = ""
 
 
 class _Muted(Struct):
     id: _Id
     seconds: Annotated[float, Meta(ge=0, le=MAX_SECONDS)]
+
+
+class _Voter(Struct, rename={"peer": "id"}):
+    peer: _Id
+    standing: _Id
+    absence: _Name = ""
+    confirms: bool = False
+
+
+class _Override(Struct, rename={"peer": "id"}):
+    peer: _Id
+    set_at: _Age
+    until_online: bool = False
+
+
+class _Assessment(Struct):
+    # The fields have the names of those of Assessment.
+    leader: _Address = ""
+    voters: Annotated[list[_Voter], Meta(max_length=MAX_ENTRIES)] = []
+    confirming: Annotated[list[tuple[_Id, _Name]], Meta(max_length=MAX_ENTRIES)] = []
+    blind: Annotated[list[_Id], Meta(max_length=MAX_ENTRIES)] = []
+    disabled: Annotated[list[_Id], Meta(max_length=MAX_ENTRIES)] = []
+    overrides: Annotated[list[_Override], Meta(max_length=MAX_ENTRIES)] = []
+    reserved: _Name = ""
 
 
 _NO_OVERRIDES: Final = msgspec.Raw(b"[]")
@@ -130,6 +163,8 @@ class ReportDocument(Struct):
     configuration: _Configuration | None = None
     checks: Annotated[list[_Check], Meta(max_length=MAX_ENTRIES)] = []
     """The active health checks of that sidecar."""
+    assessment: _Assessment | None = None
+    """What else that sidecar concludes. Sidecars before version 0.3.0 do not send it."""
     muted: Annotated[list[_Muted], Meta(max_length=MAX_ENTRIES)] = []
     """The members with an override that only this sidecar has."""
     overrides: msgspec.Raw = msgspec.field(default_factory=lambda: _NO_OVERRIDES)
@@ -188,6 +223,7 @@ def encode(
         configuration=_encode_configuration(report.configuration),
         members=members[:MAX_ENTRIES],
         checks=[_Check(*each, causes.get(each, "")) for each in report.checks[:MAX_ENTRIES]],
+        assessment=None if report.assessment is None else _encode_assessment(report.assessment),
         muted=[_Muted(*each) for each in report.muted[:MAX_ENTRIES]],
         overrides=encoded,
         overrides_proof="" if token is None else prove_overrides(bytes(encoded), token),
@@ -237,10 +273,23 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
             cluster_id=node.cluster_id,
             leader=node.leader,
             commit_seconds=node.commit_seconds,
+            assessment=msgspec.convert(document.assessment, Assessment | None, from_attributes=True),
         ),
         overrides=tuple(each for each in overrides if each is not None),
         refused=overrides.count(None),
         fresh=proved,
+    )
+
+
+def _encode_assessment(known: Assessment) -> _Assessment:
+    return _Assessment(
+        leader=known.leader,
+        voters=[_Voter(*astuple(each)) for each in known.voters if is_text(each.peer, _MAX_ID)][:MAX_ENTRIES],
+        confirming=list(known.confirming[:MAX_ENTRIES]),
+        blind=list(known.blind),
+        disabled=list(known.disabled),
+        overrides=[_Override(*astuple(each)) for each in known.overrides[:MAX_ENTRIES]],
+        reserved=known.reserved,
     )
 
 

@@ -187,7 +187,7 @@ def _head(view: ClusterView) -> Text:
     head = Text.assemble(
         (names_of(view).get(node.id or "", node.id or "unknown node"), "bold"),
         f": {role}, term {index(node.term)}, ",
-        (leader_text(view), "bold red" if node.has_leader is False else ""),
+        (leader_text(view), "bold red" if view.leadership[1] is False else ""),
         f"\n{online}, ",
         (tolerance, _quorum_style(view.quorum)),
     )

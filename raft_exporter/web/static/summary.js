@@ -25,12 +25,13 @@ export function drawSummary(view) {
   setText(byId("voters"), `${voters(quorum)}.${spare(quorum)}`);
 
   // An override does not change whether the leader works.
-  const state = members.find((member) => member.id === node.leader)?.judged_state ?? "online";
-  const level = node.has_leader === false ? "bad" : node.leader ? LEVELS[state] ?? "unknown" : "unknown";
-  const leader = nameOf(node.leader) ?? (level === "bad" ? "none" : "unknown");
+  const leading = members.find((member) => member.id === health.leader);
+  const state = health.writes || !leading ? "online" : leading.judged_state;
+  const level = health.has_leader === false ? "bad" : leading ? LEVELS[state] ?? "unknown" : "unknown";
+  const leader = nameOf(health.leader) ?? (level === "bad" ? "none" : "unknown");
   setText(byId("leader"), state === "online" ? leader : `${leader} (${state})`);
   setAttribute(byId("leader"), "data-level", level);
-  const silence = node.leader_silence_seconds;
+  const silence = node.leader === health.leader ? node.leader_silence_seconds : null;
   const contact = silence === null ? [] : [`last contact ${duration(silence)} ago`];
   setText(byId("leader-contact"), [...term, ...contact].join(", "));
 

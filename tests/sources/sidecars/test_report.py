@@ -9,10 +9,13 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import (
+    Assessment,
     Configuration,
     Report,
     ReportedLog,
     ReportedMember,
+    ReportedOverride,
+    ReportedVoter,
     Server,
     Suffrage,
 )
@@ -37,7 +40,9 @@ REPORT = Report(
     reporter="n1",
     members=(
         ReportedMember("n1", 0.0, 0.1, 0.2, host=0.2),
-        ReportedMember("n2", 12.5, None, None, refusals=3, refused_for=1.5),
+        ReportedMember(
+            "n2", 12.5, None, None, refusals=3, refused_for=1.5, unconnected=12.5, never_connected=True
+        ),
     ),
     isolated=True,
     installing_snapshot=True,
@@ -55,6 +60,15 @@ REPORT = Report(
     cluster_id="c-1",
     leader="n1",
     commit_seconds=0.004,
+    assessment=Assessment(
+        leader="n1",
+        voters=(ReportedVoter("n1", "counts", confirms=True), ReportedVoter("n2", "lost", "failed")),
+        confirming=(("no_leader", ""),),
+        blind=("disk_full",),
+        disabled=("clock_differs",),
+        overrides=(ReportedOverride("n3", WALL, until_online=True),),
+        reserved="n3",
+    ),
 )
 MESSAGE = Message(REPORT, (OVERRIDE,))
 WRITTEN = encode(REPORT, (OVERRIDE,), TOKEN)
@@ -89,6 +103,8 @@ BODY = {
             "refused_for_seconds": 0.0,
             "host_seconds": 0.2,
             "unanswered": False,
+            "unconnected_seconds": None,
+            "never_connected": False,
         },
         {
             "id": "n2",
@@ -99,6 +115,8 @@ BODY = {
             "refused_for_seconds": 1.5,
             "host_seconds": None,
             "unanswered": False,
+            "unconnected_seconds": 12.5,
+            "never_connected": True,
         },
     ],
     "configuration": {
@@ -109,6 +127,18 @@ BODY = {
         "index": 7,
     },
     "checks": [{"check": "quorum_at_risk"}, {"check": "peer_offline", "peer": "n2", "cause": "refused"}],
+    "assessment": {
+        "leader": "n1",
+        "voters": [
+            {"id": "n1", "standing": "counts", "absence": "", "confirms": True},
+            {"id": "n2", "standing": "lost", "absence": "failed", "confirms": False},
+        ],
+        "confirming": [["no_leader", ""]],
+        "blind": ["disk_full"],
+        "disabled": ["clock_differs"],
+        "overrides": [{"id": "n3", "set_at": WALL, "until_online": True}],
+        "reserved": "n3",
+    },
     "muted": [{"id": "n3", "seconds": 60.0}],
     "overrides": [
         {

@@ -8,7 +8,7 @@ from raft_exporter.cluster.evidence import Outcome, Report
 from raft_exporter.config.schema import ReportsConfig
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.proof import HEADER, OutgoingRequest, verify_request
-from raft_exporter.sources.sidecars.report import encode
+from raft_exporter.sources.sidecars.report import SEALED_WITHOUT_ID, WITHOUT_ID, encode
 from raft_exporter.sources.sidecars.trust import ReportTrust
 from tests.serving import serving
 from tests.sources.fake_tls import OTHER_CA, Front, certificate, client_config, server_context
@@ -275,3 +275,17 @@ async def test_new_certificate_files_apply_as_soon_as_they_are_valid(tmp_path):
         await until(lambda: heard.probes[-1].outcome is Outcome.BAD_ANSWER)
         certificate("n1.raft").private_key_and_cert_chain_pem.write_to_path(both)
         await until(lambda: heard.probes[-1].outcome is Outcome.OK)
+
+
+@pytest.mark.parametrize(
+    ("error", "secret", "sealed"),
+    [(SEALED_WITHOUT_ID, SECRET, True), (SEALED_WITHOUT_ID, None, False), (WITHOUT_ID, SECRET, False)],
+)
+async def test_a_sidecar_without_a_report_must_prove_that_its_node_is_sealed(tmp_path, error, secret, sealed):
+    def answer(authorization):
+        body = f'{{"error": "{error}"}}'.encode()
+        proof = secret and verify_request(authorization, [Secret(secret)]).proof(503, body)
+        return http(body, status="503 Service Unavailable", extra=f"{HEADER}: {proof}\r\n")
+
+    heard = await fetch(to_question(answer), 1, trust=trust(tmp_path, SECRET))
+    assert heard.probes[0].sealed is sealed

@@ -1,0 +1,146 @@
+"""The problems of the verdict with their finished texts, and what has become of earlier ones."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from typing import Final, NamedTuple
+
+from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.checks.check import Cause, HealthCheck, Key, Restart, Subject
+from raft_exporter.health.parts import is_form, is_part
+
+HELD: Final = 60.0
+"""Seconds for which the gauge keeps a problem that has ended, so that a slow scrape does not miss it."""
+
+
+class Alert(NamedTuple):
+    """A problem on which the sidecars agree. ``peer`` and ``name`` are empty if it is about the cluster."""
+
+    check: HealthCheck
+    peer: str
+    name: str
+    cause: Cause | None
+    title: str
+    """What is wrong, and the effect on writes."""
+    summary: str
+    """What is wrong, with the details that this sidecar knows."""
+    step: str
+    """The first thing to do."""
+    since: float
+    raise_after: float
+    own: bool
+    """This sidecar has detected it, too."""
+    blocks_writes: bool | None = False
+    """Whether it proves that writes through most servers fail. None: too few sidecars have it."""
+    muted: bool = False
+    part_of: Key | None = None
+    """The problem that notifies in its place."""
+
+    @property
+    def key(self) -> Key:
+        """What identifies it at all sidecars."""
+        return self.check.name, self.peer
+
+    @property
+    def notifies(self) -> bool:
+        """Whether it is a reason for a notification of its own."""
+        return not self.muted and self.part_of is None
+
+    @property
+    def restart(self) -> Restart:
+        """What it means for restarts."""
+        return self.check.restart if self.cause is None or self.cause.urgent else Restart.ANY
+
+
+def with_parts(alerts: Sequence[Alert]) -> tuple[Alert, ...]:
+    """Mark each problem that is a part of another one. A muted problem hides no other one."""
+    wholes = [each.key for each in alerts if not each.muted]
+    return tuple(
+        each._replace(part_of=next((whole for whole in wholes if is_part(each.key, whole)), None))
+        for each in alerts
+    )
+
+
+class Cleared(NamedTuple):
+    """A problem that ended at the observed time ``at``."""
+
+    alert: Alert
+    at: float
+    replaced_by: str = ""
+    """The check that it turned into, if it is not solved."""
+
+    @property
+    def ends_at(self) -> float:
+        """When its alert ends."""
+        return self.at + 60 * self.alert.check.keep_minutes
+
+
+class AlertHistory:
+    """Compares each verdict with the one before."""
+
+    def __init__(self) -> None:
+        self.since: dict[Key, float] = {}
+        """When each present problem began."""
+        self._active: dict[Key, Alert] = {}
+        self._notified: dict[Key, tuple[Alert, float]] = {}
+        """Each problem that has notified, while it lasts and while its alert ends, and when it last did."""
+        self._ending: dict[Key, Cleared] = {}
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether there is nothing to remember."""
+        return not (self.since or self._notified)
+
+    @property
+    def active(self) -> Collection[Key]:
+        """The problems of the last verdict."""
+        return self._active.keys()
+
+    @property
+    def ending(self) -> list[Cleared]:
+        """What is solved, although there is still an alert."""
+        return [each for each in self._ending.values() if not each.replaced_by]
+
+    def held(self, now: float) -> list[Alert]:
+        """Return the problems that have notified within the last minute, unless they became parts."""
+        recent = with_parts([alert for alert, at in self._notified.values() if now - at < HELD])
+        return [each for each in recent if each.notifies]
+
+    def update(
+        self,
+        agreed: Sequence[Alert],
+        suspected: Sequence[Alert],
+        confirming: Sequence[Alert],
+        blinded_by: str,
+        now: float,
+    ) -> tuple[list[Alert], list[Cleared]]:
+        """Return the problems that began and those that ended.
+
+        ``blinded_by`` is the check that keeps the sidecar from knowing whether a problem is solved.
+        """
+        active = [*suspected, *agreed]
+        present = [each.key for each in (*active, *confirming)]
+
+        def replacement(alert: Alert) -> str:
+            if blinded_by and alert.check.subject is not Subject.NODE:
+                return blinded_by
+            return next((whole[0] for whole in present if is_form(alert.key, whole)), "")
+
+        before, self._active = self._active, {each.key: each for each in active}
+        self.since = {each.key: each.since for each in (*confirming, *active)}
+        cleared = [
+            Cleared(each, now, replacement(each)) for key, each in before.items() if key not in self._active
+        ]
+        self._ending |= {each.alert.key: each for each in cleared if each.alert.key in self._notified}
+        self._ending = {
+            key: each._replace(replaced_by=replacement(each.alert))
+            for key, each in self._ending.items()
+            if each.ends_at > now and key not in self._active
+        }
+        self._notified |= {each.key: (each, now) for each in agreed if each.notifies}
+        self._notified = {
+            key: (alert, NEVER if key in self._active and not self._active[key].notifies else at)
+            for key, (alert, at) in self._notified.items()
+            if key in self._active or key in self._ending
+        }
+        return [each for each in active if each.key not in before], cleared

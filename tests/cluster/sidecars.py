@@ -1,0 +1,133 @@
+"""Sidecars that exchange their real reports, beside a cluster whose faults a test sets. H is one second."""
+
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import Role, StatusLost
+from raft_exporter.cluster.override import IGNORE, Override
+from raft_exporter.health.restart import restart_advice
+from raft_exporter.views.cluster_view import cluster_view
+from raft_exporter.views.recovery import plan_of
+from tests.cluster.story import FIVE, Story, fetched, probe, refused, status, unanswered, unreachable
+
+
+class Sidecars:
+    """n1 leads at first. ``sidecars["n2"]`` is the story of one sidecar."""
+
+    def __init__(self, size=3, *, writes=False):
+        self.stories = {each.id: Story(*FIVE[:size], node=each) for each in FIVE[:size]}
+        self.now, self.leader, self.writes = 0.0, "n1", writes
+        self.logs = dict.fromkeys(self.stories, 10)
+        self.dead, self.frozen, self.stopped = set(), set(), set()
+        """The processes that are killed or frozen, and the sidecars that do not run."""
+        self.blocked = {}
+        """The result of a probe from one host to another one, if a firewall stops the connection."""
+        self.deaf = set()
+        """The ways on which no reports are fetched."""
+        self.evidence = {node: [] for node in self.stories}
+        """More evidence that a sidecar gets again and again."""
+        self.rewrite = lambda report: report
+        self.events = {node: [] for node in self.stories}
+        self.run(5)
+
+    def __getitem__(self, node):
+        return self.stories[node]
+
+    def block(self, node, result=refused, *, ways=("in", "out"), reports=False):
+        """Put a firewall before the Raft port of a node, and with ``reports`` also before its sidecar."""
+        for other in self.stories.keys() - {node}:
+            for way in ((other, node) if each == "in" else (node, other) for each in ways):
+                self.blocked[way] = result
+                self.deaf |= {way} if reports else set()
+
+    def maintain(self, node, set_at=None, at=None):
+        """Start a maintenance at a sidecar, by default at that of the node. The others get no override."""
+        set_at = self.now if set_at is None else set_at
+        self[at or node].table.overrides[node] = Override(
+            set_at, node, IGNORE, 9e9, "ann", "work", node, True
+        )
+
+    def run(self, seconds):
+        for _ in range(round(2 * seconds)):
+            self.now += 0.5
+            self._replicate()
+            running = [node for node in self.stories if node not in self.stopped]
+            for node in running:
+                self[node].detect(*self._observed(node), *self.evidence[node], at=self.now)
+            reports = {node: self._report(node) for node in running}
+            for node in running:
+                story = self[node]
+                for other in running:
+                    if other != node and (node, other) not in self.deaf:
+                        story.take(fetched(other), reports[other])
+                self.events[node].append(story.health.update(story.table, self.now, story.sidecar))
+        return self
+
+    def verdicts(self):
+        return [story.verdict() for node, story in self.stories.items() if node not in self.stopped]
+
+    def answers(self):
+        """Return each different answer: leader, writes, and the problems that notify."""
+        return {
+            (
+                each.leader,
+                each.writes,
+                *(f"{one.check.name} {one.peer}".strip() for one in each.alerts if one.notifies),
+            )
+            for each in self.verdicts()
+        }
+
+    def view(self, node):
+        return cluster_view(self[node].table, self.now, 0.0, self[node].health)
+
+    def plan(self, node, *lost):
+        return plan_of(self.view(node), lost)
+
+    def advice(self, node, peer):
+        return restart_advice(self[node].table, self[node].health, peer, self.now)
+
+    def released(self):
+        """Return the members whose restart any sidecar calls safe."""
+        running = self.stories.keys() - self.stopped
+        return {peer for node in running for peer in self.stories if self.advice(node, peer).safe}
+
+    def reserved(self):
+        """Return the members whose ``maintenance start`` may succeed."""
+        asked = (
+            (node, peer) for node in self.stories.keys() - self.stopped for peer in self[node].table.overrides
+        )
+        return {peer for node, peer in asked if (found := self.advice(node, peer)).safe and found.reserved}
+
+    def _follows(self, node):
+        return (
+            bool(self.leader)
+            and node not in self.dead | self.frozen
+            and (self.leader, node) not in self.blocked
+        )
+
+    def _replicate(self):
+        if self.writes:
+            following = list(filter(self._follows, self.stories))
+            self.logs |= dict.fromkeys(following, max(self.logs.values()) + 1)
+
+    def _observed(self, node):
+        log = {"last_log_index": self.logs[node], "commit_index": self.logs[node]}
+        if node in self.dead:
+            yield StatusLost()
+        elif node == self.leader:
+            yield status(Role.LEADER, node, None, **log)
+        elif self._follows(node):
+            yield status(leader=self.leader, **log)
+        elif node not in self.frozen:
+            yield status(Role.CANDIDATE, "", None, **log)
+        for peer in self.stories:
+            if (node, peer) in self.blocked:
+                yield self.blocked[node, peer](peer)
+            elif peer in self.dead:
+                yield (unreachable if peer in self.stopped else refused)(peer)
+            else:
+                yield unanswered(peer) if peer in self.frozen else probe(peer, last_log_index=self.logs[peer])
+
+    def _report(self, node):
+        story = self[node]
+        muted = tuple((peer, 600.0) for peer in story.table.overrides)
+        return self.rewrite(replace(story.health.report(story.table, self.now), muted=muted))

@@ -1,0 +1,90 @@
+"""Each step that moves data, removes a member or restarts a voter, with the evidence that it needs.
+
+A judgement can be wrong. So such a step either leaves the decision to a command that has proof, or to the
+operator, or it needs first-hand evidence. A new step with one of these words must be added here.
+"""
+
+import re
+
+import pytest
+
+from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.recovery import Remedy
+from raft_exporter.views.recovery import advice
+from tests.cluster.sidecars import Sidecars
+
+RISKY = re.compile(r"\b(restart|kill|stop|remove|move|empty|wipe|delete|replace)\b", re.IGNORECASE)
+WARNINGS = re.compile(
+    r"(do not|never) [^.:]*|restart no server|\b(a|the next) restart|a normal stop", re.IGNORECASE
+)
+
+ALLOWED = "if raft-exporter safe-to-restart allows it"
+STEPS = {
+    # check or cause: what must be true, and the words that make the step depend on it
+    "frozen": ("the verdict proves that the quorum stays", ALLOWED),
+    "audit": ("the verdict proves that the quorum stays", ALLOWED),
+    "api_down": ("the verdict proves that the quorum stays", ALLOWED),
+    "leader_unresponsive": ("the verdict proves that the quorum stays", ALLOWED),
+    "apply_stalled": ("the verdict proves that the quorum stays", ALLOWED),
+    "leader_deposed": ("the verdict proves that the quorum stays", ALLOWED),
+    "leader_stalled": ("most sidecars find its main loop silent, and it stores no entries", "Run kill -9"),
+    "may_lead": ("the operator has seen a write hang", "Try a write. If it hangs"),
+    "stranger": ("the operator knows the other server", "If it is a replacement"),
+    "quorum_at_risk": ("the operator can't start the voter", "Bring the lost voters back, or"),
+    "node_removed": ("the operator has read the members", "Check the list of members on another server. If"),
+    "id_twice": ("the operator has compared the ids", "If they are the same"),
+    "bootstrapped": ("the operator knows which side has the data", "the one with your data"),
+    "loopback": ("the Raft configuration has the address", "While the other voters work"),
+    "abandoned": ("a recovery has removed the member", "The cluster was recovered without"),
+}
+
+
+def risky_steps():
+    for check in CHECKS:
+        named = [(check.name, check.action), ("abandoned", check.abandoned_action)]
+        for name, step in (*named, *((each.name, each.action) for each in check.causes)):
+            if RISKY.search(WARNINGS.sub("", step)):
+                yield name, step
+
+
+def test_each_risky_step_is_listed():
+    assert {name for name, _ in risky_steps()} == STEPS.keys()
+
+
+@pytest.mark.parametrize(("name", "step"), sorted(set(risky_steps())))
+def test_a_risky_step_depends_on_its_evidence_and_deletes_no_data(name, step):
+    assert STEPS[name][1] in step
+    assert not re.search(r"wipe|delete", WARNINGS.sub("", step))
+    if name != "abandoned":  # these are new servers
+        assert "empty" not in step or "to a safe place" in step
+
+
+def test_two_clusters_name_no_side_as_the_one_without_the_data():
+    (step,) = {check.action for check in CHECKS if check.name == "two_clusters"}
+    assert step.startswith("Keep all data directories")
+
+
+@pytest.mark.parametrize(
+    ("reported_gone", "named", "has_file"),
+    [
+        ({"n1", "n2"}, (), True),
+        ({"n2"}, (), False),
+        (set(), (), False),
+        ({"n2"}, ("n1",), True),
+        (set(), ("n1", "n2"), True),
+    ],
+)
+def test_a_recovery_needs_the_sidecar_of_each_lost_voter_or_the_operator(reported_gone, named, has_file):
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.leader = {"n1", "n2"}, ""
+    sidecars.deaf = {("n3", each) for each in sidecars.dead - reported_gone}
+    plan = sidecars.run(20).plan("n3", *named)
+    steps = advice(plan, sidecars.view("n3").node)[1]
+    assert any(RISKY.search(each) and "peers.json" in "".join(steps) for each in steps) is has_file
+    assert plan.remedy is (Remedy.RECOVER if has_file else Remedy.CLARIFY)
+
+
+def test_not_even_the_operator_gets_a_file_for_a_cluster_that_accepts_writes():
+    sidecars = Sidecars(writes=True)
+    sidecars.block("n3")
+    assert sidecars.run(20).plan("n3", "n1", "n2").remedy is Remedy.NOTHING

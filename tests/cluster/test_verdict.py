@@ -1,0 +1,388 @@
+"""Each sidecar gives the same answer, and none of its advice harms."""
+
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import (
+    Outcome,
+    ProbeKind,
+    ProbeResult,
+    ReportedVoter,
+    RequestServed,
+    Role,
+    ServerOpinion,
+)
+from raft_exporter.cluster.override import IGNORE
+from raft_exporter.health import health_checks
+from raft_exporter.health.checks import BY_NAME, CHECKS
+from raft_exporter.health.parts import LOSE_A_VOTER, PARTS, is_part
+from raft_exporter.health.recovery import Remedy
+from raft_exporter.health.trends import SidecarStatus
+from raft_exporter.health.voters import Standing
+from tests.cluster.sidecars import Sidecars
+from tests.cluster.story import examples, probe, refused, status, unreachable
+
+ALL = ("n1", "n2", "n3")
+AT_RISK = ("n1", True, "quorum_at_risk", "peer_offline n3")
+CANT_TELL = (None, None)
+busy_or_idle = pytest.mark.parametrize("writes", [True, False], ids=["busy", "idle"])
+
+
+def as_released(report):
+    """Return a report as version 0.2.0 writes it."""
+    members = tuple(replace(each, unconnected=None, never_connected=False) for each in report.members)
+    return replace(report, assessment=None, members=members)
+
+
+def alert(sidecars, node, check):
+    return next(each for each in sidecars[node].verdict().alerts if each.check.name == check)
+
+
+def test_a_healthy_cluster_releases_each_member():
+    sidecars = Sidecars()
+    assert sidecars.answers() == {("n1", True)}
+    assert {(each.status, each.quorum.failure_tolerance) for each in sidecars.verdicts()} == {("ok", 1)}
+    assert all(sidecars.advice(node, peer).safe for node in ALL for peer in ALL)
+
+
+def test_the_sidecar_beside_a_dead_node_knows_the_leader_and_the_writes():
+    sidecars = Sidecars()
+    sidecars.dead = {"n3"}
+    assert sidecars.run(20).answers() == {AT_RISK}
+    assert [each.role for each in sidecars.view("n3").members] == [Role.LEADER, Role.FOLLOWER, Role.UNKNOWN]
+    assert sidecars.released() == {"n3"}
+
+
+@busy_or_idle
+@pytest.mark.parametrize(
+    "rewrite", [lambda each: each, as_released], ids=["same version", "released sidecars"]
+)
+def test_a_follower_behind_a_firewall_that_rejects_knows_that_the_cluster_works(writes, rewrite):
+    sidecars = Sidecars(writes=writes)
+    sidecars.rewrite = rewrite
+    sidecars.block("n3")
+    for _ in range(50):
+        sidecars.run(0.5)
+        assert not any(each.quorum.lost for each in sidecars.verdicts())
+        assert sidecars.plan("n3").remedy is not Remedy.RECOVER
+        assert sidecars.released() <= {"n3"}
+    assert {each[:1] + each[2:] for each in sidecars.answers()} == {
+        ("n1", "quorum_at_risk", "peer_offline n3")
+    }
+    assert "quorum_lost" not in sidecars["n3"].names(), "nor does Prometheus get this vote"
+    assert {alert(sidecars, node, "peer_offline").cause.name for node in ALL} == {"firewall"}
+
+
+def test_a_sidecar_with_too_few_reports_says_that_it_can_not_tell():
+    sidecars = Sidecars(writes=True)
+    sidecars.block("n3", reports=True)
+    assert sidecars.run(25).answers() == {AT_RISK, CANT_TELL}
+    alone = sidecars["n3"].verdict()
+    assert (alone.status, alone.alone, alone.quorum.lost, alone.notifications) == ("unknown", True, False, ())
+    assert "can't tell" in alone.unknown
+    assert sidecars.plan("n3").remedy is Remedy.CLARIFY
+    assert sidecars.plan("n3", "n1", "n2").remedy is Remedy.RECOVER, "the operator has said so"
+    assert sidecars.released() == {"n3"}
+
+
+def test_a_minority_that_is_cut_off_together_can_not_tell():
+    sidecars = Sidecars(5)
+    for node in ("n4", "n5"):
+        sidecars.block(node, reports=True)
+    for way in (("n4", "n5"), ("n5", "n4")):
+        del sidecars.blocked[way]
+        sidecars.deaf.remove(way)
+    assert sidecars.run(25).answers() == {(*AT_RISK[:3], "peer_offline n4", "peer_offline n5"), CANT_TELL}
+
+
+def test_the_only_sidecar_still_notifies_but_says_that_it_is_not_confirmed(story):
+    story.run(5.0, status(), probe("n1"), probe("n2"), probe("n3"))
+    story.run(30.0, status(leader=""), probe("n1"), refused("n2"), refused("n3"))
+    (sent,) = story.verdict().notifications
+    assert (sent.check.alert, sent.blocks_writes) == ("RaftQuorumLost", None)
+    assert "No other sidecar confirms" in sent.title
+    assert story.health.history.held(story.now) == []
+
+
+def test_a_lost_quorum_is_one_problem_for_all_sidecars():
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.leader = {"n1", "n2"}, ""
+    assert sidecars.run(20).answers() == {(None, False, "quorum_lost")}
+    assert {each.has_leader for each in sidecars.verdicts()} == {False}
+    assert sidecars.plan("n3").remedy is Remedy.RECOVER
+    assert sidecars.released() == {"n1", "n2"}
+    shown = {each.check: (each.part_of, each.action.split()[0]) for each in sidecars.view("n3").health.checks}
+    assert shown == {"quorum_lost": ("", "Start"), "peer_offline": ("quorum_lost", "Start")}
+
+
+def test_voters_that_elect_no_leader_agree_on_it():
+    sidecars = Sidecars()
+    sidecars.leader = ""
+    assert sidecars.run(10).answers() == {(None, False, "no_leader")}
+    assert sidecars.advice("n1", "n2").reasons == ("The cluster has no leader.",)
+
+
+def test_a_silent_host_is_lost_only_if_the_operator_says_so():
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.stopped, sidecars.leader = {"n1", "n2"}, {"n1"}, ""
+    assert [each.id for each in sidecars.run(20).plan("n3").unclear] == ["n1"]
+    assert (sidecars.plan("n3").remedy, sidecars.plan("n3", "n1").remedy) == (Remedy.CLARIFY, Remedy.RECOVER)
+
+
+def test_frozen_voters_get_no_file():
+    sidecars = Sidecars()
+    sidecars.frozen, sidecars.leader = {"n1", "n2"}, ""
+    assert sidecars.run(30)["n3"].state("n1") == "offline"
+    assert sidecars.plan("n3").remedy is Remedy.REPAIR
+
+
+def test_a_server_that_is_sealed_since_its_sidecar_started_is_named_and_not_lost(story):
+    sealed = [ProbeResult(peer, ProbeKind.SIDECAR, Outcome.BAD_ANSWER, sealed=True) for peer in ("n2", "n3")]
+    story.run(70.0, status(leader=""), probe("n1"), refused("n2"), refused("n3"), *sealed)
+    assert "n2 is offline: it is sealed." in story.summaries()
+    assert story.plan().remedy is Remedy.UNSEAL
+
+
+@busy_or_idle
+@pytest.mark.parametrize("result", [unreachable, refused], ids=["drops", "rejects"])
+@pytest.mark.parametrize("size", [3, 5])
+def test_writes_fail_if_most_servers_can_not_forward_to_the_leader(writes, result, size):
+    sidecars = Sidecars(size, writes=writes)
+    sidecars.block("n1", result, ways=["in"])
+    assert {each.writes for each in sidecars.run(5).verdicts()} == {None}
+    assert sidecars.run(25).answers() == {("n1", False, "leader_unresponsive n1")}
+    assert alert(sidecars, "n2", "leader_unresponsive").cause.name == "port_of_leader"
+    assert sidecars.released() <= {"n1"}
+    assert not sidecars.advice("n2", "n1").urgent
+
+
+def test_a_firewall_that_also_stops_the_sidecar_of_the_leader_is_no_stalled_leader():
+    sidecars = Sidecars()
+    sidecars.block("n1", unreachable, ways=["in"])
+    sidecars.blocked["n1", "n1"] = unreachable
+    sidecars._follows = lambda _: True
+    assert sidecars.run(30).answers() == {("n1", False, "leader_unresponsive n1")}
+
+
+def test_one_follower_that_can_not_forward_is_a_ticket():
+    sidecars = Sidecars()
+    sidecars.blocked["n3", "n1"] = unreachable
+    assert sidecars.run(30).answers() == {("n1", True, "peer_unreachable n1")}
+    sidecars.stopped = {"n2"}
+    assert {each.writes for each in sidecars.run(10).verdicts()} == {None}, "n2 may fail too"
+
+
+def test_sidecars_that_could_never_connect_prove_nothing_about_forwarding(story):
+    story.run(70.0, status(), probe("n1"), unreachable("n2"), probe("n3"))
+    assert "leader_unresponsive n2" not in story.names()
+
+
+@pytest.mark.parametrize("result", [unreachable, refused], ids=["drops", "rejects"])
+def test_the_leader_is_not_restarted_while_a_firewall_separates_its_followers(result):
+    sidecars = Sidecars()
+    sidecars.blocked = {("n2", "n3"): result, ("n3", "n2"): result}
+    assert "n1" not in sidecars.run(4).released()
+    assert sidecars.run(25).answers() == {("n1", True, "peer_unreachable n2", "peer_unreachable n3")}
+
+
+def test_a_restart_needs_the_report_of_a_voter_that_remains():
+    sidecars = Sidecars()
+    sidecars.deaf = {(node, other) for node in ALL for other in ALL}
+    assert "no report" in sidecars.run(10).advice("n1", "n1").reasons[0]
+    assert sidecars.advice("n2", "n1").safe
+
+
+@pytest.mark.parametrize("api_down", [True, False], ids=["its API is blocked", "it serves no requests"])
+def test_an_unresponsive_leader_is_not_released_if_the_quorum_needs_it(api_down):
+    sidecars = Sidecars(writes=True)
+    sidecars.dead = {"n3"}
+    sidecars["n1"].table.inputs.up["node"] = not api_down
+    sidecars.evidence["n1"] = [RequestServed(served=False, waiting=20.0)]
+    assert {each.writes for each in sidecars.run(20).verdicts()} == {None if api_down else False}
+    assert "n1" not in sidecars.released()
+    sidecars.dead = set()
+    assert sidecars.run(10).advice("n2", "n1").safe
+    assert bool(sidecars.advice("n2", "n1").urgent) is not api_down
+
+
+def test_a_member_that_installs_a_snapshot_is_not_restarted():
+    sidecars = Sidecars(writes=True)
+    sidecars.dead = {"n3"}
+    sidecars.run(10).dead = set()
+    sidecars.blocked["n1", "n3"] = lambda peer: probe(peer, last_log_index=10)
+    sidecars.evidence["n3"] = [status(leader="n1", installing_snapshot=True)]
+    assert "snapshot" in sidecars.run(10).advice("n2", "n3").reasons[0]
+    assert sidecars.released() == set()
+
+
+@busy_or_idle
+def test_full_disks_are_no_lost_quorum_while_their_logs_keep_up(writes):
+    sidecars = Sidecars(writes=writes)
+    sidecars["n2"].sidecar = sidecars["n3"].sidecar = SidecarStatus(free_disk=0)
+    expected = ("n1", writes or None, "quorum_at_risk", "disk_full n2", "disk_full n3")
+    assert sidecars.run(25).answers() == {expected}
+
+
+def test_full_disks_lose_the_quorum_when_their_logs_fall_behind():
+    sidecars = Sidecars()
+    sidecars["n2"].sidecar = sidecars["n3"].sidecar = SidecarStatus(free_disk=0)
+    sidecars.run(10).logs["n1"] = 20
+    assert {each.writes for each in sidecars.run(8).verdicts()} == {False}
+
+
+def test_a_voter_that_stores_entries_is_not_lost_although_it_refuses_all_sidecars():
+    sidecars = Sidecars(writes=True)
+    sidecars.block("n3", ways=["in"])
+    sidecars._follows = lambda _: True
+    assert sidecars.run(25).answers() == {("n1", True, "peer_unreachable n3")}
+
+
+@pytest.mark.parametrize("mute", ["override", "configuration"])
+def test_muting_hides_the_notification_but_not_that_writes_are_blocked(mute):
+    sidecars = Sidecars()
+    sidecars.evidence["n1"] = [RequestServed(served=False, waiting=20.0)]
+    if mute == "override":
+        sidecars["n2"].override("n1", IGNORE)
+    else:
+        sidecars["n1"].sidecar = SidecarStatus(disabled=frozenset({"leader_unresponsive"}))
+    assert sidecars.run(15).answers() == {("n1", False)}
+    assert {each.status for each in sidecars.verdicts()} == {"critical"}
+    sidecars["n1"].table.inputs.up["node"] = False
+    assert {each.status for each in sidecars.run(2).verdicts()} == {"unknown"}
+
+
+def test_a_leader_that_commits_nothing_pages_but_is_not_restarted_first():
+    sidecars = Sidecars()
+    sidecars.evidence["n1"] = [status(Role.LEADER, "n1", None, commit_index=9)]
+    sidecars._observed = lambda node, usual=sidecars._observed: list(usual(node))[node == "n1" :]
+    assert sidecars.run(65).answers() == {("n1", False, "leader_unresponsive n1")}
+    assert not sidecars.advice("n2", "n1").urgent
+    assert not sidecars.advice("n1", "n2").safe
+
+
+@examples(
+    "muted, pages",
+    {"the lost voter": ("n3", False), "another voter": ("n2", True)},
+)
+def test_an_override_at_one_sidecar_excuses_only_its_own_member(muted, pages):
+    sidecars = Sidecars()
+    sidecars["n2"].override(muted, IGNORE)
+    sidecars.dead = {"n3"}
+    assert {"quorum_at_risk" in each for each in sidecars.run(20).answers()} == {pages}
+
+
+def test_an_override_of_another_member_does_not_hide_a_voter_in_a_snapshot_loop():
+    sidecars = Sidecars(writes=True)
+    sidecars["n2"].override("n2", IGNORE)
+    sidecars.blocked["n1", "n3"] = lambda peer: probe(peer, last_log_index=10)
+    sidecars.evidence["n3"] = [status(leader="n1", installing_snapshot=True)]
+    assert all("quorum_at_risk" in each for each in sidecars.run(100).answers())
+
+
+@pytest.mark.parametrize("node", ["n1", "n2"])
+def test_a_check_that_is_turned_off_is_not_shown(node):
+    sidecars = Sidecars()
+    sidecars["n1"].sidecar = SidecarStatus(reload_failed=True)
+    sidecars[node].sidecar = replace(
+        sidecars[node].sidecar, disabled=frozenset({"reload_failed", "disk_full"})
+    )
+    shown = {each for each in ALL if sidecars.run(1)[each].agreed()}
+    assert shown == (set() if node == "n1" else {"n1", "n3"})
+    assert sidecars[node].names() == set()
+    assert "disk_full" not in {
+        check.name for checks in sidecars[node].health.blind.values() for check in checks
+    }
+
+
+def test_a_sidecar_that_is_blind_for_a_check_does_not_vote_against_it():
+    sidecars = Sidecars()
+    sidecars["n1"].sidecar = SidecarStatus(expected_voters=5)
+    assert sidecars.run(65).answers() == {("n1", True, "voters_missing")}
+    sidecars["n2"].sidecar = SidecarStatus(expected_voters=3)
+    assert sidecars.run(2).answers() == {("n1", True)}
+
+
+def test_a_check_that_raises_an_exception_is_blind_and_the_others_go_on(monkeypatch):
+    broken = replace(BY_NAME["clock_differs"], condition=lambda _: 1 / 0)
+    monkeypatch.setattr(
+        health_checks, "CHECKS", [broken if each.name == broken.name else each for each in CHECKS]
+    )
+    sidecars = Sidecars()
+    assert {(each.status, "clock_differs" in each.unknown) for each in sidecars.verdicts()} == {
+        ("unknown", True)
+    }
+    assert ("internal_error", ("clock_differs",)) in {
+        (each.name, each.checks) for each in sidecars.view("n1").health.blind
+    }
+    assert sidecars.released() == set(ALL), "the upgrade with the correction must be possible"
+    sidecars.dead = {"n3"}
+    assert sidecars.run(20).answers() == {AT_RISK}
+
+
+def test_an_exception_before_the_checks_makes_all_of_them_blind(monkeypatch):
+    sidecars = Sidecars()
+    with monkeypatch.context() as patch:
+        patch.setattr(health_checks.Trends, "update", lambda *_: 1 / 0)
+        assert {each.status for each in sidecars.run(1).verdicts()} == {"unknown"}
+        assert sidecars.released() == set()
+    assert {each.status for each in sidecars.run(1).verdicts()} == {"ok"}
+
+
+def test_a_late_report_does_not_end_its_problem_at_once():
+    sidecars = Sidecars()
+    sidecars["n1"].sidecar = SidecarStatus(reload_failed=True)
+    sidecars.run(2).stopped = {"n1"}
+    assert sidecars.run(4)["n2"].agreed() == {"reload_failed n1"}
+    assert sidecars.run(2)["n2"].agreed() == set()
+
+
+def test_all_sidecars_record_the_same_problems_and_hold_them_for_a_minute():
+    sidecars = Sidecars()
+    sidecars.block("n3")
+    sidecars.run(25).blocked.clear()
+    sidecars.run(30)
+    for node in ALL:
+        began = [each.key for raised, _ in sidecars.events[node] for each in raised]
+        assert sorted(began) == [("peer_offline", "n3"), ("peer_unreachable", "n3"), ("quorum_at_risk", "")]
+        held = {each.check.name for each in sidecars[node].health.history.held(sidecars.now)}
+        assert held == {"peer_offline", "quorum_at_risk"}
+    assert sidecars.run(40)["n1"].health.history.held(sidecars.now) == []
+
+
+def test_values_of_a_later_version_are_ignored():
+    def later(report):
+        assessment = replace(report.assessment, leader="n9", voters=(ReportedVoter("n1", "new", "new"),))
+        return replace(report, assessment=assessment, checks=(("new", ""), ("peer_unreachable", "n9")))
+
+    sidecars = Sidecars()
+    sidecars.rewrite = later
+    assert sidecars.run(3).answers() == {("n1", True)}
+    assert {each.standing for each in sidecars["n2"].verdict().voters.values()} == {Standing.COUNTS}
+
+
+def test_the_tables_name_only_checks_that_exist_and_have_no_cycle():
+    assert {*PARTS, *LOSE_A_VOTER, *(each for parts in PARTS.values() for each in parts)} <= BY_NAME.keys()
+    order = list(PARTS)
+    assert all(
+        order.index(part) > order.index(whole) for whole in PARTS for part in PARTS[whole] if part in PARTS
+    )
+
+
+@examples(
+    "part, whole, expected",
+    {
+        "the same member": (("disk_full_soon", "n1"), ("disk_full", "n1"), True),
+        "another member": (("disk_full_soon", "n2"), ("disk_full", "n1"), False),
+        "any member if writes stop": (("follower_lagging", "n2"), ("leader_stalled", "n1"), True),
+        "another kind": (("disk_full", "n1"), ("quorum_lost", ""), False),
+    },
+)
+def test_a_problem_is_a_part_of_another_one(part, whole, expected):
+    assert is_part(part, whole) is expected
+
+
+def test_failed_gossip_blocks_the_writes_if_most_sidecars_have_it():
+    sidecars = Sidecars()
+    for node, writes in (("n2", None), ("n3", False)):
+        sidecars.evidence[node] = [ServerOpinion(failed_in_gossip=("n1",))]
+        assert sidecars.run(15).answers() == {("n1", writes, "leader_unresponsive n1")}
