@@ -245,6 +245,8 @@ def victoriametrics(programs, tmp_path_factory):
         VictoriaMetrics(programs, home, port, rules) as running,
     ):
         until(f"{EXPECTED} in {home}", lambda: running.alerts(DEGRADED).keys() >= EXPECTED.keys(), TIMEOUT)
+        # The queries of an annotation can miss new series in the evaluation in which its alert fires.
+        until("the details", lambda: "Address:" in str(running.alerts(DEGRADED)["RaftPeerOffline"]), TIMEOUT)
         yield running
 
 

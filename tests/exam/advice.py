@@ -112,18 +112,20 @@ def bootstrap_server_leaves(exam):
     server.changed = server.alone
     server.start()
     others = exam.add_servers(cluster.variant.voters - 1)
-    exam.monitor.set_seeds(cluster.servers)
+    exam.monitor.keep_a_seed(others)
     exam.monitor.until_scraped()
-    with outage(
-        exam, f"{server.name} leaves, and starts in bootstrap mode", "join again.*keep its data", server
-    ) as named:
+    # /sd does not list a server that has left, so only its own sidecar has the first step for it.
+    what = f"{server.name} leaves, and starts in bootstrap mode"
+    with outage(exam, what, "Add the missing voters", server) as named:
         began = time.time()
         exam.writer.remove(server)
         server.leave(others[0])
         server.hosts = (server.host,)
         server.start()
         named()
-        if within(5, server.leads):
+        if not within(_NOTICED, lambda: "join again, and keep its data" in str(exam.health(server))):
+            exam.complain(f"the sidecar of {server.name} does not say that it keeps its data")
+        if server.leads():
             exam.complain(f"{server.name} leads a second cluster")
         exam.say(f"{server.name} joins with its data")
         server.stop(patience=30)

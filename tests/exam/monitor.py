@@ -73,12 +73,9 @@ class Monitor:
     def keep_a_seed(self, members):
         """Edit the /sd job only if it names none of these servers. Seeds that are gone stay until then."""
         if not set(members) & set(self._seeds):
-            self.set_seeds(members)
-
-    def set_seeds(self, members):
-        self._timeline.say(f"  the seeds of Prometheus become {', '.join(each.name for each in members)}")
-        self._write_job(members)
-        os.kill(self._programs.prometheus.pid, signal.SIGHUP)
+            self._timeline.say(f"  the seeds of Prometheus become {', '.join(each.name for each in members)}")
+            self._write_job(members)
+            os.kill(self._programs.prometheus.pid, signal.SIGHUP)
 
     def active(self):
         """Return the alerts that fire now."""

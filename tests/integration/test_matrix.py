@@ -48,10 +48,10 @@ class Alerts(http.server.ThreadingHTTPServer):
         self.server_close()
 
     def texts(self, check):
-        """Return the texts of all alerts about this problem."""
+        """Return the texts of all alerts about this problem. A sidecar that only agrees has its headline."""
         key = check.check, check.peer
         return [
-            each["annotations"]["description"]
+            f"{each['annotations']['summary']} {each['annotations']['description']}"
             for each in list(self.received)
             if (each["labels"]["check"], each["labels"].get("peer")) == key
         ]

@@ -32,6 +32,7 @@ from raft_exporter.views.api_responses import Check, Checkup
 from raft_exporter.views.cluster_view import (
     CheckView,
     ClusterView,
+    HealthView,
     MemberView,
     NodeView,
     OverrideView,
@@ -137,6 +138,7 @@ def cluster(*members: MemberView) -> ClusterView:
             ReporterView(each.id, 0.2, isolated=False, credible=True, sees=sees) for each in members
         ),
         thresholds_seconds=_THRESHOLDS,
+        health=HealthView("ok", (), leader=own.id, has_leader=True),
     )
 
 

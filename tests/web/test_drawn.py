@@ -58,7 +58,7 @@ def lone():
         replace(view.reporters[0], credible=False, isolated=True),
         replace(view.reporters[1], credible=False, age_seconds=90.0),
     )
-    return replace(view, node=node, reporters=reporters)
+    return replace(view, node=node, reporters=reporters, health=HealthView("ok", ()))
 
 
 def empty():
@@ -204,8 +204,9 @@ def test_the_page_shows_the_state_of_the_leader(show):
         (THREE, "n1"),
         (cluster(member("n1", State.STALLED, Reason.MAIN_LOOP_SILENT)), "n1 (stalled)"),
         (cluster(member("n1", State.SUSPECT, Reason.SILENT)), "n1 (suspect)"),
-        (replace(THREE, node=replace(THREE.node, leader=None)), "unknown"),
-        (replace(THREE, node=replace(THREE.node, leader=None, has_leader=False)), "none"),
+        (replace(THREE, health=HealthView("ok", ())), "unknown"),
+        (replace(THREE, health=HealthView("critical", (), has_leader=False)), "none"),
+        (replace(THREE, node=replace(THREE.node, leader=None, up=False)), "n1"),
     ):
         sidecar.view = view
         expect(status_page.page.locator("#leader")).to_have_text(shown)
