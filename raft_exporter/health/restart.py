@@ -97,7 +97,7 @@ def _reasons(
         if peer != state.node.id:
             yield REMOVED
         return
-    if verdict.alone and verdict.vote.process_runs(peer) is not False:
+    if verdict.alone and not verdict.vote.is_down(peer):
         why = "is in another cluster than most voters" if state.identities.is_outsider else ALONE
         yield f"This node {why}. Ask the sidecar of another node."
         return

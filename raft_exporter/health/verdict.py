@@ -105,7 +105,7 @@ def judge(state: ClusterState, own: OwnView, since: Mapping[Key, float], now: fl
     alone = not vote.witnesses or (bool(unproven) and vote.leader is None)
     if quorum is not None and quorum.lost and not vote.proves_no_quorum():
         doubtful = (peer for peer, each in voters.items() if each.standing is Standing.LOST)
-        voters |= {peer: _UNPROVEN for peer in doubtful if vote.process_runs(peer) is not False}
+        voters |= {peer: _UNPROVEN for peer in doubtful if not vote.is_down(peer)}
         quorum, alone = quorum_of(state, voters, now), True
 
     texts = Texts(state, vote, voters, own.problems, own.report, since, now)

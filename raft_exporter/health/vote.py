@@ -47,7 +47,7 @@ class Vote:
     """The reports at the observed time ``now``. ``own`` is that of this sidecar."""
 
     def __init__(self, state: ClusterState, own: Report, now: float) -> None:
-        self._state, limits = state, state.thresholds
+        self._state, self._now, limits = state, now, state.thresholds
         belongs = state.current_members is None and not state.identities.is_outsider
         others = state.reports.latest() if belongs else {}
         self._recent = {peer: each for peer, each in others.items() if now - each.at < limits.gone_after}
@@ -76,6 +76,10 @@ class Vote:
         if contact.refused:
             return received.report.sealed
         return received.at - contact.contact_at < self._state.thresholds.suspect_after or None
+
+    def is_down(self, peer: str) -> bool:
+        """Return whether the sidecar on the host of a member says that its process is gone, or is sealed."""
+        return self.process_runs(peer) is False or self._state.is_sealed(peer, self._now)
 
     def cannot_connect(self, peer: str) -> set[str]:
         """Return the voters whose sidecars can't connect to a member."""
@@ -114,10 +118,10 @@ class Vote:
             each for each, voter in self._opinions.get(peer, {}).items() if voter.standing is Standing.LOST
         }
         claims |= self._detectors.get((PEER_OFFLINE.name, peer), set()) - self._assessing
-        return self.process_runs(peer) is False or self.is_in_each_majority(claims)
+        return self.is_down(peer) or self.is_in_each_majority(claims)
 
     def proves_no_quorum(self) -> bool:
-        """Return whether each majority has a voter that is gone, or whose sidecar finds no quorum."""
+        """Return whether each majority has a voter that is down, or whose sidecar finds no quorum."""
         missing = Counter(
             reporter
             for opinions in self._opinions.values()
@@ -129,10 +133,8 @@ class Vote:
         return self.proves(claims | self._detectors.get((QUORUM_LOST.name, ""), set()))
 
     def proves(self, claims: Iterable[str]) -> bool:
-        """Return whether each majority has one of these members, or one whose process is gone."""
-        return self.is_in_each_majority(
-            {*claims, *(each for each in self._fresh if self.process_runs(each) is False)}
-        )
+        """Return whether each majority has one of these members, or one that is down."""
+        return self.is_in_each_majority({*claims, *filter(self.is_down, self._voters)})
 
     def problems(self) -> Iterator[Agreed]:
         """Yield each problem that most sidecars have, or one sidecar if only one can detect it."""

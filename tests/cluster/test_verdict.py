@@ -141,6 +141,9 @@ def test_a_server_that_is_sealed_since_its_sidecar_started_is_named_and_not_lost
     story.run(70.0, status(leader=""), probe("n1"), refused("n2"), refused("n3"), *sealed)
     assert "n2 is offline: it is sealed." in story.summaries()
     assert story.plan().remedy is Remedy.UNSEAL
+    (notified,) = story.verdict().notifications
+    assert (notified.check.name, story.verdict().writes) == ("quorum_lost", False)
+    assert notified.step.startswith("Unseal ")
 
 
 @busy_or_idle

@@ -253,9 +253,25 @@ def test_a_sealed_openbao_server(home, openbao, alerts):
     notify = {"alertmanager": {"urls": [alerts.url]}, "cluster": {"name": "openbao"}}
     cluster = home.run(OpenBaoWithSidecars(home.path, notify))
     until("no problem", lambda: no_problem(cluster), PATIENCE)
-    leader = cluster.leader()
-    seal_server(cluster.followers()[0])
-    check_all_places(cluster.sidecars[leader.id], "peer_offline", alerts)
+    leader, followers = cluster.leader(), cluster.followers()
+    asked = cluster.sidecars[leader.id]
+    seal_server(followers[0])
+    check_all_places(asked, "peer_offline", alerts)
+
+    # The sidecar of a new pod has never seen its server unsealed, so it does not know the id.
+    new_pods = [cluster.sidecars[each.id] for each in followers]
+    for server, sidecar in zip(followers, new_pods, strict=True):
+        sidecar.stop()
+        for path in home.path.glob(f"{server.id}.db*"):
+            path.unlink()
+    seal_server(followers[1])
+    for sidecar in new_pods:
+        sidecar.start()
+        assert until("the sidecar serves", sidecar.view, PATIENCE).node.id is None
+    check_all_places(asked, "quorum_lost", alerts)
+    plan = output("recovery-plan", asked)
+    assert "The cluster then recovers by itself" in plan
+    assert "peers.json" not in plan
 
 
 def test_a_sidecar_without_evidence(blind):
