@@ -19,7 +19,7 @@ from raft_exporter.config.protection import check_kept
 from raft_exporter.config.reloader import Reloader
 from raft_exporter.config.web_file import WebSettings
 from raft_exporter.health.health_checks import HealthChecks
-from raft_exporter.health.restart import restart_advice
+from raft_exporter.health.restart import RestartAdvice, restart_advice
 from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.runtime.logs import event, setup
 from raft_exporter.runtime.observed_clock import ObservedClock
@@ -212,6 +212,10 @@ class Sidecar:
         self._notice_pause()
         self._add(evidence, self._now())
 
+    def _restart_advice(self, peer: str) -> RestartAdvice:
+        self._notice_pause()
+        return restart_advice(self.state, self.health, peer, self._now())
+
     def _notice_pause(self) -> None:
         """After a pause of this sidecar, reset what depends on evidence from before it."""
         real = self._real()
@@ -337,7 +341,7 @@ class Sidecar:
             sealed=lambda: self.state.is_own_node_sealed(self._now()),
             evidence=self._evidence.export,
             checkup=self.checkup,
-            restart_advice=lambda peer: restart_advice(self.state, self.health, peer, self._now()),
+            restart_advice=self._restart_advice,
             configuration=lambda: self._config,
             targets=self.targets,
             test_alert=self._set_test_alert,

@@ -65,6 +65,8 @@ class ClusterState:
         self.thresholds = thresholds
         """The thresholds in force."""
         self.started_at = now
+        self.resumed_at = NEVER
+        """When the last pause of the sidecar ended."""
         self.node = Node()
         self.inputs = InputCounters()
         self.configuration: Configuration | None = None
@@ -356,6 +358,7 @@ class ClusterState:
 
         An isolated node does the same when its isolation ends.
         """
+        self.resumed_at = now
         self.reports.keep_only(())
         if not self.isolated:
             for member in self.members.values():

@@ -11,6 +11,7 @@ from raft_exporter.cluster.evidence import (
     RequestServed,
     Role,
     ServerOpinion,
+    SidecarPaused,
 )
 from raft_exporter.cluster.override import IGNORE
 from raft_exporter.health import health_checks
@@ -389,3 +390,11 @@ def test_failed_gossip_blocks_the_writes_if_most_sidecars_have_it():
     for node, writes in (("n2", None), ("n3", False)):
         sidecars.evidence[node] = [ServerOpinion(failed_in_gossip=("n1",))]
         assert sidecars.run(15).answers() == {("n1", writes, "leader_unresponsive n1")}
+
+
+def test_evidence_from_before_a_pause_of_the_sidecar_releases_no_member():
+    sidecars = Sidecars()
+    assert sidecars.advice("n3", "n2").safe
+    sidecars["n3"].take(SidecarPaused())
+    assert "was paused" in sidecars.advice("n3", "n2").reasons[0]
+    assert sidecars.run(3).advice("n3", "n2").safe

@@ -95,8 +95,11 @@ def wipe_and_rejoin(exam):
         exam.say(f"delete the data of {server.name}, and start it")
         server.wipe()
         leader = exam.cluster.leader()
+        old = leader.changing_ids().get(server.host)
         leader.forget(server)
         exam.cluster.join(server, leader)
+        # Until the leader replaces the old id, the cluster only looks whole.
+        require("its new id", lambda: not old or leader.changing_ids().get(server.host, old) != old)
 
 
 def snapshot_restore(exam):

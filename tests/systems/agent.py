@@ -76,6 +76,10 @@ class AgentServer(Server):
     def leader(self) -> str | None:
         return host_of(self.ask("/v1/status/leader?stale") or "") or None
 
+    def changing_ids(self) -> dict[str, str]:
+        answer = self.ask("/v1/operator/raft/configuration?stale") or {"Servers": []}
+        return {host_of(server["Address"]): server["ID"] for server in answer["Servers"]}
+
     def members(self) -> dict[str, bool]:
         answer = self.ask("/v1/operator/raft/configuration?stale") or {"Servers": []}
         return {host_of(server["Address"]): server["Voter"] for server in answer["Servers"]}

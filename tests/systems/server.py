@@ -177,6 +177,10 @@ class Server(RaftNode):
     def forget(self, server: Self) -> None:
         """Prepare the cluster for the return of a server without its data. Most systems do not need this."""
 
+    def changing_ids(self) -> dict[str, str]:
+        """Return the id of each member by host, if a server gets a new one when it loses its data."""
+        return {}
+
     def has_given_up(self) -> bool:
         """Return whether the server regards itself as removed, and must join again without its data."""
         return False
