@@ -362,7 +362,8 @@ class Assessment(Struct, frozen=True):
 
     ``leader`` is empty if it knows none. ``confirming`` are the checks that are true, but not active yet. It
     can't run the ``blind`` checks, and its configuration turns off the ``disabled`` ones. ``reserved`` is
-    the member for which it has reserved the next restart.
+    the member for which it has reserved the next restart. ``api_expired``: the API of its node has a
+    certificate that has expired.
     """
 
     leader: str = ""
@@ -372,6 +373,7 @@ class Assessment(Struct, frozen=True):
     disabled: tuple[str, ...] = ()
     overrides: tuple[ReportedOverride, ...] = ()
     reserved: str = ""
+    api_expired: bool = False
 
 
 class Report(Struct, frozen=True, tag=True):

@@ -163,6 +163,7 @@ class HealthChecks:
             disabled=tuple(sorted(self.sidecar.disabled)),
             overrides=own_overrides(state),
             reserved=self.reservation.member,
+            api_expired=self.sidecar.api_expired,
         )
         return replace(
             state.report(now) or Report("", (), isolated=state.isolated),

@@ -79,6 +79,11 @@ class SidecarStatus(Struct, frozen=True):
     disabled: frozenset[str] = frozenset()
     """The names of the checks that the configuration turns off."""
 
+    @property
+    def api_expired(self) -> bool:
+        """Whether the certificate of the API of the node has expired. The words are those of OpenSSL."""
+        return self.node_failure == "tls" and "certificate has expired" in self.node_error
+
 
 class Growth:
     """Remembers when a counter grew."""

@@ -109,7 +109,7 @@ def why_offline(seen: Seen, peer: str) -> tuple[Cause | None, str]:
         if stranger is not None and stranger.in_other_cluster:
             return OTHER_CLUSTER, "the server at its address belongs to another cluster"
         return STRANGER, f"another node ({other_id}) answers at its address"
-    if member.evidence.bad_answers and has_expired(seen, peer):
+    if (member.evidence.bad_answers and has_expired(seen, peer)) or _has_expired_api(seen, peer):
         return EXPIRED, "its certificate has expired"
     if member.evidence.bad_answers or (member is state.own and state.identities.has_proxy):
         # A sealed server refuses the probe in this way, too.
@@ -149,6 +149,14 @@ def has_expired(seen: Seen, peer: str) -> bool:
     """Return whether the certificate of the Raft port of a member has expired."""
     end = seen.state.members[peer].certificate_end
     return end is not None and end <= seen.now
+
+
+def _has_expired_api(seen: Seen, peer: str) -> bool:
+    """Return whether its own sidecar finds that. A sealed server has no other port, and stays sealed."""
+    if peer == seen.state.node.id:
+        return seen.sidecar.api_expired
+    received = seen.state.reports.own_report(peer, seen.state.thresholds, seen.now)
+    return bool(received and received.report.assessment and received.report.assessment.api_expired)
 
 
 def snapshot(seen: Seen, peer: str) -> Cause | None:

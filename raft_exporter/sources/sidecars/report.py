@@ -148,6 +148,7 @@ class _Assessment(Struct):
     disabled: Annotated[list[_Id], Meta(max_length=MAX_ENTRIES)] = []
     overrides: Annotated[list[_Override], Meta(max_length=MAX_ENTRIES)] = []
     reserved: _Name = ""
+    api_expired: bool = False
 
 
 _NO_OVERRIDES: Final = msgspec.Raw(b"[]")
@@ -290,6 +291,7 @@ def _encode_assessment(known: Assessment) -> _Assessment:
         disabled=list(known.disabled),
         overrides=[_Override(*astuple(each)) for each in known.overrides[:MAX_ENTRIES]],
         reserved=known.reserved,
+        api_expired=known.api_expired,
     )
 
 

@@ -68,6 +68,7 @@ REPORT = Report(
         disabled=("clock_differs",),
         overrides=(ReportedOverride("n3", WALL, until_online=True),),
         reserved="n3",
+        api_expired=True,
     ),
 )
 MESSAGE = Message(REPORT, (OVERRIDE,))
@@ -138,6 +139,7 @@ BODY = {
         "disabled": ["clock_differs"],
         "overrides": [{"id": "n3", "set_at": WALL, "until_online": True}],
         "reserved": "n3",
+        "api_expired": True,
     },
     "muted": [{"id": "n3", "seconds": 60.0}],
     "overrides": [
