@@ -92,8 +92,7 @@ class Vote:
         """The member that most sidecars name, unless its own sidecar contradicts. The term breaks a tie."""
         support: dict[str, list[int]] = defaultdict(list)
         for report in (each.report for each in self.witnesses.values()):
-            named = report.leader if report.assessment is None else report.assessment.leader
-            leader = report.reporter if report.leads else named
+            leader = _leader_of(report)
             own = self.witnesses.get(leader)
             if leader in self._state.members and not (own and own.report.follows):
                 support[leader].append((report.log and report.log.term) or 0)
@@ -113,12 +112,16 @@ class Vote:
         return {peer: self._voter(peer, voter, lost) for peer, voter in own.items()}
 
     def is_proven_lost(self, peer: str) -> bool:
-        """Return whether no majority can be using a voter."""
-        claims = {
-            each for each, voter in self._opinions.get(peer, {}).items() if voter.standing is Standing.LOST
-        }
+        """Return whether no majority can be using a voter.
+
+        Only the leader has to connect to it. So a follower proves nothing, unless its leader agrees.
+        """
+        opinions = self._opinions.get(peer, {})
+        claims = {each for each, voter in opinions.items() if voter.standing is Standing.LOST}
         claims |= self._detectors.get((PEER_OFFLINE.name, peer), set()) - self._assessing
-        return self.is_down(peer) or self.is_in_each_majority(claims)
+        contradicts = peer in opinions and peer not in claims
+        proofs = (each for each in claims if _leader_of(self._recent[each].report) in {"", *claims})
+        return self.is_down(peer) or (self.is_in_each_majority(proofs) and not contradicts)
 
     def proves_no_quorum(self) -> bool:
         """Return whether each majority has a voter that is down, or whose sidecar finds no quorum."""
@@ -222,6 +225,11 @@ class Vote:
     def _names(self, sidecars: Iterable[str]) -> str:
         names = self._state.names()
         return ", ".join(sorted(names.get(each, "this node") for each in sidecars))
+
+
+def _leader_of(report: Report) -> str:
+    named = report.leader if report.assessment is None else report.assessment.leader
+    return report.reporter if report.leads else named
 
 
 def _decoded(voter: ReportedVoter) -> Voter:

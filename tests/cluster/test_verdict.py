@@ -408,3 +408,26 @@ def test_all_sidecars_name_an_expired_certificate_that_only_one_can_see(error, c
     sidecars.dead = {"n3"}
     sidecars["n3"].sidecar = SidecarStatus(node_failure="tls", node_error=f"not trusted ({error})")
     assert {each.alerts[-1].cause.name for each in sidecars.run(20).verdicts()} == {cause}
+
+
+@pytest.mark.parametrize(
+    ("asked", "stopped", "followed"),
+    [("n2", set(), ""), ("n1", {"n2"}, "n2")],
+    ids=["itself", "its follower"],
+)
+def test_a_leader_that_refuses_all_others_is_not_released_if_someone_contradicts(asked, stopped, followed):
+    """n2 and n3 are the quorum, because the leader opens the connections."""
+
+    others = {"n1", "n2", "n3"}
+
+    def accusing(report):
+        if report.reporter == "n2":
+            return report
+        voters = tuple(ReportedVoter(each, "lost", "failed") for each in sorted(others - {report.reporter}))
+        leader = followed if report.reporter == "n3" else ""
+        return replace(report, assessment=replace(report.assessment, leader=leader, voters=voters))
+
+    sidecars = Sidecars()
+    sidecars.leader, sidecars.stopped, sidecars.rewrite = "n2", stopped, accusing
+    sidecars.block("n1")
+    assert not sidecars.run(20).advice(asked, "n2").safe
