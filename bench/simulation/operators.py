@@ -98,6 +98,9 @@ class _Sidecar(Sidecar):
         verdict = self._health.verdict(state, observed)
         restarts = [restart_advice(state, self._health, peer, observed, verdict) for peer in state.members]
         health = view.health
+        # An isolated sidecar has no vote, but its report still has the problems of its node.
+        fresh = (each for each in view.reporters if each.age_seconds < state.thresholds.suspect_after)
+        reporters = (each.id if each.credible else f"{each.id} (isolated)" for each in fresh)
         return Answer(
             at=now,
             leader=health.leader,
@@ -111,7 +114,7 @@ class _Sidecar(Sidecar):
                 each.id == self.node and each.id in state.overrides and each.safe and each.reserved
                 for each in restarts
             ),
-            reporters=frozenset(each.id for each in view.reporters if each.credible) | {self.node},
+            reporters=frozenset((self.node, *reporters)),
         )
 
     def _observed(self, evidence: Evidence, now: float) -> None:
