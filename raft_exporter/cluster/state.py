@@ -66,7 +66,7 @@ class ClusterState:
         """The thresholds in force."""
         self.started_at = now
         self.resumed_at = NEVER
-        """When the last pause of the sidecar ended."""
+        """When the last pause of the sidecar, or the last isolation of its node, ended."""
         self.node = Node()
         self.inputs = InputCounters()
         self.configuration: Configuration | None = None
@@ -349,7 +349,7 @@ class ClusterState:
                 self._reachable_since = now
             # Wait while a voter is missing: one that answers now and then must not end isolation each time.
             if reached == len(voters) or now - self._reachable_since >= 2 * self.thresholds.suspect_after:
-                self.isolated = False
+                self.isolated, self.resumed_at = False, now
                 for member in self.members.values():
                     member.rearm(now if self._reachable_since == NEVER else self._reachable_since)
 

@@ -20,7 +20,7 @@ from raft_exporter.health.voters import UNSEEN_LOG, Absence, Standing
 
 _TRAILING_LOGS: Final = 10_240
 """The log entries that hashicorp/raft keeps after a snapshot (``Config.TrailingLogs``)."""
-_PAUSED: Final = "This sidecar was paused, so its evidence is old. Ask again in a few seconds."
+_PAUSED: Final = "This sidecar was paused or cut off, so its evidence is old. Ask again in a few seconds."
 
 
 class RestartAdvice(Struct, frozen=True):

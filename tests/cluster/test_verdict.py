@@ -431,3 +431,13 @@ def test_a_leader_that_refuses_all_others_is_not_released_if_someone_contradicts
     sidecars.leader, sidecars.stopped, sidecars.rewrite = "n2", stopped, accusing
     sidecars.block("n1")
     assert not sidecars.run(20).advice(asked, "n2").safe
+
+
+def test_the_end_of_an_isolation_releases_no_member_before_new_probes():
+    sidecars = Sidecars()
+    sidecars.block("n3", unreachable, reports=True)
+    assert sidecars.run(10)["n3"].table.isolated
+    sidecars.blocked, sidecars.deaf = {}, set()
+    assert not sidecars.run(0.5)["n3"].table.isolated
+    assert "cut off" in sidecars.advice("n3", "n1").reasons[0]
+    assert sidecars.run(10).advice("n3", "n1").safe
