@@ -1,6 +1,6 @@
 """Whether a cluster has to be recovered with ``peers.json``, and with which members.
 
-A member is lost only if the sidecar on its host reports that its process is gone, or if the operator says so.
+A member is lost only if its own sidecar reports that its process is gone, or if the operator names it.
 """
 
 from __future__ import annotations

@@ -102,7 +102,7 @@ def active(events: Sequence[Event], until: float, checks: Iterable[CheckView] = 
 def blocked(events: Mapping[str, Sequence[Event]], periods: Mapping[str, Sequence[Period]]) -> list[Span]:
     """Return when the cluster accepted no writes. ``events`` and ``periods`` have those of each sidecar.
 
-    The events of the verdict have that. Elections, and events without a verdict, need most sidecars.
+    One event with ``blocks_writes`` is enough. Elections and older events count if most sidecars have them.
     """
     certain, changes = [], []
     for reporter, own in events.items():

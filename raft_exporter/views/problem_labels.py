@@ -18,7 +18,7 @@ _LENGTH: Final = 200
 _STEADY: Final = 600.0
 """Seconds for which a text stays if only its figures change."""
 _FIGURE: Final = re.compile(r"(?<![^\s(])\d+(?:\.\d+)?(?=[.,)]?(?:\s|\Z))")
-"""A number that is a word of its own, and not a part of a name or an address."""
+"""A separate number, such as the 2 in "2 of 3", but not in vault-2 or in an address."""
 
 
 class ProblemLabels:

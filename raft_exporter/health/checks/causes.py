@@ -152,7 +152,7 @@ def has_expired(seen: Seen, peer: str) -> bool:
 
 
 def _has_expired_api(seen: Seen, peer: str) -> bool:
-    """Return whether its own sidecar finds that. A sealed server has no other port, and stays sealed."""
+    """Return whether the API certificate of a member has expired. Only its own sidecar can see that."""
     if peer == seen.state.node.id:
         return seen.sidecar.api_expired
     received = seen.state.reports.own_report(peer, seen.state.thresholds, seen.now)
