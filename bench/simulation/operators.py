@@ -14,7 +14,7 @@ from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.cluster.saved_state import Memory
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.restart import restart_advice
-from raft_exporter.views.cluster_view import cluster_view
+from raft_exporter.views.cluster_view import ReporterView, cluster_view
 from raft_exporter.views.recovery import advice, plan_of
 
 INTERVAL: Final = 0.5
@@ -36,7 +36,7 @@ class Answer(NamedTuple):
     reserved: bool
     """The maintenance of this host may begin."""
     reporters: frozenset[str]
-    """The sidecars with a credible report here, including this one."""
+    """The sidecars whose report counts here, including this one."""
 
     def __str__(self) -> str:
         flags = [name for name in ("quorum_lost", "has_file", "reserved") if getattr(self, name)]
@@ -98,9 +98,7 @@ class _Sidecar(Sidecar):
         verdict = self._health.verdict(state, observed)
         restarts = [restart_advice(state, self._health, peer, observed, verdict) for peer in state.members]
         health = view.health
-        # An isolated sidecar has no vote, but its report still has the problems of its node.
-        fresh = (each for each in view.reporters if each.age_seconds < state.thresholds.suspect_after)
-        reporters = (each.id if each.credible else f"{each.id} (isolated)" for each in fresh)
+        recent = (each for each in view.reporters if each.age_seconds < state.thresholds.gone_after)
         return Answer(
             at=now,
             leader=health.leader,
@@ -114,8 +112,14 @@ class _Sidecar(Sidecar):
                 each.id == self.node and each.id in state.overrides and each.safe and each.reserved
                 for each in restarts
             ),
-            reporters=frozenset((self.node, *reporters)),
+            reporters=frozenset((self.node, *map(self._name, recent))),
         )
+
+    def _name(self, reporter: ReporterView) -> str:
+        """A report that is late or isolated has no vote, but its problems count. Each late one differs."""
+        if reporter.age_seconds >= self.state.thresholds.suspect_after:
+            return f"{reporter.id} (late at {self.node})"
+        return reporter.id if reporter.credible else f"{reporter.id} (isolated)"
 
     def _observed(self, evidence: Evidence, now: float) -> None:
         if isinstance(evidence, ProbeResult) and evidence.round_trip and evidence.kind is ProbeKind.RAFT:
