@@ -8,7 +8,7 @@ from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.reports import ReportedContact
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import Reason
+from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.logs import CAUGHT_UP, LogHistory
 
 _RECENT: Final = 5.0
@@ -52,6 +52,15 @@ def runs_but_refuses(state: ClusterState, member: Member, now: float) -> bool:
     since = max(member.detected.since, now - state.thresholds.suspect_after)
     is_up = contact is not None and contact.contact_at > since and not contact.refused
     return is_up and member.detected.reason is Reason.REFUSED
+
+
+def may_still_lead(state: ClusterState, member: Member, now: float) -> bool:
+    """Return whether this node follows a member that has refused it. The leader opens the connections."""
+    peer, detected = member.server.id, member.detected
+    contact = _contact(state, peer, peer, now)
+    has_refused = detected.reason is Reason.REFUSED or detected.state is State.RECOVERING
+    is_down = contact is not None and contact.refused
+    return has_refused and not is_down and member is not state.own and leadership(state, now).id == peer
 
 
 def is_behind_firewall(state: ClusterState, member: Member, now: float) -> bool:

@@ -19,6 +19,8 @@ class Sidecars:
         self.logs = dict.fromkeys(self.stories, 10)
         self.dead, self.frozen, self.stopped = set(), set(), set()
         """The processes that are killed or frozen, and the sidecars that do not run."""
+        self.heartbeat_age = 0.1
+        """What each follower reports about its leader. None: telemetry has not delivered it yet."""
         self.blocked = {}
         """The result of a probe from one host to another one, if a firewall stops the connection."""
         self.deaf = set()
@@ -116,7 +118,7 @@ class Sidecars:
         elif node == self.leader:
             yield status(Role.LEADER, node, None, **log)
         elif self._follows(node):
-            yield status(leader=self.leader, **log)
+            yield status(leader=self.leader, contact=self.heartbeat_age, **log)
         elif node not in self.frozen:
             yield status(Role.CANDIDATE, "", None, **log)
         for peer in self.stories:

@@ -160,6 +160,17 @@ def test_writes_fail_if_most_servers_can_not_forward_to_the_leader(writes, resul
     assert not sidecars.advice("n2", "n1").urgent
 
 
+def test_a_leader_that_refuses_its_followers_keeps_its_quorum_while_they_follow_it():
+    sidecars = Sidecars(5)
+    sidecars.dead = {"n3", "n4"}
+    sidecars.block("n1", ways=["in"], reports=True)
+    for age in (None, None, None, None, 0.1, 0.1):
+        sidecars.heartbeat_age = age
+        assert not any(each.quorum.lost for each in sidecars.run(0.5).verdicts())
+    sidecars.leader = ""
+    assert sidecars.run(10)["n2"].verdict().quorum.lost
+
+
 def test_a_firewall_that_also_stops_the_sidecar_of_the_leader_is_no_stalled_leader():
     sidecars = Sidecars()
     sidecars.block("n1", unreachable, ways=["in"])
