@@ -14,7 +14,7 @@ from grafana.panels import Size, Words
 from grafana.problem_texts import ABANDONED, CANNOT_TELL, ENDING, NO_ANSWER, NO_PROBLEM
 from grafana.promql import SIDECAR, SINCE, alerts, copied, credible, label, member, of, where
 from grafana.tables import Column
-from raft_exporter.cli.site_rules import RUNBOOK_LINK
+from raft_exporter.cli.site_dashboards import RUNBOOK_LINK
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.parts import LOSE_A_VOTER, PARTS

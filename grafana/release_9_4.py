@@ -14,7 +14,7 @@ from typing import Any, Final
 from grafana_foundation_sdk.builders.dashboard import Dashboard
 from grafana_foundation_sdk.cog.encoder import JSONEncoder
 
-from raft_exporter.cli.site_rules import GROUPING
+from raft_exporter.cli.site_dashboards import GROUPING
 
 SCHEMA_VERSION: Final = 37
 

@@ -9,8 +9,8 @@ from typing import Any, Final, Literal, TypeAlias, get_args
 import click
 
 from raft_exporter.cli.kubernetes import check_format, metadata_options, resource_head
+from raft_exporter.cli.site_dashboards import adapted_dashboard
 from raft_exporter.cli.site_options import Site, site_options
-from raft_exporter.cli.site_rules import adapted_dashboard
 from raft_exporter.runtime.packaged_files import dashboard_texts, provisioning_texts, write_out
 
 DashboardFormat: TypeAlias = Literal["grafana", "kubernetes"]

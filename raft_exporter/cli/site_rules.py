@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 from typing import Any, Final
 
@@ -12,9 +11,6 @@ from raft_exporter.cli.site_options import Site
 
 GROUPING: Final = "(cluster, namespace"
 """The beginning of each list of labels in a shipped query."""
-
-RUNBOOK_LINK: Final = "${sidecar:raw}/page/runbook.html"
-"""The address of the runbook in the shipped dashboards."""
 
 _PART: Final = re.compile(r'\(cluster(?:, namespace)?(?=[,)])|(?<![\w:"])(up|raft_\w+)(?![\w:])(\{?)')
 """A list of labels, or a metric of a target."""
@@ -80,22 +76,3 @@ def _adapt_alert(rule: dict[str, Any], site: Site) -> None:
     for pair in site.alert_label:
         name, _, value = pair.partition("=")
         rule["labels"][name] = value.replace("{", '{{ "{" }}')  # Prometheus expands templates in labels
-
-
-def adapted_dashboard(text: str, site: Site) -> str:
-    """Return the JSON of a dashboard for a site. The variables keep their names."""
-    label = site.cluster_label
-    for shipped in (
-        "cluster=~",
-        "{{cluster}}",
-        r"\"cluster\"",
-        '"cluster":',
-        '"cluster,',
-        ", cluster)",
-        "/cluster=",
-    ):
-        text = text.replace(shipped, shipped.replace("cluster", label))
-    text = text.replace(GROUPING, f"({', '.join(site.identity)}")
-    if site.selector:
-        text = text.replace("job=~", f"{json.dumps(site.selector)[1:-1]}, job=~")
-    return text.replace(RUNBOOK_LINK, site.runbook_url or RUNBOOK_LINK)
