@@ -166,10 +166,10 @@ def _risk(
     elif spare - len(unseen) < reserve:
         how = " Run raft-exporter doctor: it names the missing setting." if LOGS in health.blind else ""
         yield f"The sidecar can't see the log of {state.names_of(unseen)}, so it may be behind.{how}"
-    elif verdict.vote.witnesses.keys().isdisjoint(counting):
+    elif all(len(verdict.vote.known_to(each).intersection(counting)) < quorum.quorum for each in counting):
         yield (
             f"The sidecar can't tell whether {state.names_of(counting)} reach each other: it has no "
-            "report from them. Ask the sidecar of one of them."
+            "report from them that shows it. Ask the sidecar of one of them."
         )
 
 

@@ -87,6 +87,14 @@ class Vote:
         failing = {each for each, contact in contacts if contact and contact.unconnected is not None}
         return (failing & self._voters) - {peer}
 
+    def known_to(self, reporter: str) -> set[str]:
+        """Return the voters whose standing a sidecar knows. Earlier versions do not report what they lack."""
+        if reporter not in self.witnesses:
+            return set()
+        if reporter not in self._assessing:
+            return set(self._voters)
+        return {reporter, *(peer for peer, opinions in self._opinions.items() if reporter in opinions)}
+
     @cached_property
     def leader(self) -> str | None:
         """The member that most sidecars name, unless its own sidecar contradicts. The term breaks a tie."""

@@ -452,3 +452,14 @@ def test_the_end_of_an_isolation_releases_no_member_before_new_probes():
     assert not sidecars.run(0.5)["n3"].table.isolated
     assert "cut off" in sidecars.advice("n3", "n1").reasons[0]
     assert sidecars.run(10).advice("n3", "n1").safe
+
+
+def test_the_leader_is_not_released_while_the_other_sidecars_know_nothing_about_each_other():
+    def just_started(report):
+        voters = tuple(each for each in report.assessment.voters if each.peer in {"n1", report.reporter})
+        return replace(report, assessment=replace(report.assessment, voters=voters))
+
+    sidecars = Sidecars()
+    sidecars.rewrite = just_started
+    assert "whether n2, n3 reach each other" in sidecars.run(3).advice("n1", "n1").reasons[0]
+    assert sidecars.advice("n1", "n2").safe
