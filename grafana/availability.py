@@ -34,6 +34,7 @@ class Figure(NamedTuple):
 def _figures(step: int) -> tuple[Figure, ...]:
     window = f"[$__range:{step}s]"
     blocked = f"(1 - {_WRITES}){window}"
+    repeated = f"(1 - {promql.WRITES}){window}"  # a repeated sample adds no outage
     known = f"(count_over_time({_WRITES}{window}) or on (cluster) 0 * {promql.KNOWN})"
     return (
         Figure(
@@ -46,7 +47,7 @@ def _figures(step: int) -> tuple[Figure, ...]:
         Figure(
             "Outages",
             "How often writes were blocked in the time range. An outage that has not ended counts.",
-            f"resets({blocked}) + last_over_time({blocked})",
+            f"resets({repeated}) + last_over_time({repeated})",
             "none",
         ),
         Figure(

@@ -41,22 +41,13 @@ def build() -> Dashboard:
 
 
 def _writes() -> Built:
-    texts = []
-    for unit, seconds, start in (("h", 3600, 7200), ("min", 60, 120), ("s", 1, 0)):
-        number = f'count_values by (cluster) ("n", floor(({promql.BLOCKED_FOR} >= {start}) / {seconds}))'
-        texts.append(f'0 * label_replace({number}, "text", "blocked for $1 {unit}", "n", "(.+)")')
-    texts += [
-        label(f"{promql.WRITES} == {value}", "text", text)
-        for value, text in enumerate(("blocked", "accepted"))
-    ]
-    texts.append(label(f"vector({states.UNKNOWN_WRITES})", "text", "unknown"))
+    minutes = f"clamp_min(floor((time() - ({promql.BLOCKED_SINCE})) / 60), 0) or 0 * {promql.KNOWN}"
     return panels.number(
         Words("Writes", "Whether the cluster accepts writes, and for how long it has not.", _NO_SIDECAR),
         Size(8, 3),
-        # Without max(), VictoriaMetrics puts the value of a later text into an earlier one that is empty.
-        " or on () ".join(f"max by (text) ({each})" for each in texts),
-        mappings=states.writes(),
-        name="text",
+        f"max((1 - {promql.WRITES}) * (1 + ({minutes})) - 1) or vector(-2)",
+        unit="suffix: min blocked",
+        mappings=states.minutes_blocked(),
     )
 
 
@@ -70,19 +61,18 @@ def _tolerance() -> Built:
 
 
 def _leader() -> Built:
-    stalled = f"max by (cluster, peer) ({of('raft_health_check', where('check', 'leader_stalled'))})"
-    leader = member(f"group by (cluster, peer) ({copied(promql.LEADER, 'leader', 'peer')})")
-    stalled_leader = f"{leader} and on (cluster, peer) {stalled} == 1"
+    stalled = f"group by (cluster, peer) ({of('raft_health_check', where('check', 'leader_stalled'))} == 1)"
+    leader = member(f"(0 * {label(stalled, 'note', ', stalled')} or on (cluster) {promql.LEADER})")
     none = f"group by (cluster) ({of('raft_node_has_leader')} == 0)"
     return panels.number(
         Words(
             "Leader",
-            "The leader that most sidecars report. Red: all writes block, because it is stalled or missing.",
+            "The leader of the highest term. Red: all writes block, because it is stalled or missing.",
             _NO_SIDECAR,
         ),
         Size(7, 3),
-        f'0 * label_replace({stalled_leader}, "member", "$1, stalled", "member", "(.+)") '
-        f"or on (cluster) {leader} or on (cluster) 0 * {label(none, 'member', 'none')} "
+        f'label_join({leader}, "member", "", "member", "note") '
+        f"or on (cluster) 0 * {label(none, 'member', 'none')} "
         f"or on () {states.NO_DATA} * {label('vector(1)', 'member', 'no data')}",
         mappings=states.yes_no(yes="leads", no="no writes"),
         name="member",

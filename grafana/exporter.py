@@ -36,7 +36,7 @@ def build() -> Dashboard:
     begun.with_panel(_sidecars())
     begun.with_panel(_sources())
     begun.with_panel(
-        reported("The health checks that each sidecar reports about itself.", f'check=~"{_OF_SIDECAR}"')
+        reported("The problems that each sidecar reports about itself.", f'raft_check=~"{_OF_SIDECAR}"')
     )
     begun.with_row(
         collapsed(

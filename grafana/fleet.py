@@ -11,7 +11,7 @@ from grafana import availability, palette, panels, promql, states, tables
 from grafana.layout import collapsed, dashboard
 from grafana.panels import Built, Size, Words
 from grafana.problems import problems
-from grafana.promql import copied, events, label, member, named, of, where
+from grafana.promql import copied, events, label, named, of, where
 from grafana.tables import Column
 
 _TO_CLUSTER = "/d/raft-cluster?${datasource:queryparam}&var-cluster=${__value.raw}&${__url_time_range}"
@@ -73,9 +73,12 @@ def _numbers() -> Iterator[Built]:
 
 
 def _table() -> Built:
-    leader = copied(promql.LEADER, "leader", "peer")
-    named_leader = f"{member(leader, remembered=False)} or on (cluster) {copied(leader, 'peer', 'member')}"
-    none = label(_TARGETS, "member", states.DASH)
+    # With a thousand clusters, raft_peer_name is a second faster than raft_peer_info.
+    names = f"topk by (cluster, peer) (1, {of('raft_peer_name')})"
+    latest = promql.LATEST_LEADER
+    leader = f"{latest} * on (cluster, peer) group_left (name) {names} or on (cluster) {latest}"
+    named_leader = copied(copied(leader, "peer", "member"), "name", "member")
+    none = label(of("raft_up"), "member", states.DASH)
     table = tables.rows(
         Words(
             "All clusters",
@@ -93,7 +96,7 @@ def _table() -> Built:
         Column(named(promql.BLOCKED_FOR), "Blocked for", unit="dthms", width=100),
         Column(named(promql.FAILURE_TOLERANCE), "Failure tolerance", mappings=states.tolerance(), width=150),
         Column(
-            named(f"max by (cluster, member) ({named_leader} or on (cluster) {none})"),
+            named(f"group by (cluster, member) ({named_leader} or on (cluster) {none})"),
             "",
         ),
         Column(named(f"count by (cluster) ({promql.SIDECAR_DOWN})"), "Sidecars down", width=120),
@@ -153,7 +156,7 @@ def _reduced_tolerance() -> Built:
         Words(
             "Clusters with reduced failure tolerance",
             "Lowest failure tolerance in each interval, of the clusters in which a voter was unknown or not "
-            "online at some time of the range. Gap: no credible sidecar answered.",
+            "online at some time of the range. Gap: no sidecar had a verdict.",
             "nothing reported",
         ),
         Size(24, 8),

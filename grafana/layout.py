@@ -16,7 +16,7 @@ _TAG: Final = "raft-exporter"
 def dashboard(name: str, description: str, *, several_clusters: bool = True) -> Dashboard:
     """Create a read-only dashboard that shows the last hour and refreshes every 30 s.
 
-    A dashboard of one cluster always counts the reports of all its sidecars. The other dashboards do not pass
+    A dashboard of one cluster always selects all its sidecars. The other dashboards do not pass
     their variables to it, because it has no value for all clusters.
     """
     hide = VariableHide.DONT_HIDE if several_clusters else VariableHide.HIDE_VARIABLE

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from grafana import panels, promql, states, tables
 from grafana.panels import Built, Size, Words
-from grafana.promql import copied, credible, label, member, of, reporter, where
+from grafana.promql import copied, informed, label, member, of, reporter, where
 from grafana.tables import Column
 from raft_exporter.health.checks import CHECKS
 
@@ -14,72 +14,47 @@ _TO_NODE = (
 )
 _NO_SIDECAR = "no sidecar answers"
 _BY_MEMBER = "by (cluster, peer)"
-_CAUSES = {
-    "none": states.DASH,
-    "sidecar_down": "its sidecar does not answer",
-    "node_isolated": "isolated: it reaches no majority",
-    "leader_stalled": "its main loop does not answer",
-    "peer_stalled": "its main loop does not answer",
-    "refused": "the Raft port refuses connections",
-    "refused_with_seal": "the Raft port refuses connections",
-    "host_silent": "its host does not answer",
-    "frozen": "its process does not answer",
-    "proxy": "another program has its Raft port",
-    "stranger": "another server has its address",
-    "expired": "its certificate has expired",
-    "returning": "it answers again",
-    "snapshot": "it installs a snapshot",
-}
-"""The texts that differ from the name of their check or cause."""
 
 
 def overview() -> Built:
     """Show one row for each member."""
     itself = f"{promql.REPORTED_ROLE} * {promql.SIDECAR} group_left (peer) {promql.ITSELF}"
-    leader = f"group {_BY_MEMBER} ({copied(promql.LEADER, 'leader', 'peer')})"
-    role = f"max {_BY_MEMBER} ({itself}) or {states.ROLE_NUMBERS['leader']} * {leader}"
+    leader = f"{states.ROLE_NUMBERS['leader']} * {promql.LEADER}"
+    role = f"max {_BY_MEMBER} ({itself}) or {leader}"
     ends = f"max {_BY_MEMBER} ({of('raft_peer_override_expiry_timestamp_seconds')} > 0)"
     roles = states.plain({str(number): word for word, number in states.ROLE_NUMBERS.items()})
     table = tables.rows(
         Words(
             "Members",
-            "State: what a majority of the sidecars detects. Role: what the node reports. Lag: log entries "
-            "that the leader has and the member lacks. Maintenance: an override mutes its alerts.",
+            "State: the worst that an informed sidecar detects. Role: what the node reports. Lag: log "
+            "entries that the leader has and the member lacks. Maintenance: an override mutes its alerts.",
             _NO_SIDECAR,
         ),
         Size(24, 7),
-        Column(_cause(), ""),
+        Column(member(promql.MEMBERS), ""),
         Column(role, "Role", texts=roles, width=85),
         Column(promql.STATE, "State", mappings=states.states(), width=95),
         Column(promql.LOG_LAG, "Lag", width=80),
         Column(f"1000 * {ends}", "Maintenance until", unit="dateTimeAsIsoNoDateIfToday", width=155),
-        labels={"member": "Member", "check": "Cause", "peer": "", "cluster": "", "namespace": ""},
+        Column(_problem(), ""),
+        labels={"member": "Member", "raft_check": "Problem", "peer": "", "cluster": "", "namespace": ""},
         widths={"Member": tables.NAME_WIDTH},
         keys=promql.MEMBERS,
-        first=("Member", "Role", "State", "Cause"),
+        first=("Member", "Role", "State", "Problem"),
         sort_by="Member",
     )
-    return tables.with_texts(table, "Cause", states.plain(_causes()))
+    words = {check.name: check.name.removeprefix("peer_").replace("_", " ") for check in CHECKS}
+    words |= {"none": states.DASH, "sidecar_down": "its sidecar does not answer"}
+    return tables.with_texts(table, "Problem", states.plain(words))
 
 
-def _cause() -> str:
-    """Return a series for each member, whose label ``check`` has the most telling report about it."""
-    checks = [
-        of(promql.SINCE, 'check=~"node_isolated|leader_stalled"'),
-        copied(of("raft_cluster_check_cause", 'step!=""'), "step", "check"),
-        credible(of(promql.SINCE)),
-        label(promql.OVERRIDDEN, "check", "maintenance"),
-        label(promql.MEMBER_WITHOUT_SIDECAR, "check", "sidecar_down"),
-        label(promql.MEMBERS, "check", "none"),
-    ]
-    first = " or on (cluster, peer) ".join(f"count by (cluster, peer, check) ({each})" for each in checks)
-    return member(f"topk {_BY_MEMBER} (1, {first})") + f" and on (cluster, peer) {promql.MEMBERS}"
-
-
-def _causes() -> dict[str, str]:
-    """Return a short text for each check and each known cause."""
-    names = {check.name for check in CHECKS} | {cause.name for check in CHECKS for cause in check.causes}
-    return {name: name.removeprefix("peer_").replace("_", " ") for name in sorted(names)} | _CAUSES
+def _problem() -> str:
+    """Return a series for each member, with one of its problems in the label ``raft_check``."""
+    down = label(promql.NODE_WITHOUT_SIDECAR, "raft_check", "sidecar_down")
+    found = copied(f"{promql.problems()} or on (cluster, raft_peer) {down}", "raft_peer", "peer")
+    listed = f"topk {_BY_MEMBER} (1, {found}) and on (cluster, peer) {of('raft_peer_info')}"
+    none = label(promql.MEMBERS, "raft_check", "none")
+    return f"group by (cluster, peer, raft_check) ({listed} or on (cluster, peer) {none})"
 
 
 def connectivity() -> Built:
@@ -101,8 +76,7 @@ def connectivity() -> Built:
 
 
 def _detected_by_each() -> str:
-    detected = reporter(member(f"({promql.STATE_BY_SIDECAR})"))
-    return f"max by (cluster, from, to) ({copied(copied(detected, 'reporter', 'from'), 'member', 'to')})"
+    return f"max by (cluster, from, to) ({reporter(member(promql.STATE_BY_SIDECAR, 'to'), 'from')})"
 
 
 def states_over_time() -> Built:
@@ -110,12 +84,12 @@ def states_over_time() -> Built:
     return panels.timeline(
         Words(
             "State of each member",
-            "The state that a majority of the sidecars detects. Sidecars of isolated nodes have no vote. If "
-            "no other sidecar answers: 'no data' for one hour.",
+            "The worst state that an informed sidecar detects: one that has a verdict, and whose node is not "
+            "isolated. If none answers: 'no data' for one hour.",
             _NO_SIDECAR,
         ),
         Size(24, 7),
-        (member(f"({promql.STATE})"), "{{member}}"),
+        (member(promql.STATE_OR_NO_DATA), "{{member}}"),
         mappings=states.states(),
     )
 
@@ -126,15 +100,13 @@ def details() -> tuple[Built, ...]:
 
 
 def _members() -> Built:
-    votes = f"sum by (cluster, peer, state) {credible(of('raft_peer_judged_state'))}"
     voters = f"group {_BY_MEMBER} ({of('raft_peer_info', where('suffrage', 'voter'))})"
-    age = f"quantile {_BY_MEMBER} (0.5, {credible(of('raft_peer_judged_state_age_seconds'))})"
+    age = f"min {_BY_MEMBER} {informed(of('raft_peer_judged_state_age_seconds'))}"
     columns = (
         Column(member(promql.MEMBERS), ""),
-        Column(f"max {_BY_MEMBER} ({votes})", "Sidecars"),
         Column(f"1000 * (time() - {age})", "State since", unit="dateTimeAsIsoNoDateIfToday", width=155),
         Column(
-            f"1000 * max {_BY_MEMBER} ({credible(of('raft_peer_last_contact_timestamp_seconds'))} > 0)",
+            f"1000 * max {_BY_MEMBER} ({informed(of('raft_peer_last_contact_timestamp_seconds'))} > 0)",
             "Last contact",
             unit="dateTimeAsIsoNoDateIfToday",
             width=155,
@@ -154,7 +126,7 @@ def _members() -> Built:
     return tables.rows(
         Words(
             "Details of each member",
-            "Sidecars: how many detect the state of the member. Last contact: of any sidecar with a vote.",
+            "State since and last contact: the latest of all informed sidecars.",
             _NO_SIDECAR,
         ),
         Size(24, 7),
@@ -175,8 +147,7 @@ def _reporters() -> Built:
         Words(
             "View of each sidecar",
             "Quorum and failure tolerance as each sidecar counts them. "
-            "Config: log index of the Raft configuration. Sidecars of isolated nodes and of non-members have "
-            "no vote. Click an instance to open its node.",
+            "Config: log index of the Raft configuration. Click an instance to open its node.",
             _NO_SIDECAR,
         ),
         Size(24, 7),
@@ -205,11 +176,11 @@ def history() -> tuple[Built, ...]:
 
 
 def _last_contact() -> Built:
-    silence = f"min {_BY_MEMBER} {credible(of('raft_peer_silence_seconds', where('source', 'any')))}"
+    silence = f"min {_BY_MEMBER} {informed(of('raft_peer_silence_seconds', where('source', 'any')))}"
     panel = panels.lines(
         Words(
             "Last contact with each member",
-            "Time since any sidecar with a vote had contact with the member. Dashed lines: detection "
+            "Time since any informed sidecar had contact with the member. Dashed lines: detection "
             "thresholds (docs/development/architecture.md).",
             _NO_SIDECAR,
         ),

@@ -37,7 +37,7 @@ def build() -> Dashboard:
     begun.with_panel(_roles())
     begun.with_panel(
         reported(
-            "The health checks that each sidecar reports about its own node. Raft / Cluster has all problems."
+            "The problems that each sidecar reports about its own node. Raft / Cluster has all problems."
         )
     )
     begun.with_row(
@@ -175,7 +175,7 @@ def _lag() -> Built:
             "no sidecar of a leader answers",
         ),
         Size(12, 8),
-        (each_member(promql.LOG_LAG), _BY_NODE),
+        (each_member(promql.LOG_LAG, promql.LEADS), _BY_NODE),
         unit="none",
         decimals=0,
     )
@@ -233,7 +233,8 @@ def _operation(operation: str, title: str, description: str) -> list[Built]:
 def _saturation(thread: str, name: str) -> Built:
     # The sidecar repeats the last value that the node has sent.
     silent = f"({of('raft_up')} == 0 or {of('raft_node_main_loop_silence_seconds')} > {_SILENT})"
-    busy = f"({of('raft_node_thread_saturation', where('thread', thread))} unless {SIDECAR} {silent})"
+    saturation = of("raft_node_thread_saturation", where("thread", thread))
+    busy = f"({saturation} unless {SIDECAR} {silent})"
     return panels.lines(
         Words(
             f"Busy {name}",
@@ -242,6 +243,6 @@ def _saturation(thread: str, name: str) -> Built:
             "neither observer nor telemetry is connected",
         ),
         Size(12, 8),
-        (each_node(busy), _BY_NODE),
+        (each_node(busy, saturation), _BY_NODE),
         unit="percentunit",
     )

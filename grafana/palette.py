@@ -30,11 +30,9 @@ STATES: Final[dict[str, str]] = {
     "recovering": PINK,
     "offline": VERMILION,
     "unknown": PALE,
-    "no majority": PURPLE,
     "no data": DARK,
 }
-"""Colours of member states. ``no majority``: the sidecars report different states. ``no data``: no credible
-sidecar answers."""
+"""Colours of member states. ``no data``: no informed sidecar answers."""
 
 ROLES: Final[dict[str, str]] = {
     "leader": BLUE,

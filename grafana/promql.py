@@ -1,12 +1,12 @@
 """PromQL expressions that several panels share.
 
-They don't use the recording rules, so the dashboards work without them. Grafana's dashboard-linter also
-requires ``job`` and ``instance`` in every selector, and the recorded series of a cluster have neither. As in
-the rules, only credible sidecars have a vote (docs/development/rules.md).
+The sidecars agree on a verdict, and the queries only select it. They need no recording rules. No query may
+have more than 1,500 characters, which is room for about eight selectors.
 """
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Final
 
 from grafana.states import ALL_ONLINE, NO_DATA, ROLE_NUMBERS, STATE_NUMBERS
@@ -38,17 +38,28 @@ def where(label: str, value: str) -> str:
     return f'{label}="{value}"'
 
 
-ANSWERING: Final = f'raft_node_isolated{{{_CLUSTERS}, job=~"$job"}}'
-"""All sidecars that answer. A statement about all of them must not depend on the variable ``instance``."""
-CREDIBLE: Final = (
-    f"({of('raft_node_isolated')} == 0 unless {SIDECAR} {of('raft_node_in_configuration')} == 0)"
-)
-"""Sidecars whose node is a member and not isolated."""
+WITNESS: Final = of("raft_cluster_witness")
+"""How well each sidecar is informed: 3 or more if it has a verdict, 1 if it is alone."""
+# A statement about all sidecars of a cluster must not depend on the variable `instance`.
+_ALL_SIDECARS: Final = f'{{{_CLUSTERS}, job=~"$job"}}'
+ANSWERING: Final = f"raft_up{_ALL_SIDECARS}"
+_HIGHEST: Final = f"max by (cluster) (raft_cluster_witness{_ALL_SIDECARS})"
 
 
-def credible(expression: str) -> str:
-    """Select the series of credible sidecars."""
-    return f"({expression} and {SIDECAR} {CREDIBLE})"
+def verdict(expression: str) -> str:
+    """Return the value of the best-informed sidecars of each cluster. If they differ, it is the lowest."""
+    others = f"{WITNESS} < on (cluster) group_left () clamp_min({_HIGHEST}, 3)"
+    return f"min by (cluster) ({expression} unless {SIDECAR} {others})"
+
+
+def problems(*matchers: str) -> str:
+    """Select the problems of the verdict. Several sidecars export each, and the highest has the best text."""
+    return f"{of('raft_cluster_alert', *matchers)} > on (cluster) group_left () {_HIGHEST}"
+
+
+def informed(expression: str) -> str:
+    """Select the series of sidecars that have a verdict, and whose node is not isolated."""
+    return f"({expression} unless {SIDECAR} ({WITNESS} < 3 or {of('raft_node_isolated')} == 1))"
 
 
 def named(expression: str) -> str:
@@ -71,71 +82,53 @@ def events(counter: str) -> str:
     return f"({counter} - {counter} offset $__interval > 0)"
 
 
+def _seen(selector: str) -> str:
+    """Return the series of the last hour. The value is the number of samples, so it is never NaN."""
+    return f"count_over_time({selector}[{REMEMBERED}])"
+
+
 _INFO: Final = of("raft_peer_info")
-_REMEMBERED_MEMBERS: Final = f"group by (cluster, peer) (last_over_time({_INFO}[{REMEMBERED}]))"
-
-
-def member(expression: str, *, remembered: bool = True) -> str:
-    """Add the label ``member`` to series with ``peer``: the server name in Consul or Nomad, else the id.
-
-    ``remembered`` finds all members of the last hour. With a thousand clusters, this takes a second.
-    Otherwise, the result has only leaders and members with a problem, and only if they have a name.
-    """
-    if remembered:
-        names = copied(copied(f"last_over_time({_INFO}[{REMEMBERED}])", "peer", "member"), "name", "member")
-    else:
-        names = copied(of("raft_peer_name"), "name", "member")
-    members = f"topk by (cluster, peer) (1, group by (cluster, peer, member) ({names}))"
-    return f"{expression} * on (cluster, peer) group_left (member) {members}"
-
-
-_NODES: Final = f"last_over_time({of('raft_node_info', IDENTIFIED)}[{REMEMBERED}])"
-
-
-def node(expression: str) -> str:
-    """Add the label ``id`` of the sidecar's node."""
-    return f"{expression} * {SIDECAR} group_left (id) topk by (cluster, job, instance) (1, {_NODES})"
-
-
-_NAMED_NODES: Final = member(copied(_NODES, "id", "peer"))
 TARGETS: Final = f"last_over_time({of('raft_up')}[{REMEMBERED}])"
 """Sidecars that answered in the last hour."""
-_REPORTERS: Final = (
-    "group by (cluster, job, instance, reporter) ("
-    f"topk by (cluster, job, instance) (1, {copied(_NAMED_NODES, 'member', 'reporter')}) or {SIDECAR} "
-    f"topk by (cluster, job, instance) (1, {copied(_NODES, 'id', 'reporter')}) or {SIDECAR} "
-    f"{copied(TARGETS, 'instance', 'reporter')})"
-)
-
-
 ITSELF: Final = copied(f"group by (cluster, job, instance, id) ({of('raft_node_info')})", "id", "peer")
 """Each sidecar with its node as ``peer``."""
 
 
-def reporter(expression: str) -> str:
-    """Add the label ``reporter``: the name of the sidecar's node, or the instance if it is unknown."""
-    return f"{expression} * {SIDECAR} group_left (reporter) {_REPORTERS}"
+def member(expression: str, target: str = "member") -> str:
+    """Add a label to series with ``peer``: the server name in Consul or Nomad, else the id."""
+    names = copied(copied(_seen(_INFO), "peer", target), "name", target)
+    return f"{expression} + on (cluster, peer) group_left ({target}) 0 * topk by (cluster, peer) (1, {names})"
 
 
-def each_node(expression: str) -> str:
+def _reporters(target: str) -> str:
+    nodes = _seen(of("raft_cluster_witness", 'raft_name!=""'))
+    names = copied(copied(f"{nodes} or {SIDECAR} {TARGETS}", "instance", target), "raft_name", target)
+    return f"topk by (cluster, job, instance) (1, {names})"
+
+
+def reporter(expression: str, target: str = "reporter") -> str:
+    """Add a label with the name of the sidecar's node, or the instance if it is unknown."""
+    return f"{expression} + {SIDECAR} group_left ({target}) 0 * {_reporters(target)}"
+
+
+def each_node(expression: str, source: str = "") -> str:
     """Return one line for each node, with its name as ``reporter``. Without any value, there is none.
 
     Grafana selects the colour of a line by its position. So a node without a value also gets a series. Its
-    value is infinite, which Grafana does not draw.
+    value is infinite, which Grafana does not draw. ``source`` is a shorter way to find whether any has one.
     """
-    padded = _padded(expression, SIDECAR, TARGETS)
-    return f"max by (cluster, reporter) ({reporter(padded)})"
+    return f"max by (cluster, reporter) ({reporter(_padded(expression, source, SIDECAR, TARGETS))})"
 
 
-def each_member(expression: str) -> str:
+def each_member(expression: str, source: str = "") -> str:
     """Return the same as :func:`each_node` for series with ``peer``."""
-    padded = _padded(expression, "on (cluster, peer)", _REMEMBERED_MEMBERS)
-    return f"max by (cluster, reporter) ({copied(member(padded), 'member', 'reporter')})"
+    padded = _padded(expression, source, "on (cluster, peer)", _seen(_INFO))
+    return f"max by (cluster, reporter) ({member(padded, 'reporter')})"
 
 
-def _padded(expression: str, on: str, everyone: str) -> str:
-    known = f"{expression} > -Inf"  # without NaN
-    return f"({known} or {on} ({everyone} - Inf and on () {known}))"
+def _padded(expression: str, source: str, on: str, everyone: str) -> str:
+    # The comparisons remove NaN.
+    return f"({expression} > -Inf or {on} ({everyone} - Inf and on () {source or expression} > -Inf))"
 
 
 def by_sidecar(expression: str) -> str:
@@ -143,115 +136,92 @@ def by_sidecar(expression: str) -> str:
     return named(f"max by (cluster, instance) ({expression})")
 
 
-SIDECAR_NAMES: Final = named(f"group by (cluster, instance, reporter) ({_REPORTERS})")
+SIDECAR_NAMES: Final = named(f"group by (cluster, instance, reporter) ({_reporters('reporter')})")
 """Adds the label ``reporter`` to such a table."""
 
 
-# --- Votes of the credible sidecars ------------------------------------------------------------------
+# --- States and roles, as numbers of grafana.states --------------------------------------------------
 
 
-def _majority(metric: str, state: str) -> str:
-    votes = credible(of(metric, where("state", state)))
-    return f"(avg by (cluster, peer) {votes} > bool 0.5)"
+def _numbered(metric: str, name: str, numbers: Mapping[str, int]) -> str:
+    """Return the number of the label value whose series is 1."""
+    table = " or ".join(label(f"vector({number})", name, word) for word, number in numbers.items())
+    return f"({of(metric)} == 1) * on ({name}) group_left () ({table})"
 
 
-_STATE_BY_MAJORITY: Final = " + ".join(
-    f"{number} * {_majority('raft_peer_judged_state', state)}" for state, number in STATE_NUMBERS.items()
-)
-MEMBERS: Final = f"(group by (cluster, peer) ({_INFO}) or on (cluster) {_REMEMBERED_MEMBERS})"
+MEMBERS: Final = f"group by (cluster, peer) ({_INFO} or on (cluster) {_seen(_INFO)})"
 """The members that any sidecar lists. If none answers: those of the last hour."""
-STATE: Final = f"{_STATE_BY_MAJORITY} or on (cluster, peer) {NO_DATA} * {MEMBERS}"
-"""The state of each member that a majority detects, as a number of :mod:`grafana.states`."""
-
-STATE_BY_SIDECAR: Final = (
-    "sum without (state) ("
-    + " or ".join(
-        f"{number} * {of('raft_peer_judged_state', where('state', state))}"
-        for state, number in STATE_NUMBERS.items()
-    )
-    + ")"
-)
+STATE_BY_SIDECAR: Final = _numbered("raft_peer_judged_state", "state", STATE_NUMBERS)
 """The state of each member that each sidecar detects."""
-
-REPORTED_ROLE: Final = (
-    "sum without (role) ("
-    + " or ".join(
-        f"{number} * {of('raft_node_role', where('role', role))}" for role, number in ROLE_NUMBERS.items()
-    )
-    + ")"
+STATE: Final = f"max by (cluster, peer) {informed(STATE_BY_SIDECAR)}"
+"""The worst state of each member that an informed sidecar detects."""
+STATE_OR_NO_DATA: Final = (
+    f"max by (cluster, peer) ({informed(STATE_BY_SIDECAR)} or {NO_DATA} + 0 * {_seen(_INFO)})"
 )
-ROLE: Final = (
-    f"max by (cluster, reporter) ({reporter(REPORTED_ROLE)}) or on (cluster, reporter) "
-    f"{NO_DATA} * group by (cluster, reporter) ({_REPORTERS})"
-)
-"""The role of each node, as a number of :mod:`grafana.states`."""
+REPORTED_ROLE: Final = _numbered("raft_node_role", "role", ROLE_NUMBERS)
+_ROLE_OR_NO_DATA: Final = f"({REPORTED_ROLE} or {SIDECAR} {NO_DATA} + 0 * {TARGETS})"
+ROLE: Final = f"max by (cluster, reporter) ({reporter(_ROLE_OR_NO_DATA)})"
+"""The role of each node."""
 
 
-def _median(expression: str) -> str:
-    """Return the value in the middle of all sidecars. Few of them can be isolated while others are not."""
-    return f"floor(quantile by (cluster) (0.5, {expression}))"
-
+# --- The verdict -------------------------------------------------------------------------------------
 
 _VOTERS: Final = of("raft_cluster_members", where("suffrage", "voter"))
 _ONLINE: Final = of("raft_cluster_voters_online")
 _TOLERANCE: Final = of("raft_cluster_failure_tolerance")
-VOTERS: Final = _median(_VOTERS)
-ALL_ISOLATED: Final = (
-    f"(max by (cluster) ({of('raft_node_isolated')} == 1) unless on (cluster) {ANSWERING} != 1)"
-)
-FAILURE_TOLERANCE: Final = f"(-1 * {ALL_ISOLATED} or on (cluster) {_median(_TOLERANCE)})"
-"""Voters that can fail before the quorum is lost. It is lost if all sidecars that answer are isolated."""
-_LOWEST: Final = _median(f"min_over_time({_TOLERANCE}[$__rate_interval])")
-LOWEST_FAILURE_TOLERANCE: Final = f"(-1 * {ALL_ISOLATED} or on (cluster) {_LOWEST})"
+_WRITES: Final = f"{of('raft_cluster_writes_possible')} >= 0"
+VOTERS: Final = verdict(_VOTERS)
+_ALL_ALONE: Final = f"({_HIGHEST} == 1)"
+FAILURE_TOLERANCE: Final = f"(-1 * {_ALL_ALONE} or {verdict(_TOLERANCE)})"
+"""Voters that can fail before the quorum is lost. It is lost if all sidecars that answer are alone."""
+_LOWEST: Final = f"min_over_time({_TOLERANCE}[$__rate_interval])"
+LOWEST_FAILURE_TOLERANCE: Final = f"(-1 * {_ALL_ALONE} or {verdict(_LOWEST)})"
 """The same since the last step of a panel, so that it also shows short failures."""
 # `@ end()` selects the same clusters at every step. The mean also differs if a failed voter was removed.
-_MEAN_ONLINE: Final = f"quantile by (cluster) (0.5, avg_over_time({_ONLINE}[$__range] @ end()))"
-_LAST_VOTERS: Final = _median(f"{_VOTERS} @ end()")
-_LOST_A_VOTER: Final = f"({_MEAN_ONLINE} != ({_LAST_VOTERS} or 0 * {VOTERS}))"
-ALWAYS_ONLINE: Final = f"{ALL_ONLINE} * group({VOTERS} and ({_MEAN_ONLINE} == {_LAST_VOTERS}))"
+_STEADY: Final = (
+    f"min by (cluster) (avg_over_time({_ONLINE}[$__range] @ end())) == "
+    f"max by (cluster) (max_over_time({_VOTERS}[$__range] @ end()))"
+)
+ALWAYS_ONLINE: Final = f"{ALL_ONLINE} * group({VOTERS} and {_STEADY})"
 """One series for all clusters in which all voters were online whenever a sidecar answered."""
-_FEWEST_ONLINE: Final = _median(f"min_over_time({_ONLINE}[$__rate_interval])")
-REDUCED_FAILURE_TOLERANCE: Final = (
-    f"(-1 * {ALL_ISOLATED} or on (cluster) ({ALL_ONLINE} * ({_FEWEST_ONLINE} == {VOTERS}) ^ 0 "
-    f"or on (cluster) sgn({_LOWEST} > -Inf)) and on (cluster) {_LOST_A_VOTER})"
+_SIGN: Final = (
+    f"({ALL_ONLINE} * sgn(min_over_time({_ONLINE}[$__rate_interval]) == {SIDECAR} {_VOTERS}) "
+    f"or {SIDECAR} sgn({_LOWEST} > -Inf))"
 )
+REDUCED_FAILURE_TOLERANCE: Final = f"-1 * {_ALL_ALONE} or ({verdict(_SIGN)} unless {_STEADY})"
 """Its sign, or ``ALL_ONLINE``, of the clusters in which a voter was not online at some time of the range."""
-WRITES: Final = (
-    f"((avg by (cluster) ({of('raft_cluster_writes_possible')} >= 0) != 0.5) > bool 0.5 "
-    f"or on (cluster) 0 * {ALL_ISOLATED})"
+WRITES: Final = f"({verdict(_WRITES)} or 0 * {_ALL_ALONE})"
+"""Whether the cluster accepts writes. If the best-informed sidecars can't tell, there is no series."""
+CONFIRMED_WRITES: Final = (
+    f"min by (cluster) ({_WRITES} and {SIDECAR} {WITNESS} == on (cluster) group_left () ({_HIGHEST} >= 3))"
 )
-"""Whether the cluster accepts writes, by a majority of the sidecars that can tell. Otherwise, no series."""
+"""The same, but only from sidecars that export a verdict. Without one, problems can be missing."""
 _BLOCKING: Final = of(
     SINCE, 'check=~"{}"'.format("|".join(each.name for each in CHECKS if each.stops_writes))
 )
 _ISOLATED_SINCE: Final = of(SINCE, where("check", "node_isolated"))
-BLOCKED_FOR: Final = (
-    f"(time() - (min by (cluster) ({_BLOCKING}) or on (cluster) max by (cluster) ({_ISOLATED_SINCE})) "
-    f"and on (cluster) {WRITES} == 0)"
-)
+BLOCKED_SINCE: Final = f"min by (cluster) ({_BLOCKING}) or max by (cluster) ({_ISOLATED_SINCE})"
+"""The Unix time at which writes were blocked, if they are."""
+BLOCKED_FOR: Final = f"(time() - ({BLOCKED_SINCE}) and {WRITES} == 0)"
 """Seconds since writes are blocked."""
 KNOWN: Final = f"group by (cluster) ({TARGETS})"
 """Clusters with a sidecar that answered in the last hour."""
-SILENT: Final = f"({KNOWN} unless on (cluster) {ANSWERING})"
-"""The same, if none answers now."""
-OVERRIDDEN: Final = f"group by (cluster, peer) ({of('raft_peer_override_expiry_timestamp_seconds')} > 0)"
 
 _NAMED_LEADER: Final = of("raft_node_leader_info", 'leader!=""')
-LEADER: Final = f"topk by (cluster) (1, count by (cluster, leader) ({_NAMED_LEADER} == 1))"
-LEADERS_TERM: Final = (
-    f"{of('raft_node_term')} and {SIDECAR} {of('raft_node_role', where('role', 'leader'))} == 1"
+_TERM: Final = f"({of('raft_node_term')} >= 0 or 0 * {of('raft_up')})"
+LATEST_LEADER: Final = copied(
+    f"topk by (cluster) (1, {_NAMED_LEADER} * {SIDECAR} group_left () {_TERM})", "leader", "peer"
 )
+"""The leader of the highest term, as ``peer``. The value is the term."""
+LEADER: Final = f"group by (cluster, peer) ({LATEST_LEADER})"
 SIDECAR_DOWN: Final = f"({of('up')} == 0 and {SIDECAR} {TARGETS})"
 """Sidecars that answered in the last hour, but do not answer now."""
-MEMBER_WITHOUT_SIDECAR: Final = (
-    f"(group by (cluster, peer) ({copied(node(SIDECAR_DOWN), 'id', 'peer')}) "
-    f"and on (cluster, peer) {MEMBERS} unless on (cluster, peer) {ITSELF})"
-)
-"""Their members, unless they were removed or have a new sidecar."""
+NODE_WITHOUT_SIDECAR: Final = f"{_seen(WITNESS)} unless on (cluster, raft_peer) {WITNESS}"
+"""Their nodes as ``raft_peer``, unless they have a new sidecar."""
+LEADS: Final = f"{of('raft_node_role', where('role', 'leader'))} == 1"
 LOG_LAG: Final = (
-    f"max by (cluster, peer) (clamp_min(({of('raft_node_last_log_index')} and {SIDECAR} "
-    f"{of('raft_node_role', where('role', 'leader'))} == 1) - {SIDECAR} group_right () "
-    f"{of('raft_peer_last_log_index')}, 0))"
+    f"max by (cluster, peer) (clamp_min(({of('raft_node_last_log_index')} and {SIDECAR} {LEADS}) "
+    f"- {SIDECAR} group_right () {of('raft_peer_last_log_index')}, 0))"
 )
 
 

@@ -48,7 +48,7 @@ def document(dashboard: Dashboard) -> str:
         link.pop("placement", None)
     for annotation in data["annotations"]["list"]:
         annotation.pop("placement", None)
-    # With more white space, Raft / Cluster is too large for `kubectl apply`.
+    # `kubectl apply` limits the size, so the text has little white space.
     text = json.dumps(data, indent=0, sort_keys=True, ensure_ascii=False) + "\n"
     text = _INNERMOST.sub(lambda found: found[0].replace("\n", ""), text)
     # The queries name only `cluster`, but clusters in two namespaces can have the same name.

@@ -7,8 +7,10 @@ from typing import Final
 
 from grafana_foundation_sdk.models.dashboard import (
     DashboardRangeMapOptions,
+    DashboardRegexMapOptions,
     DashboardSpecialValueMapOptions,
     RangeMap,
+    RegexMap,
     SpecialValueMap,
     SpecialValueMatch,
     ValueMap,
@@ -19,18 +21,17 @@ from grafana_foundation_sdk.models.dashboard import (
 from grafana import palette
 
 NO_DATA: Final = -1
-"""No credible sidecar answers."""
-NO_MAJORITY: Final = 0
-"""No state has a majority of the credible sidecars."""
+"""No informed sidecar answers."""
 STATE_NUMBERS: Final[dict[str, int]] = {
+    "unknown": 0,
     "online": 1,
     "suspect": 2,
-    "asymmetric": 3,
-    "stalled": 4,
-    "offline": 5,
-    "unknown": 6,
-    "recovering": 7,
+    "recovering": 3,
+    "asymmetric": 4,
+    "stalled": 5,
+    "offline": 6,
 }
+"""If the sidecars detect different states, the highest number is shown."""
 ROLE_NUMBERS: Final[dict[str, int]] = {
     "follower": 1,
     "candidate": 2,
@@ -40,7 +41,7 @@ ROLE_NUMBERS: Final[dict[str, int]] = {
 }
 
 NO_DATA_TOLERANCE: Final = -1000
-"""Replaces the failure tolerance if no credible sidecar answers."""
+"""Replaces the failure tolerance if no sidecar has a verdict."""
 UNKNOWN_WRITES: Final = 0.5
 """No sidecar knows whether writes are accepted. It sorts between blocked and accepted."""
 ALL_ONLINE: Final = 2
@@ -62,7 +63,7 @@ def _by_number(numbers: Mapping[str, float | str], colours: dict[str, str]) -> l
 
 def states() -> list[ValueMapping]:
     """Show the number of a member state as text."""
-    words = STATE_NUMBERS | {"no majority": NO_MAJORITY, "no data": NO_DATA}
+    words = STATE_NUMBERS | {"no data": NO_DATA}
     no_data = ValueMappingResult(text="no data", color=palette.STATES["no data"], index=len(words))
     return [
         *_by_number(words, palette.STATES),
@@ -120,6 +121,21 @@ def writes() -> list[ValueMapping]:
     )
 
 
+def minutes_blocked() -> list[ValueMapping]:
+    """Show for how many minutes writes are blocked. -1: they are accepted. -2: it is unknown."""
+    return [
+        *_by_number(
+            {"accepted": -1, "blocked": 0, "unknown": -2},
+            {"accepted": palette.GOOD, "blocked": palette.BAD, "unknown": palette.STATES["unknown"]},
+        ),
+        RangeMap(
+            options=DashboardRangeMapOptions(
+                from_val=1, to=_LARGE, result=ValueMappingResult(color=palette.BAD, index=3)
+            )
+        ),
+    ]
+
+
 def count(colour: str) -> list[ValueMapping]:
     """Show a number of problems in a colour. 0 is not green: the state of some clusters can be unknown."""
     return [
@@ -173,6 +189,15 @@ def plain(words: dict[str, str]) -> list[ValueMapping]:
                 for place, (value, word) in enumerate(words.items())
             }
         ),
+    ]
+
+
+def always(text: str) -> list[ValueMapping]:
+    """Show the same text for each value."""
+    return [
+        RegexMap(
+            options=DashboardRegexMapOptions(pattern=".+", result=ValueMappingResult(text=text, index=0))
+        )
     ]
 
 

@@ -61,7 +61,12 @@ def rows(
     order = sorted(
         headings, key=lambda name: first.index(headings[name]) if headings[name] in first else len(first)
     )
-    hidden = ["Time", *(name for name, heading in headings.items() if not heading)]
+    # Grafana omits the letter if only one query has a result.
+    hidden = [
+        "Time",
+        *([] if only else ["Value"]),
+        *(name for name, heading in headings.items() if not heading),
+    ]
     panel = _table(words, size).with_transformation(DataTransformerConfig(id_val="merge", options={}))
     panel.with_transformation(
         DataTransformerConfig(

@@ -50,7 +50,7 @@ class Recording(Struct):
     def ask(self, server, path, **query):
         """Call the API of a Prometheus server. Errors and warnings fail the test."""
         url = f"{self.servers[server].url}/api/v1/{path}"
-        # Some queries are too long for a URL, and the values of a label need GET.
+        # Grafana sends queries with POST, but the values of a label need GET.
         method, place = ("GET", "params") if path.startswith("label/") else ("POST", "data")
         response = self.cluster.on_monitoring_host(
             requests.request, method, url, timeout=30, **{place: query}
@@ -108,6 +108,8 @@ def _cause_faults(cluster, servers, moments):
             votes = 1 if check == "node_isolated" else 3
             until_all_see(f"min(sum by (cluster) (raft_health_check{{check='{check}'}})) >= {votes}")
         worse = f" unless on () {_FIRING % 'critical'}" * (severity == "warning")
+        if check:
+            until_all_see(f"raft_cluster_alert{{raft_check='{check}'}} > 1")
         until_all_see(f"ALERTS{{alertname='{alert}', alertstate='firing'}}{worse}", [cluster.monitoring])
         moments[state] = time.time()
 
@@ -199,6 +201,8 @@ def test_every_query_returns_data_but_not_too_many_series(recording, server):
         ("Raft / Node", "Commits, 99th percentile", "A"),
         ("Raft / Node", "Writes to the log, 99th percentile", "A"),
         ("Raft / Exporter", "Own health checks", "A"),
+        # These rows need an alert of Prometheus, or a moment at which the sidecars can't tell.
+        *((name, "Problems", ref) for name in ("Raft / Cluster", "Raft / Fleet") for ref in "BD"),
         ("Raft / Fleet", "Clusters with reduced failure tolerance", "B"),
     }
     assert large == {}
@@ -237,7 +241,9 @@ def _worst(rows):
 @pytest.mark.parametrize("server", ["one", "none"], ids=["with rules", "without rules"])
 def test_the_severity_on_the_dashboard_is_that_of_the_alert(recording, server, dashboard, state):
     alerts = recording.at("one", _FIRING % "critical|warning", state)
-    rows = recording.at(server, _query(dashboard, "Problems"), state)
+    parts = [query.expr for query in queries(load(dashboard)) if query.panel == "Problems"]
+    rows = [row for part in parts for row in recording.at(server, part, state)]
+    assert rows
     name, severity = _STATES[state]
     assert _worst(rows) == _worst(alerts) == severity
     shown = {row["severity"] for row in rows if row["runbook"] == name.lower()}
@@ -252,14 +258,15 @@ def test_the_severity_on_the_dashboard_is_that_of_the_alert(recording, server, d
         ("healthy", "accepted"),
         ("dead follower", "accepted"),
         ("isolated node", "accepted"),
-        ("stalled leader", "blocked for "),
-        ("lost quorum", "blocked for "),
+        ("stalled leader", "blocked"),
+        ("lost quorum", "blocked"),
         ("all sidecars dead", "unknown"),
     ],
 )
 def test_the_cluster_dashboard_shows_whether_writes_are_accepted(recording, state, text):
-    (row,) = recording.at("one", _query("raft-cluster", "Writes"), state)
-    assert row["text"].startswith(text)
+    query = _query("raft-cluster", "Writes")
+    (row,) = recording.ask("one", "query", query=query, time=recording.moments[state])["result"]
+    assert {-2: "unknown", -1: "accepted"}.get(int(row["value"][1]), "blocked") == text
 
 
 @pytest.mark.parametrize("state", ["healthy", "all sidecars dead"])

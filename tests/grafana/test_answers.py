@@ -10,11 +10,11 @@ from typing import NamedTuple
 
 import pytest
 
-from grafana.states import ALL_ONLINE, NO_DATA, NO_MAJORITY, STATE_NUMBERS, UNKNOWN_WRITES
+from grafana.states import ALL_ONLINE, NO_DATA, STATE_NUMBERS, UNKNOWN_WRITES
+from raft_exporter.health.checks import BY_NAME
 from tests.grafana.queries import load, queries
 
 MEMBERS = ("n1", "n2", "n3")
-PROBLEMS = {"dashboard": "raft-cluster", "panel": "Problems"}
 ALIVE = "5m"
 """How long the sidecars of a simulated cluster answer. Queries run at this time or later."""
 SCRAPES = 60
@@ -40,25 +40,42 @@ class Cluster:
     overridden: str = ""
     checks: tuple[tuple[str, str], ...] = ()
     named: tuple[str, ...] = ()
-    older: tuple[str, ...] = ()
-    """Sidecars of a released version, which export no names and no start of a problem."""
+    witness: Mapping[str, int | None] = field(default_factory=dict)
+    """By default 4, or 1 for an isolated node. None: an earlier release without the recording rules."""
     past: Mapping[str, str] = field(default_factory=dict)
     """The first samples of some metrics, in the notation of promtool."""
     reporting: tuple[str, ...] = MEMBERS
-    """The sidecars that report the checks."""
+    """The sidecars that have the checks in their verdict."""
     more: tuple[str, ...] = ()
     """Other series with the value 1, such as alerts."""
+    values: Mapping[str, float | str] = field(default_factory=dict)
+    """Series with other values. They replace the usual ones."""
+
+    def name_of(self, peer):
+        return f"web-{peer}" if peer in self.named else peer
+
+    def problem(self, check, peer):
+        """Return the labels of a problem."""
+        return {
+            "raft_check": check,
+            "raft_peer": peer,
+            "raft_name": self.name_of(peer),
+            "raft_severity": BY_NAME[check].severity,
+            "raft_section": BY_NAME[check].alert.lower(),
+            "raft_text": f"Text of {check}.",
+            "raft_step": "Step.",
+        }
 
     def series(self):
         """Return all series with their values."""
         found = dict.fromkeys(self.more, 1)
         for node in MEMBERS:
-            target = {"instance": f"{node}:19641", "job": "raft"}
-            if self.name:
-                target["cluster"] = self.name
+            target = {"cluster": self.name, "job": "raft", "instance": f"{node}:19641"}
 
             def export(metric, value, labels=target, **more):
-                shown = ", ".join(f"{name}={json.dumps(text)}" for name, text in (labels | more).items())
+                shown = ", ".join(
+                    f"{name}={json.dumps(text)}" for name, text in (labels | more).items() if text
+                )
                 found[f"{metric}{{{shown}}}"] = f"{self.past.get(metric, '')} {value}".strip()
 
             export("up", 1)
@@ -73,12 +90,15 @@ class Cluster:
                 export("raft_node_role", float(role == ("leader" if node == "n2" else "follower")), role=role)
             export("raft_exporter_threshold_seconds", 5.5, threshold="gone_after")
             checks = self.checks if node in self.reporting else ()
+            witness = self.witness.get(node, 1 if node in self.isolated else 4)
+            if witness is not None:
+                export("raft_cluster_witness", witness, raft_peer=node, raft_name=self.name_of(node))
             for check, subject in checks:
                 export("raft_health_check", 1, check=check, peer=subject)
-            for check, subject in () if node in self.older else checks:
                 export("raft_health_check_since_timestamp_seconds", 120, check=check, peer=subject)
-            for peer in () if node in self.older else self.named:
-                export("raft_peer_name", 1, peer=peer, name=f"web-{peer}")
+                export("raft_cluster_alert", (witness or 0) + 0.1, **self.problem(check, subject))
+            for peer in self.named:
+                export("raft_peer_name", 1, peer=peer, name=self.name_of(peer))
             online = sum(self.views.get(node, {}).get(peer, "online") == "online" for peer in MEMBERS)
             export("raft_cluster_members", 3, suffrage="voter")
             export("raft_cluster_voters_online", online)
@@ -97,7 +117,7 @@ class Cluster:
                 if peer == self.overridden:
                     export("raft_peer_override", 1, peer=peer, state="ignore")
                     export("raft_peer_override_expiry_timestamp_seconds", 7200, peer=peer)
-        return found
+        return found | dict(self.values)
 
 
 class PanelQuery:
@@ -136,6 +156,15 @@ class PanelQuery:
             _answers(output[1].strip().splitlines()[0]), key=lambda answer: sorted(answer.labels.items())
         )
 
+    def problems(self, *clusters, dashboard="raft-cluster", **chosen):
+        """Return the rows of all queries of the table "Problems"."""
+        refs = [query.ref for query in queries(load(dashboard)) if query.panel == "Problems"]
+        return [
+            answer.labels
+            for ref in refs
+            for answer in self(*clusters, dashboard=dashboard, panel="Problems", ref=ref, **chosen)
+        ]
+
 
 def _answers(text):
     """Parse samples in Go's format: ``{a="b"} 1E+00, {...} 2E+00``, or ``nil``."""
@@ -165,11 +194,15 @@ def by(label, answers):
 
 
 def rows(problems):
-    return sorted((each.labels["severity"], each.labels["problem"].partition("\n")[0]) for each in problems)
+    return sorted((each["severity"], each["problem"].partition("\n")[0]) for each in problems)
 
 
-def of_n1(metric, labels):
-    return f'{metric}{{cluster="orders", job="raft", instance="n1:19641", {labels}}}'
+def sections(problems):
+    return sorted(each["runbook"] for each in problems)
+
+
+def of_n1(metric, labels=""):
+    return f'{metric}{{cluster="orders", job="raft", instance="n1:19641"{", " * bool(labels)}{labels}}}'
 
 
 def firing(name, severity, labels=""):
@@ -196,9 +229,9 @@ def test_healthy_cluster(ask, name):
     table = {"dashboard": "raft-fleet", "panel": "All clusters"}
     assert ask(cluster, **table, ref="A") == [Answer(shown, 1)]
     assert ask(cluster, **table, ref="C") == [Answer(shown, 1)]
-    assert ask(cluster, **table, ref="D") == [Answer(shown | {"member": "n2"}, 3)]
+    assert ask(cluster, **table, ref="D") == [Answer(shown | {"member": "n2"}, 1)]
     assert ask(cluster, dashboard="raft-fleet", panel="Quorum lost") == [Answer({}, 0)]
-    assert rows(ask(cluster, **PROBLEMS)) == [("ok", "No problems.")]
+    assert rows(ask.problems(cluster)) == [("ok", "No problems.")]
     leader = ask(cluster, dashboard="raft-cluster", panel="Leader")
     assert by("member", leader) == {"n2": 1}
     states = ask(cluster, dashboard="raft-cluster", panel="State of each member")
@@ -212,73 +245,98 @@ def test_killed_member_reduces_the_failure_tolerance(ask, name):
     assert ask(cluster, dashboard="raft-fleet", panel="At risk") == [Answer({}, 1)]
 
 
-def test_a_problem_has_its_severity_age_cause_and_the_whole_step_for_this_cause(ask):
-    cause = of_n1(
-        "raft_cluster_check_cause",
-        'check="peer_offline", peer="n3", step="sealed", cause="n3 is offline: sealed."',
+def test_a_problem_has_the_text_and_the_whole_step_of_the_sidecar_that_knows_most(ask):
+    best = of_n1(
+        "raft_cluster_alert",
+        'raft_check="peer_offline", raft_peer="n3", raft_name="n3", raft_severity="warning", '
+        'raft_section="raftpeeroffline", raft_text="n3 is sealed.", raft_step="Unseal", raft_more="n3."',
     )
-    assert ask(Cluster("orders", checks=(("peer_offline", "n3"),), more=(cause,)), **PROBLEMS) == [
-        Answer(
-            {
-                "cluster": "orders",
-                "severity": "warning",
-                "problem": "n3 is offline: sealed.\nFirst step: Unseal n3. A restart does not help.",
-                "runbook": "raftpeeroffline",
-            },
-            180,
-        )
+    assert ask.problems(Cluster("orders", checks=(("peer_offline", "n3"),), values={best: 4.4})) == [
+        {
+            "cluster": "orders",
+            "severity": "warning",
+            "problem": "n3 is sealed.\nFirst step: Unseal n3.",
+            "runbook": "raftpeeroffline",
+        }
     ]
 
 
-def test_an_abandoned_member_must_not_be_started(ask):
-    more = (
-        of_n1("raft_cluster_check_cause", 'check="peer_offline", peer="n3", step="refused"'),
-        of_n1("raft_peer_abandoned", 'peer="n3"'),
-    )
-    problems = ask(
-        Cluster("orders", checks=(("peer_offline", "n3"), ("quorum_at_risk", "")), more=more), **PROBLEMS
-    )
-    assert ["must never run with" in each.labels["problem"] for each in problems] == [True, True]
+@pytest.mark.parametrize(
+    ("labels", "row"),
+    [
+        ('raft_check="peer_offline", raft_peer="n3", raft_name="web-3"', ("warning", "peer_offline web-3")),
+        ('raft_check="leader_stalled", raft_peer="n2"', ("critical", "leader_stalled n2")),
+        ('raft_check="no_leader", raft_text="No leader."', ("critical", "No leader.")),
+    ],
+)
+def test_a_problem_of_an_earlier_release_has_a_severity_and_a_text(ask, labels, row):
+    (found,) = ask.problems(Cluster("orders", values={of_n1("raft_cluster_alert", labels): 4.1}))
+    assert (found["severity"], found["problem"], found["runbook"]) == (*row, "alerts")
+
+
+AT_RISK = (("quorum_at_risk", ""),)
 
 
 @pytest.mark.parametrize(
     ("cluster", "expected"),
     [
-        (Cluster("orders", checks=(("quorum_at_risk", ""),), reporting=("n1",)), ["alerts"]),
-        (Cluster("orders", checks=(("disk_full", "n1"),), reporting=("n1",)), ["raftdiskfull"]),
-        (Cluster("orders", checks=(("leader_stalled", "n2"), ("quorum_at_risk", ""))), ["raftleaderstalled"]),
-        (Cluster("orders", checks=(("quorum_lost", ""), ("peer_offline", "n1"))), ["raftquorumlost"]),
-        (Cluster("orders", checks=(("quorum_at_risk", ""),)), ["raftquorumatrisk"]),
-        (Cluster("orders", checks=(("quorum_at_risk", ""),), overridden="n1"), ["alerts"]),
-        (Cluster("orders", more=(firing("RaftQuorumUnknown", "critical"),)), ["raftquorumunknown"]),
-        (Cluster("orders", past={"raft_cluster_writes_possible": "NaN " * 61}), ["raftstateunknown"]),
+        (Cluster("orders", checks=AT_RISK), ["raftquorumatrisk"]),
+        (Cluster("orders", checks=AT_RISK, reporting=("n1",), witness={"n1": 3}), ["alerts"]),
+        (Cluster("orders", checks=(("quorum_lost", ""),), isolated=MEMBERS), ["raftquorumlost"]),
+        (Cluster("orders", checks=(("quorum_lost", ""),), reporting=("n1",), isolated=("n1",)), ["alerts"]),
+        (Cluster("orders", more=(firing("RaftSplitBrain", "critical"),)), ["raftsplitbrain"]),
+        (Cluster("orders", more=(firing("RaftNoLeader", "critical", 'check="no_leader"'),)), ["alerts"]),
     ],
-    ids=["minority", "one is enough", "stalled", "lost", "at risk", "maintenance", "other alert", "unknown"],
+    ids=["agreed", "less informed", "all alone", "one alone", "only Prometheus", "solved"],
 )
-def test_problems_are_those_of_the_pager(ask, cluster, expected):
-    assert [each.labels["runbook"] for each in ask(cluster, **PROBLEMS)] == expected
+def test_problems_are_those_of_the_verdict(ask, cluster, expected):
+    assert sections(ask.problems(cluster)) == expected
 
 
-def test_an_alert_that_outlasts_its_problem_is_shown_in_the_past_tense(ask):
-    alert = firing("RaftQuorumLost", "critical", 'check="quorum_lost"')
-    assert rows(ask(Cluster("orders", more=(alert,)), **PROBLEMS)) == [
-        ("critical", "The cluster had lost its quorum. Its alert still fires.")
+@pytest.mark.parametrize(
+    "cluster",
+    [
+        Cluster("orders", past={"raft_cluster_writes_possible": "NaN " * 61}),
+        Cluster("orders", past={"raft_cluster_writes_possible": "0x60"}),
+        *(Cluster("orders", witness=dict.fromkeys(MEMBERS, each)) for each in (None, 0, 1, 2)),
+    ],
+    ids=["can't tell", "blocked but muted", "no verdict", "no members", "alone", "starting"],
+)
+def test_no_problems_needs_a_verdict_of_each_cluster_that_writes_are_accepted(ask, cluster):
+    (row,) = ask.problems(cluster, Cluster("stock"), dashboard="raft-fleet")
+    assert (row["cluster"], row["severity"]) == ("orders", "unknown")
+
+
+def test_the_last_alerts_stay_if_no_sidecar_answers(ask):
+    alerts = (
+        firing("RaftQuorumLost", "critical", 'check="quorum_lost"'),
+        firing("RaftNoReporters", "critical"),
+    )
+    cluster = Cluster("orders", values=dict.fromkeys(alerts, "1x100 1"))
+    assert rows(ask.problems(cluster, at="8m")) == [
+        ("critical", "No sidecar of the cluster answers Prometheus."),
+        ("critical", "RaftQuorumLost "),
     ]
 
 
-def test_the_fleet_shows_names_of_members_and_otherwise_their_ids(ask):
-    cluster = Cluster("orders", checks=(("peer_offline", "n3"), ("disk_full", "n1")), named=("n2", "n3"))
-    problems = ask(cluster, dashboard="raft-fleet", panel="Problems")
-    assert rows(problems) == [("warning", "The disk of n1 is full."), ("warning", "web-n3 is offline.")]
-    assert by("member", ask(cluster, dashboard="raft-fleet", panel="All clusters", ref="D")) == {"web-n2": 3}
+def test_the_leader_is_that_of_the_highest_term(ask):
+    newer = {of_n1("raft_node_leader_info", 'leader="n1"'): 1, of_n1("raft_node_term"): 5}
+    older = of_n1("raft_node_leader_info", 'leader="n2", address="n2:7000"')
+    cluster = Cluster("orders", named=("n1",), values=newer | {older: "_ stale _"})
+    assert by("member", ask(cluster, dashboard="raft-cluster", panel="Leader")) == {"n1": 1}
+    assert by("member", ask(cluster, dashboard="raft-fleet", panel="All clusters", ref="D")) == {"web-n1": 1}
 
 
-@pytest.mark.parametrize(("older", "shown"), [(MEMBERS[1:], "web-n3"), (MEMBERS, "n3")])
-def test_the_fleet_also_counts_sidecars_of_an_older_version(ask, older, shown):
-    cluster = Cluster("orders", checks=(("peer_offline", "n3"),), named=("n3",), older=older)
-    assert rows(ask(cluster, dashboard="raft-fleet", panel="Problems")) == [
-        ("warning", f"{shown} is offline.")
-    ]
+@pytest.mark.parametrize(("witness", "tolerance"), [({"n2": 3, "n3": 3}, 0), ({"n1": 3}, 1), ({}, 0)])
+def test_the_best_informed_sidecars_give_the_failure_tolerance(ask, witness, tolerance):
+    cluster = Cluster("orders", {"n1": {"n3": "offline"}}, witness=witness)
+    assert ask(cluster, dashboard="raft-cluster", panel="Failure tolerance") == [Answer({}, tolerance)]
+
+
+def test_nodes_have_their_names_or_else_their_instances(ask):
+    cluster = Cluster("orders", named=("n1",), witness={"n3": None})
+    roles = by("reporter", ask(cluster, dashboard="raft-node", panel="Role"))
+    assert roles == {"web-n1": 1, "n2": 3, "n3:19641": 1}
 
 
 @pytest.mark.parametrize(("at", "silent"), [(ALIVE, 0), ("8m", 2)])
@@ -301,15 +359,16 @@ def test_a_stalled_leader_counts_as_blocked_writes_and_is_the_default_cluster(as
 @pytest.mark.parametrize(
     ("cluster", "at", "shown"),
     [
-        (Cluster("orders"), ALIVE, {"accepted": 1}),
-        (Cluster("orders"), "8m", {"unknown": UNKNOWN_WRITES}),
-        (Cluster("orders", checks=(("leader_stalled", "n2"),)), "150s", {"blocked for 30 s": 0}),
-        (Cluster("orders", checks=(("leader_stalled", "n2"),)), ALIVE, {"blocked for 3 min": 0}),
-        (Cluster("orders", isolated=MEMBERS), ALIVE, {"blocked": 0}),
+        (Cluster("orders"), ALIVE, -1),
+        (Cluster("orders"), "8m", -2),
+        (Cluster("orders", checks=(("leader_stalled", "n2"),)), "150s", 0),
+        (Cluster("orders", checks=(("leader_stalled", "n2"),)), ALIVE, 3),
+        (Cluster("orders", isolated=MEMBERS), ALIVE, 0),
     ],
+    ids=["accepted", "unknown", "blocked", "blocked for minutes", "all alone"],
 )
 def test_writes_are_accepted_or_blocked_for_a_time(ask, cluster, at, shown):
-    assert by("text", ask(cluster, dashboard="raft-cluster", panel="Writes", at=at)) == shown
+    assert ask(cluster, dashboard="raft-cluster", panel="Writes", at=at) == [Answer({}, shown)]
 
 
 def test_availability_counts_outages_and_keeps_unknown_time_apart(ask):
@@ -343,17 +402,16 @@ def test_stalled_leader_is_shown(ask):
 def test_quorum_is_lost_if_all_sidecars_are_isolated(ask):
     cluster = Cluster("orders", isolated=MEMBERS)
     assert ask(cluster, dashboard="raft-cluster", panel="Failure tolerance") == [Answer({}, -1)]
-    assert by("runbook", ask(cluster, **PROBLEMS)).keys() == {"raftquorumlost"}
 
 
 @pytest.mark.parametrize(("instance", "severity"), [(".*", "ok"), ("n3:19641", "unknown")])
 def test_quorum_is_not_lost_while_any_sidecar_is_not_isolated(ask, instance, severity):
     cluster = Cluster("orders", isolated=MEMBERS[1:])
-    problems = ask(cluster, dashboard="raft-fleet", panel="Problems", instance=instance)
-    assert by("severity", problems).keys() == {severity}
+    problems = ask.problems(cluster, dashboard="raft-fleet", instance=instance)
+    assert [each["severity"] for each in problems] == [severity]
 
 
-def test_isolated_node_has_no_vote(ask):
+def test_the_view_of_an_isolated_node_is_only_in_the_matrix(ask):
     cluster = Cluster("orders", CUT_OFF, isolated=("n1",))
     states = ask(cluster, dashboard="raft-cluster", panel="State of each member")
     assert by("peer", states) == {"n1": STATE_NUMBERS["offline"], "n2": 1, "n3": 1}
@@ -367,10 +425,10 @@ def test_isolated_node_has_no_vote(ask):
     }
 
 
-def test_different_reports_give_no_majority(ask):
-    views = {"n1": {"n3": "asymmetric"}, "n2": {"n3": "offline"}}
+def test_the_worst_known_state_is_shown(ask):
+    views = {"n1": {"n3": "asymmetric", "n2": "unknown"}, "n2": {"n3": "offline"}}
     states = ask(Cluster("orders", views), dashboard="raft-cluster", panel="State of each member")
-    assert by("peer", states) == {"n1": 1, "n2": 1, "n3": NO_MAJORITY}
+    assert by("peer", states) == {"n1": 1, "n2": 1, "n3": STATE_NUMBERS["offline"]}
 
 
 @pytest.mark.parametrize("name", ["", "orders"])
@@ -383,20 +441,21 @@ def test_ended_series_show_no_data_for_one_hour(ask, name):
     assert by("peer", states) == dict.fromkeys(MEMBERS, NO_DATA)
     roles = ask(cluster, dashboard="raft-node", panel="Role", at="8m")
     assert by("reporter", roles) == dict.fromkeys(MEMBERS, NO_DATA)
-    assert rows(ask(cluster, **PROBLEMS, at="8m")) == [
+    assert rows(ask.problems(cluster, at="8m")) == [
         ("critical", "No sidecar of the cluster answers Prometheus.")
     ]
 
 
 def test_nothing_is_known_without_sidecars(ask):
-    assert by("severity", ask(Cluster("orders"), **PROBLEMS, cluster="stock")).keys() == {"unknown"}
+    assert ask.problems(Cluster("orders"), cluster="stock") == []  # the panel shows its hint
 
 
-def test_each_member_has_a_cause_and_the_end_of_its_maintenance(ask):
-    cluster = Cluster("orders", checks=(("peer_offline", "n3"), ("node_isolated", "n3")), overridden="n1")
+def test_each_member_has_its_problem_and_the_end_of_its_maintenance(ask):
+    gone = {of_n1("raft_cluster_witness", 'raft_peer="n1", raft_name="n1"'): "4 stale _"}
+    cluster = Cluster("orders", checks=(("peer_offline", "n3"), *AT_RISK), overridden="n1", values=gone)
     members = {"dashboard": "raft-cluster", "panel": "Members"}
-    causes = {each.labels["member"]: each.labels["check"] for each in ask(cluster, **members)}
-    assert causes == {"n1": "maintenance", "n2": "none", "n3": "node_isolated"}
+    found = {each.labels["peer"]: each.labels["raft_check"] for each in ask(cluster, **members, ref="F")}
+    assert found == {"n1": "sidecar_down", "n2": "none", "n3": "peer_offline"}
     ends = by("peer", ask(cluster, **members, ref="E"))
     assert ends == pytest.approx({"n1": 7_200_000, "n2": math.nan, "n3": math.nan}, nan_ok=True)
 
@@ -444,7 +503,7 @@ def test_the_history_of_the_fleet_has_each_failure_tolerance(ask):
 
 def test_the_exporter_dashboard_lists_what_a_sidecar_reports_about_itself(ask):
     cluster = Cluster("orders", checks=(("reload_failed", "n1"), ("peer_offline", "n2")))
-    assert by("reporter", ask(cluster, dashboard="raft-exporter", panel="Own health checks")) == {"n1": 180}
+    assert by("raft_name", ask(cluster, dashboard="raft-exporter", panel="Own health checks")) == {"n1": 180}
 
 
 def test_a_node_without_a_value_keeps_its_position_and_so_its_colour(ask):

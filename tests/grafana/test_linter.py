@@ -13,7 +13,16 @@ from promql_parser import BinaryExpr, Call, MatchOp, MatrixSelector
 from tests.grafana.queries import panels, queries
 from tests.grafana.tree import nodes, selectors
 
-UNITS = {"none", "bytes", "percentunit", "s", "ops", "dthms", "dateTimeAsIsoNoDateIfToday"}
+UNITS = {
+    "none",
+    "bytes",
+    "percentunit",
+    "s",
+    "ops",
+    "dthms",
+    "dateTimeAsIsoNoDateIfToday",
+    "suffix: min blocked",
+}
 """Units that the dashboards use."""
 
 
@@ -55,11 +64,9 @@ def test_every_selector_has_the_variable(dashboard, label):
     for query in of_panels(dashboard, **{label: "chosen"}):
         for selector, _ in selectors(query.expr):
             found = [(each.op, each.value) for each in selector.matchers.matchers if each.name == label]
-            # Alerts are about clusters. Whether all sidecars are isolated must not depend on the selection.
-            optional = selector.name == "ALERTS" or (selector.name, label) == (
-                "raft_node_isolated",
-                "instance",
-            )
+            # Alerts are about clusters. A statement about all sidecars must not depend on the selection.
+            of_all = label == "instance" and selector.name in {"raft_cluster_witness", "raft_up"}
+            optional = selector.name == "ALERTS" or of_all
             assert found == [(MatchOp.Re, "chosen")] or (optional and not found), query
 
 

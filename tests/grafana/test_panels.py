@@ -5,7 +5,7 @@ import re
 import pytest
 import yaml
 
-from grafana.problem_texts import PROBLEMS
+from grafana.problems import OF_PROMETHEUS
 from tests.grafana.queries import ROOT, load, names, panels
 
 WIDTH = 24
@@ -137,16 +137,12 @@ def test_fleet_links_to_cluster_and_cluster_to_node():
     assert any(url.startswith("/d/raft-node?") and "var-instance=${__value.raw}" in url for url in urls)
 
 
-def test_every_alert_that_notifies_is_a_problem_with_its_severity_and_section_of_the_runbook():
-    files = [yaml.safe_load(path.read_text()) for path in (ROOT / "rules").glob("*.yml")]
-    alerts = [
-        rule for file in files for group in file["groups"] for rule in group["rules"] if "alert" in rule
-    ]
-    notifying = {(rule["alert"].lower(), rule["labels"]["severity"]) for rule in alerts}
-    known = {(each.section, each.severity) for each in PROBLEMS}
-    assert {severity for _, severity in notifying - known} == {"info"}
-    assert {each.section for each in PROBLEMS} <= headings()
-    assert [each for each in PROBLEMS if "{" in each.summary + each.step + each.solved] == []
+def test_each_alert_that_only_prometheus_raises_links_to_its_section_of_the_runbook():
+    groups = yaml.safe_load((ROOT / "rules" / "raft.alerts.yml").read_text())["groups"]
+    labels = {rule["alert"]: rule["labels"] for group in groups for rule in group["rules"] if "alert" in rule}
+    listed = {name for name, each in labels.items() if "check" not in each and each["severity"] != "info"}
+    assert set(OF_PROMETHEUS) == listed
+    assert {"alerts", *(name.lower() for name in OF_PROMETHEUS)} <= headings()
 
 
 def test_every_dashboard_links_to_the_runbook(dashboard):
@@ -186,6 +182,4 @@ def test_timelines_have_no_gaps():
     assert timelines
     for panel in timelines:
         for target in panel["targets"]:
-            assert re.search(
-                r"or on \(cluster, namespace, (peer|reporter)\) -1 \* |or vector", target["expr"]
-            )
+            assert re.search(r" -1 \+ 0 \* |or vector", target["expr"])

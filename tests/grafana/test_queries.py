@@ -6,6 +6,7 @@ import pytest
 from tests.grafana.queries import load, names, panels, queries
 from tests.grafana.tree import nodes, selectors
 
+LONGEST_QUERY = 1500
 CHOICES = {
     "nothing chosen": {},
     "one cluster": {"cluster": "orders"},
@@ -21,6 +22,14 @@ def test_every_query_parses(dashboard, choice):
         promql_parser.parse(query.expr)
         assert "$cluster" not in query.expr
         assert "$__" not in query.expr
+
+
+def test_no_query_is_too_long_to_read(dashboard):
+    # The variables stay as they are in the file.
+    unfilled = {name: f"${name}" for name in ("cluster", "namespace", "job", "instance")}
+    unfilled |= {name: f"$__{name}" for name in ("rate_interval", "range", "interval")}
+    lengths = {(query.panel, query.ref): len(query.expr) for query in queries(dashboard, **unfilled)}
+    assert {query: length for query, length in lengths.items() if length > LONGEST_QUERY} == {}
 
 
 def test_every_selector_has_the_cluster_variable(dashboard):

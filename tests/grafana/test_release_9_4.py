@@ -84,7 +84,12 @@ TRANSFORMATIONS = {
 WRAPPING = {"custom.cellOptions", "custom.wrapHeaderText"}
 """Later versions need these overrides to wrap text. Grafana skips an override that it does not know."""
 CELLS = {"auto", "color-text", "color-background", "color-background-solid"}
-MAPPINGS = {"value": None, "range": {"from", "to", "result"}, "special": {"match", "result"}}
+MAPPINGS = {
+    "value": None,
+    "range": {"from", "to", "result"},
+    "special": {"match", "result"},
+    "regex": {"pattern", "result"},
+}
 
 
 def faults(dashboard):

@@ -1,22 +1,14 @@
 """The syntax tree of a PromQL expression."""
 
-import re
 from functools import cache
 
 import promql_parser
-
-_LABELLING = re.compile(r'label_(?:replace|join)\(|(?:,\s*"[^"]*"){3,}\s*\)')
 
 
 @cache
 def nodes(expression):
     """Return each node with its ancestors, outermost first. Raise ValueError for invalid PromQL."""
-    return tuple(_below(promql_parser.parse(without_labelling(expression)), ()))
-
-
-def without_labelling(expression):
-    """Remove the calls that only set labels. The parser needs gigabytes for the hundreds that set texts."""
-    return _LABELLING.sub("", expression)
+    return tuple(_below(promql_parser.parse(expression), ()))
 
 
 def _below(node, above):
