@@ -51,7 +51,9 @@ def overview() -> Built:
 def _problem() -> str:
     """Return a series for each member, with one of its problems in the label ``raft_check``."""
     down = label(promql.NODE_WITHOUT_SIDECAR, "raft_check", "sidecar_down")
-    found = copied(f"{promql.problems()} or on (cluster, raft_peer) {down}", "raft_peer", "peer")
+    # Without max(), VictoriaMetrics puts a later series into an earlier one that a comparison has emptied.
+    problems = f"max by (cluster, raft_peer, raft_check) ({promql.problems()})"
+    found = copied(f"{problems} or on (cluster, raft_peer) {down}", "raft_peer", "peer")
     listed = f"topk {_BY_MEMBER} (1, {found}) and on (cluster, peer) {of('raft_peer_info')}"
     none = label(promql.MEMBERS, "raft_check", "none")
     return f"group by (cluster, peer, raft_check) ({listed} or on (cluster, peer) {none})"

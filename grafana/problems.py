@@ -40,8 +40,9 @@ _SEVERITIES: Final = {
 
 
 def _classified(rows: str) -> str:
-    """Add ``severity`` and ``runbook`` to problems. Those of earlier releases have only their check."""
+    """Add ``member``, ``severity`` and ``runbook`` to problems. Earlier releases lack some labels."""
     critical = "|".join(check.name for check in CHECKS if check.severity is Severity.CRITICAL)
+    rows = copied(copied(rows, "raft_peer", "member"), "raft_name", "member")
     rows = label(rows, "severity", "warning")
     rows = f'label_replace({rows}, "severity", "critical", "raft_check", "{critical}")'
     rows = copied(rows, "raft_severity", "severity")
@@ -50,7 +51,6 @@ def _classified(rows: str) -> str:
 
 def _of_verdict() -> str:
     rows = _classified(f"topk by (cluster, raft_check, raft_peer) (1, {promql.problems()})")
-    rows = copied(copied(rows, "raft_peer", "member"), "raft_name", "member")
     rows = copied(f'label_join({rows}, "problem", " ", "raft_check", "member")', "raft_text", "problem")
     # One column: Grafana measures only one wrapped cell of a row, and cuts off the others.
     rows = f'label_join({rows}, "step", " ", "raft_step", "raft_more")'
@@ -143,13 +143,13 @@ def reported(description: str, *matchers: str) -> table.Panel:
         Words("Own health checks", description, "none is reported"),
         Size(24, 6),
         Column(
-            f"max by (cluster, severity, raft_name, raft_check, runbook) ({promql.named(_classified(ages))})",
+            f"max by (cluster, severity, member, raft_check, runbook) ({promql.named(_classified(ages))})",
             "For",
             unit="dthms",
         ),
         labels={
             "severity": "Severity",
-            "raft_name": "Node",
+            "member": "Node",
             "cluster": "Cluster",
             "namespace": "Namespace",
             "raft_check": "Check",

@@ -101,8 +101,10 @@ def member(expression: str, target: str = "member") -> str:
 
 
 def _reporters(target: str) -> str:
-    nodes = _seen(of("raft_cluster_witness", 'raft_name!=""'))
-    names = copied(copied(f"{nodes} or {SIDECAR} {TARGETS}", "instance", target), "raft_name", target)
+    nodes = _seen(of("raft_cluster_witness", 'raft_peer!=""'))
+    names = f"{nodes} or {SIDECAR} {TARGETS}"
+    for source in ("instance", "raft_peer", "raft_name"):
+        names = copied(names, source, target)
     return f"topk by (cluster, job, instance) (1, {names})"
 
 

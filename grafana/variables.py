@@ -14,7 +14,7 @@ from grafana_foundation_sdk.models.dashboard import (
     VariableSort,
 )
 
-from grafana.promql import REMEMBERED, SINCE, label
+from grafana.promql import REMEMBERED, SINCE
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Severity
 
@@ -64,18 +64,10 @@ def sidecar() -> QueryVariable:
 
     If no selected sidecar answers, it is one of another cluster, or else one that answered in the last hour.
     """
-
-    def targets(scope: str, series: str = "{}") -> str:
-        tls = label(series.format(f"raft_exporter_https{{{scope}}}") + " == 1", "scheme", "https")
-        return f"{tls} or on () {label(series.format(f'raft_up{{{scope}}}'), 'scheme', 'http')}"
-
-    scope = 'cluster=~"$cluster", namespace=~"$namespace", job=~"$job"'
-    found = (targets(scope), targets('job=~".+"'), targets(scope, f"last_over_time({{}}[{REMEMBERED}])"))
-    with_port = (
-        f'label_replace(topk(1, {" or on () ".join(found)}), "instance", "$1:19641", "instance", "([^:]+)")'
-    )
-    query = f'query_result(label_join({with_port}, "url", "://", "scheme", "instance"))'
-    return _query("sidecar", query).regex('/[{ ]url="([^"]*)"/').hide(VariableHide.HIDE_VARIABLE)
+    selected = 'raft_cluster_witness{cluster=~"$cluster", namespace=~"$namespace", job=~"$job"}'
+    found = (selected, 'raft_cluster_witness{job=~".+"}', f"last_over_time({selected}[{REMEMBERED}])")
+    query = f"query_result(topk(1, {' or on () '.join(found)}))"
+    return _query("sidecar", query).regex('/[{ ]raft_url="([^"]*)"/').hide(VariableHide.HIDE_VARIABLE)
 
 
 def job() -> QueryVariable:

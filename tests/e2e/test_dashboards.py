@@ -109,7 +109,7 @@ def _cause_faults(cluster, servers, moments):
             until_all_see(f"min(sum by (cluster) (raft_health_check{{check='{check}'}})) >= {votes}")
         worse = f" unless on () {_FIRING % 'critical'}" * (severity == "warning")
         if check:
-            until_all_see(f"raft_cluster_alert{{raft_check='{check}'}} > 1")
+            until_all_see(f"max(raft_cluster_alert{{raft_check='{check}'}}) > max(raft_cluster_witness)")
         until_all_see(f"ALERTS{{alertname='{alert}', alertstate='firing'}}{worse}", [cluster.monitoring])
         moments[state] = time.time()
 
@@ -272,7 +272,7 @@ def test_the_cluster_dashboard_shows_whether_writes_are_accepted(recording, stat
 @pytest.mark.parametrize("state", ["healthy", "all sidecars dead"])
 def test_the_variables_find_the_cluster_and_a_sidecar_for_the_runbook(recording, state):
     (row,) = recording.at("one", _query("raft-fleet", "sidecar"), state)
-    assert row["url"] in {f"http://{each}" for each in recording.cluster.targets}
+    assert row["raft_url"] in {f"http://{each}" for each in recording.cluster.targets}
     rows = recording.at("several", _query("raft-cluster", "cluster"), state)
     assert sorted(row["cluster"] for row in rows) == ["billing", "orders"]
 

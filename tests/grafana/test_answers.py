@@ -503,7 +503,7 @@ def test_the_history_of_the_fleet_has_each_failure_tolerance(ask):
 
 def test_the_exporter_dashboard_lists_what_a_sidecar_reports_about_itself(ask):
     cluster = Cluster("orders", checks=(("reload_failed", "n1"), ("peer_offline", "n2")))
-    assert by("raft_name", ask(cluster, dashboard="raft-exporter", panel="Own health checks")) == {"n1": 180}
+    assert by("member", ask(cluster, dashboard="raft-exporter", panel="Own health checks")) == {"n1": 180}
 
 
 def test_a_node_without_a_value_keeps_its_position_and_so_its_colour(ask):
