@@ -54,13 +54,17 @@ def runs_but_refuses(state: ClusterState, member: Member, now: float) -> bool:
     return is_up and member.detected.reason is Reason.REFUSED
 
 
-def may_still_lead(state: ClusterState, member: Member, now: float) -> bool:
-    """Return whether this node follows a member that has refused it. The leader opens the connections."""
-    peer, detected = member.server.id, member.detected
+def may_take_part(state: ClusterState, member: Member, now: float) -> bool:
+    """Return whether the leader of this node is a member that refuses it, or can use one that is back.
+
+    The leader opens the connections, and steps down if it has no majority.
+    """
+    peer, detected, leader = member.server.id, member.detected, leadership(state, now).id
+    if detected.state is State.RECOVERING:
+        return leader is not None
     contact = _contact(state, peer, peer, now)
-    has_refused = detected.reason is Reason.REFUSED or detected.state is State.RECOVERING
-    is_down = contact is not None and contact.refused
-    return has_refused and not is_down and member is not state.own and leadership(state, now).id == peer
+    is_down = member is state.own or (contact is not None and contact.refused)
+    return detected.reason is Reason.REFUSED and leader == peer and not is_down
 
 
 def is_behind_firewall(state: ClusterState, member: Member, now: float) -> bool:

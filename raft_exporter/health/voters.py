@@ -88,7 +88,6 @@ class Troubles(Struct, frozen=True):
 _COUNTS: Final = Voter(Standing.COUNTS, confirms=True)
 UNSEEN_LOG: Final = Voter(Standing.UNKNOWN, "has a log that the sidecar can't see", confirms=True)
 _UNREACHABLE: Final = Voter(Standing.AT_RISK, "works, but this node can't connect to it", confirms=True)
-_FOLLOWED: Final = Voter(Standing.AT_RISK, "has refused connections, but this node still follows it")
 _PROBABLY_SNAPSHOT: Final = "is back, but its log has not caught up: it probably installs a snapshot"
 
 
@@ -181,7 +180,8 @@ def _unless_refuted(
     if progress.is_behind_firewall(state, member, now):
         return _UNREACHABLE
     if not progress.stores_entries(member, log, now):
-        return _FOLLOWED if progress.may_still_lead(state, member, now) else failure
+        may_confirm = progress.may_take_part(state, member, now)
+        return replace(failure, standing=Standing.AT_RISK) if may_confirm else failure
     if member.detected.state in {State.OFFLINE, State.STALLED}:
         return _UNREACHABLE
     return replace(failure, standing=Standing.AT_RISK, confirms=True)
