@@ -20,7 +20,7 @@ from raft_exporter.health.voters import UNSEEN_LOG, Absence, Standing
 
 _TRAILING_LOGS: Final = 10_240
 """The log entries that hashicorp/raft keeps after a snapshot (``Config.TrailingLogs``)."""
-_PAUSED: Final = "This sidecar was paused or cut off, so its evidence is old. Ask again in a few seconds."
+_PAUSED: Final = "This sidecar has just started, or was paused or cut off. Ask again in a few seconds."
 
 
 class RestartAdvice(Struct, frozen=True):
@@ -49,7 +49,7 @@ def restart_advice(
     verdict = verdict or health.verdict(state, now)
     not_reserved = _why_not_reserved(state, health, peer, now)
     waiting = () if not not_reserved else tuple(_overrides(state, health, peer, now))
-    was_paused = now - state.resumed_at < state.thresholds.suspect_after
+    was_paused = now - max(state.resumed_at, state.started_at) < state.thresholds.suspect_after
     reasons = (_PAUSED,) if was_paused else tuple(_reasons(state, health, verdict, peer, waiting))
     first = _with(Restart.FIRST, verdict.alerts)
     return RestartAdvice(
