@@ -42,7 +42,7 @@ _SEVERITIES: Final = {
 def _classified(rows: str) -> str:
     """Add ``member``, ``severity`` and ``runbook`` to problems. Earlier releases lack some labels."""
     critical = "|".join(check.name for check in CHECKS if check.severity is Severity.CRITICAL)
-    rows = copied(copied(rows, "raft_peer", "member"), "raft_name", "member")
+    rows = copied(copied(rows, "raft_peer", "member"), "raft_member", "member")
     rows = label(rows, "severity", "warning")
     rows = f'label_replace({rows}, "severity", "critical", "raft_check", "{critical}")'
     rows = copied(rows, "raft_severity", "severity")

@@ -103,7 +103,7 @@ def member(expression: str, target: str = "member") -> str:
 def _reporters(target: str) -> str:
     nodes = _seen(of("raft_cluster_witness", 'raft_peer!=""'))
     names = f"{nodes} or {SIDECAR} {TARGETS}"
-    for source in ("instance", "raft_peer", "raft_name"):
+    for source in ("instance", "raft_peer", "raft_member"):
         names = copied(names, source, target)
     return f"topk by (cluster, job, instance) (1, {names})"
 

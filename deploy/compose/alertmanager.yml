@@ -11,13 +11,14 @@ route:
       receiver: pager
       group_by: [cluster, namespace, external_cluster, alertname]
       group_wait: 1s
-      group_interval: 1m
+      group_interval: 10s
       repeat_interval: 4h
-    # One notification per cluster. Alerts of the same incident arrive within group_wait.
+    # The same for tickets. A new alert of a group waits for group_interval, so keep it short.
     - matchers: [alertname =~ "Raft.+", severity = warning]
       receiver: ticket
+      group_by: [cluster, namespace, external_cluster, alertname]
       group_wait: 30s
-      group_interval: 5m
+      group_interval: 30s
       repeat_interval: 24h
 
 # Alertmanager sends an inhibited alert when the inhibiting one ends. `equal` also matches alerts without these labels.

@@ -9,19 +9,24 @@ from pathlib import Path
 from typing import Any, Final, Literal, TypeAlias, get_args
 
 import click
+import yaml
 
 from raft_exporter.cli.kubernetes import check_format, metadata_options, resource_head
 from raft_exporter.cli.site_options import Site, checked, site_options
-from raft_exporter.cli.site_rules import adapted_rules
-from raft_exporter.config.alert_labels import parse_alert_label, parse_link
-from raft_exporter.runtime.packaged_files import EARLIER_RULE_FILE, RULE_FILES, rule_texts, write_out
+from raft_exporter.cli.site_rules import RuleEngine, adapted_rules
+from raft_exporter.config.alert_labels import OF_VERDICT, parse_alert_label, parse_link
+from raft_exporter.runtime.packaged_files import (
+    ALERT_FILE,
+    EARLIER_RULE_FILE,
+    RULE_FILES,
+    rule_texts,
+    write_out,
+)
 
 RuleFormat: TypeAlias = Literal["prometheus", "kubernetes"]
-RuleEngine: TypeAlias = Literal["prometheus", "victoriametrics"]
 
 _KUBERNETES_FILE: Final = "raft-exporter.prometheusrule.yml"
 _GROUPS: Final = re.compile(r"^groups:\n", re.MULTILINE)
-_KEEP_FIRING_FOR: Final = re.compile(r"^ +keep_firing_for: .*\n", re.MULTILINE)
 
 
 @click.command(epilog="Example: raft-exporter rules --to /etc/prometheus/raft")
@@ -47,7 +52,13 @@ _KEEP_FIRING_FOR: Final = re.compile(r"^ +keep_firing_for: .*\n", re.MULTILINE)
     type=click.Choice(get_args(RuleEngine)),
     default="prometheus",
     show_default=True,
-    help='Use "victoriametrics" for vmalert before 1.92, which does not support keep_firing_for.',
+    help='"victoriametrics" is for vmalert before 1.92. "managed" is for Grafana, Amazon, Google and Azure, '
+    "and implies --alerts-only.",
+)
+@click.option(
+    "--alerts-only",
+    is_flag=True,
+    help="Leave out the recording rules. Sidecars before version 0.3.0 then raise only RaftExporterOutdated.",
 )
 @click.option(
     "--earlier-series",
@@ -75,20 +86,28 @@ def rules(
     *,
     format_: RuleFormat,
     target: RuleEngine,
+    alerts_only: bool,
     earlier_series: bool,
     namespace: str | None,
     label: dict[str, str],
-    **site: Any,
+    **options: Any,
 ) -> None:
-    """Write the Prometheus recording and alert rules.
+    """Write the Prometheus alert and recording rules.
 
     See docs/alerts.md.
     """
     check_format(format_, namespace, label)
+    site, alerts_only = Site(**options), alerts_only or target == "managed"
+    _check_alert_labels(site)
+    if alerts_only and earlier_series:
+        raise click.UsageError("--earlier-series adds recording rules, which the other options leave out.")
     texts = rule_texts(earlier=earlier_series or (to is not None and _records_earlier_series(to)))
-    texts = {name: adapted_rules(text, Site(**site)) for name, text in texts.items()}
-    if target == "victoriametrics":
-        texts = {name: _KEEP_FIRING_FOR.sub("", text) for name, text in texts.items()}
+    if (site, target, format_) != (Site(), "prometheus", "prometheus"):
+        texts = {name: _dumped(adapted_rules(text, site, target)) for name, text in texts.items()}
+    if alerts_only:
+        # Prometheus may still load the files of an earlier call.
+        emptied = {name: "groups: []\n" for name in texts if to is not None and (to / name).exists()}
+        texts = (emptied if format_ == "prometheus" else {}) | {ALERT_FILE: texts[ALERT_FILE]}
     if format_ == "kubernetes":
         texts = {_KUBERNETES_FILE: _prometheus_rule(_merge(texts), namespace, label)}
     if to is None:
@@ -96,6 +115,19 @@ def rules(
     else:
         for path in write_out(to, texts):
             click.echo(f"wrote {path}")
+
+
+def _check_alert_labels(site: Site) -> None:
+    """Refuse a label that would make two alerts the same. The rule would fail, and send neither."""
+    for name, _, _ in (each.partition("=") for each in site.alert_label):
+        if name in {*site.identity, "job", *OF_VERDICT}:
+            raise click.BadParameter(
+                f"the label {name!r} tells alerts apart: choose another name", param_hint="'--alert-label'"
+            )
+
+
+def _dumped(document: dict[str, Any]) -> str:
+    return yaml.safe_dump(document, sort_keys=False, allow_unicode=True, width=2**16)
 
 
 def _records_earlier_series(folder: Path) -> bool:

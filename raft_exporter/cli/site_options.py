@@ -2,22 +2,17 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable
-from typing import Any, Final, TypeVar
+from typing import Any, TypeVar
 
 import click
 from msgspec import Struct
 
+from raft_exporter.cli.selector import parse_selector
 from raft_exporter.config import alert_labels
 from raft_exporter.runtime.errors import ConfigError
-from raft_exporter.runtime.text import shown
 
 _F = TypeVar("_F", bound=Callable[..., Any])
-
-_MATCHER: Final = re.compile(
-    r'\s*([a-zA-Z_]\w*)\s*(=~|!~|!=|=)\s*"((?:[^"\\]|\\["\\])*)"\s*(?:,|$)', re.ASCII
-)
 
 
 class Site(Struct, frozen=True):
@@ -50,18 +45,14 @@ def checked(read: Callable[[str], str]) -> Callable[[click.Context, click.Parame
     return callback
 
 
-def parse_selector(text: str) -> str:
-    """Check label matchers, which can be in braces. Return them without braces."""
-    inner = text.strip().removeprefix("{").removesuffix("}").strip()
-    matchers = _MATCHER.findall(inner)
-    if not matchers or _MATCHER.sub("", inner) or not inner.isprintable():
-        raise ConfigError([f'expected label matchers such as job="raft", got {shown(text)}'])
-    for _, operator, value in matchers:
-        try:
-            re.compile(re.sub(r"\\(.)", r"\1", value) if "~" in operator else "")
-        except re.error as error:
-            raise ConfigError([f"expected a regular expression, got {shown(value)}: {error}"]) from error
-    return ", ".join(f'{name}{operator}"{value}"' for name, operator, value in matchers)
+class _Selector(click.types.StringParamType):
+    def split_envvar_value(self, rv: str) -> list[str]:
+        """A selector can contain spaces."""
+        return [rv]
+
+
+def _all_selectors(context: click.Context, option: click.Parameter, value: Any) -> str:
+    return ", ".join(checked(parse_selector)(context, option, value))
 
 
 def site_options(command: _F) -> _F:
@@ -86,10 +77,11 @@ def site_options(command: _F) -> _F:
         ),
         click.option(
             "--selector",
-            default="",
+            multiple=True,
+            type=_Selector(),
             metavar="MATCHERS",
-            callback=checked(parse_selector),
-            help='Read only the series with these target labels, such as job="raft".',
+            callback=_all_selectors,
+            help='Read only the series with these target labels, such as job="raft". Repeatable.',
         ),
         click.option(
             "--runbook-url",

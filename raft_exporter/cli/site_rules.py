@@ -1,50 +1,47 @@
-"""Adapts the shipped rules and dashboards to a site. The templates of the Helm chart do the same."""
+"""Adapts the shipped rules to a site and to a rule engine. The templates of the Helm chart do the same."""
 
 from __future__ import annotations
 
+import json
 import re
-from typing import Any, Final
+from typing import Any, Final, Literal, TypeAlias
 
 import yaml
 
 from raft_exporter.cli.site_options import Site
+from raft_exporter.config.alert_labels import dashboard_link
 
-GROUPING: Final = "(cluster, namespace"
-"""The beginning of each list of labels in a shipped query."""
+RuleEngine: TypeAlias = Literal["prometheus", "victoriametrics", "managed"]
 
-_PART: Final = re.compile(r'\(cluster(?:, namespace)?(?=[,)])|(?<![\w:"])(up|raft_\w+)(?![\w:])(\{?)')
+_PART: Final = re.compile(
+    r'\(cluster(?:, namespace)?(?=[,)])|(?<![\w:"])(up|raft_up|raft_[a-z]+_\w+)(?![\w:])(\{?)'
+)
 """A list of labels, or a metric of a target."""
-
-
-def _scope(site: Site) -> str:
-    """Return the arguments of printf that give the matchers for the cluster of an alert."""
-    matchers = ", ".join(f"{label}=%q" for label in site.identity)
-    # In vmalert, a missing label is nil, and not an empty text.
-    values = " ".join(f'(or $labels.{label} "")' for label in site.identity)
-    return f'"{matchers}" {values}'
 
 
 def _place(site: Site) -> str:
     """Return the template for the name of the cluster, such as ``secrets/vault``."""
-    kept = "".join(f"{{{{ with $labels.{label} }}}}{{{{ . }}}}/{{{{ end }}}}" for label in site.identity[1:])
-    return f'{kept}{{{{ or $labels.{site.cluster_label} "Raft" }}}}'
+    kept = "".join(f"{{{{with $labels.{label}}}}}{{{{.}}}}/{{{{end}}}}" for label in site.identity[1:])
+    return f"{kept}{{{{or $labels.{site.cluster_label} `Raft`}}}}"
 
 
-SCOPE: Final = _scope(Site())
 PLACE: Final = _place(Site())
+EXTERNAL: Final = "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}"
+"""The external label ``cluster`` of Prometheus, before the name of the cluster."""
 
 
-def adapted_rules(text: str, site: Site) -> str:
-    """Return a rule file for a site. With other values than the defaults, it has no comments."""
-    if site == Site():
-        return text
-    document = yaml.safe_load(text)
+def adapted_rules(text: str, site: Site, engine: RuleEngine) -> dict[str, Any]:
+    """Return the content of a rule file for a site. Each rule has its own labels and annotations."""
+    document: dict[str, Any] = json.loads(json.dumps(yaml.safe_load(text)))
     for group in document["groups"]:
+        if engine == "managed":
+            group["interval"] = "1m"
         for rule in group["rules"]:
             rule["expr"] = _expression(rule["expr"], site)
             if "alert" in rule:
-                _adapt_alert(rule, site)
-    return yaml.safe_dump(document, sort_keys=False, allow_unicode=True, width=2**16)
+                _adapt_to_engine(rule, engine)
+                _adapt_to_site(rule, site)
+    return document
 
 
 def _expression(text: str, site: Site) -> str:
@@ -56,11 +53,16 @@ def _expression(text: str, site: Site) -> str:
     return _PART.sub(adapted, text)
 
 
-def _adapt_alert(rule: dict[str, Any], site: Site) -> None:
-    texts = {
-        name: text.replace(SCOPE, _scope(site)).replace(PLACE, _place(site))
-        for name, text in rule["annotations"].items()
-    }
+def _adapt_to_engine(rule: dict[str, Any], engine: RuleEngine) -> None:
+    if engine != "prometheus":
+        rule.pop("keep_firing_for", None)
+    if engine == "managed":  # Grafana does not define $externalLabels
+        del rule["labels"]["external_cluster"]
+        rule["annotations"] = {name: text.replace(EXTERNAL, "") for name, text in rule["annotations"].items()}
+
+
+def _adapt_to_site(rule: dict[str, Any], site: Site) -> None:
+    texts = {name: text.replace(PLACE, _place(site)) for name, text in rule["annotations"].items()}
     if site.runbook_url:
         texts["runbook_url"] = f"{site.runbook_url}#{rule['alert'].lower()}"
     if site.grafana_url:
@@ -71,7 +73,7 @@ def _adapt_alert(rule: dict[str, Any], site: Site) -> None:
             f"{{{{ with $labels.{label} }}}}&var-{variable}={{{{ urlquery . }}}}{{{{ end }}}}"
             for variable, label in names.items()
         )
-        texts["dashboard_url"] = f"{site.grafana_url}/d/raft-cluster?from=now-1h{variables}"
+        texts["dashboard_url"] = dashboard_link(site.grafana_url) + variables
     rule["annotations"] = texts
     for pair in site.alert_label:
         name, _, value = pair.partition("=")

@@ -3,29 +3,36 @@
 from __future__ import annotations
 
 import re
+from contextlib import suppress
 from typing import Final
+from urllib.parse import quote
 
 from raft_exporter.config.urls import parse_node_url
 from raft_exporter.runtime.errors import ConfigError
-from raft_exporter.runtime.text import is_text, shown
+from raft_exporter.runtime.text import is_text, shown, unexpected
 
 TARGET_LABEL: Final = "the name of a Prometheus label, such as 'service'"
 ALERT_LABEL: Final = "a Prometheus label with its value, such as 'team=storage'"
-LINK: Final = "an http or https URL such as 'https://example.org/path', without user, query and fragment"
+LINK: Final = "an http or https URL such as 'https://example.org/path', without a user"
 
 _NAME: Final = re.compile(r"(?!__)[a-zA-Z_][a-zA-Z0-9_]*")
-_LINK: Final = re.compile(r"[A-Za-z0-9._~:/%+=,@\[\]-]+")
+_SAFE: Final = ":/%+=,@[]?&();!*"
+"""The characters that stay in a link. Templates, JSON and Grafana give none of them a meaning."""
 _OF_ALERTS: Final = {"alertname", "check", "instance", "name", "peer", "severity", "state", "term"}
 """The labels that distinguish the alerts of one cluster."""
 _OF_METRICS: Final = {"address", "cause", "external_cluster", "id", "role", "suffrage", "version"}
 """The other labels that the rules read or set."""
+OF_VERDICT: Final = {
+    f"raft_{each}" for each in ("check", "peer", "member", "override", "text", "step", "more", "url")
+}
+"""The labels that the alerts read, and then remove."""
 
 
 def parse_target_label(text: str) -> str:
     """Check the name of a label that identifies a cluster, and return it unchanged."""
     if not _NAME.fullmatch(text):
         raise ConfigError([f"expected {TARGET_LABEL}, got {shown(text)}"])
-    if text in _OF_ALERTS | _OF_METRICS:
+    if text in _OF_ALERTS | _OF_METRICS | OF_VERDICT:
         raise ConfigError(
             [f"the rules use the label {shown(text)} themselves: copy it to another target label"]
         )
@@ -43,7 +50,15 @@ def parse_alert_label(text: str) -> str:
 
 
 def parse_link(text: str) -> str:
-    """Check a URL that is safe in templates, and return it without a slash at the end."""
-    if not _LINK.fullmatch(text):
-        raise ConfigError([f"expected {LINK}, got {shown(text)}"])
-    return parse_node_url(text)
+    """Check a URL. Return it percent-encoded, without a fragment, and without a slash at the end."""
+    with suppress(ConfigError, UnicodeError):
+        url = quote(text.partition("#")[0], _SAFE)
+        checked = parse_node_url(url)
+        return url if "?" in url else checked
+    raise unexpected(LINK, text)
+
+
+def dashboard_link(grafana_url: str) -> str:
+    """Return the address of Raft / Cluster. It keeps a query such as ``orgId=2``."""
+    base, _, query = grafana_url.partition("?")
+    return f"{base.removesuffix('/')}/d/raft-cluster?{query and f'{query}&'}from=now-1h"

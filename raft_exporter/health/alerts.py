@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import Final, NamedTuple
 
-from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.checks.check import Cause, HealthCheck, Key, Restart, Subject
 from raft_exporter.health.parts import is_form, is_part
 
-HELD: Final = 60.0
-"""Seconds for which the gauge keeps a problem that has ended, so that a slow scrape does not miss it."""
+HELD = 20.0
+"""Seconds for which Prometheus still gets a problem that has ended."""
+KEEP_FIRING: Final = 45
+"""Seconds for which the rules keep its alert after that."""
 
 
 class Alert(NamedTuple):
@@ -72,7 +73,7 @@ class Cleared(NamedTuple):
     @property
     def ends_at(self) -> float:
         """When its alert ends."""
-        return self.at + 60 * self.alert.check.keep_minutes
+        return self.at + HELD + KEEP_FIRING
 
 
 class AlertHistory:
@@ -82,8 +83,8 @@ class AlertHistory:
         self.since: dict[Key, float] = {}
         """When each present problem began."""
         self._active: dict[Key, Alert] = {}
-        self._notified: dict[Key, tuple[Alert, float]] = {}
-        """Each problem that has notified, while it lasts and while its alert ends, and when it last did."""
+        self._notified: set[Key] = set()
+        """Each problem that has notified, while it lasts and while its alert ends."""
         self._ending: dict[Key, Cleared] = {}
 
     @property
@@ -100,11 +101,6 @@ class AlertHistory:
     def ending(self) -> list[Cleared]:
         """What is solved, although there is still an alert."""
         return [each for each in self._ending.values() if not each.replaced_by]
-
-    def held(self, now: float) -> list[Alert]:
-        """Return the problems that have notified within the last minute, unless they became parts."""
-        recent = with_parts([alert for alert, at in self._notified.values() if now - at < HELD])
-        return [each for each in recent if each.notifies]
 
     def update(
         self,
@@ -137,10 +133,6 @@ class AlertHistory:
             for key, each in self._ending.items()
             if each.ends_at > now and key not in self._active
         }
-        self._notified |= {each.key: (each, now) for each in agreed if each.notifies}
-        self._notified = {
-            key: (alert, NEVER if key in self._active and not self._active[key].notifies else at)
-            for key, (alert, at) in self._notified.items()
-            if key in self._active or key in self._ending
-        }
+        self._notified |= {each.key for each in agreed if each.notifies}
+        self._notified &= {*self._active, *self._ending}
         return [each for each in active if each.key not in before], cleared

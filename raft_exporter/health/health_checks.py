@@ -17,8 +17,9 @@ from raft_exporter.health.checks.check import HealthCheck, Key, Need, Problem, S
 from raft_exporter.health.checks.members import COMMIT_STALLED, PEER_UNREACHABLE, REPLICATION_STALLED
 from raft_exporter.health.checks.needs import WORKING_CODE
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED, NODE_REMOVED
-from raft_exporter.health.checks.quorum import NO_LEADER, TWO_CLUSTERS
+from raft_exporter.health.checks.quorum import NO_LEADER, QUORUM_LOST, TWO_CLUSTERS
 from raft_exporter.health.logs import LogHistory
+from raft_exporter.health.published import Published, Sight, sight_of
 from raft_exporter.health.reservation import Reservation, own_overrides
 from raft_exporter.health.trends import SidecarStatus, Trends
 from raft_exporter.health.verdict import OwnView, Verdict, judge
@@ -48,6 +49,7 @@ class HealthChecks:
         self.errors: dict[str, Exception] = {}
         """The exception of each check that failed in the last update. The other checks go on."""
         self.history = AlertHistory()
+        self.published = Published()
         self.reservation = Reservation()
         self.sidecar = _NOTHING
         """What the sidecar last reported about itself."""
@@ -93,6 +95,10 @@ class HealthChecks:
             report, voters, found, self.sidecar.node_error, self.errors.keys() - self.sidecar.disabled
         )
         return judge(state, own, self.history.since, now)
+
+    def sight(self, state: ClusterState, verdict: Verdict) -> Sight:
+        """Return how much this sidecar knows about its cluster."""
+        return sight_of(state, verdict, started=self._started)
 
     def update(
         self, state: ClusterState, now: float, sidecar: SidecarStatus = _NOTHING
@@ -145,9 +151,12 @@ class HealthChecks:
         is_quiet = not any(
             each.checks or (each.assessment and each.assessment.confirming) for each in reports
         )
-        if is_quiet and self.history.is_empty and not self._true:
+        if is_quiet and self.history.is_empty and not (self._true or self.published.problems):
             return [], []  # the usual case costs no verdict
         verdict, self._compared_at = self.verdict(state, now), now
+        isolated = self._active.get((NODE_ISOLATED.name, state.node.id or ""))
+        since = isolated.since if isolated and QUORUM_LOST.name not in self.sidecar.disabled else None
+        self.published.update(verdict, self.sight(state, verdict), since, now)
         blinded_by = _blinded_by(state, verdict)
         return self.history.update(verdict.alerts, verdict.suspected, verdict.confirming, blinded_by, now)
 

@@ -1,6 +1,6 @@
 """Which problem is a part of which. A part is a consequence or a milder form, and does not notify.
 
-The verdict, the dashboards and the example for Alertmanager use this table.
+The verdict and the example for Alertmanager use this table.
 """
 
 from __future__ import annotations
@@ -39,16 +39,6 @@ PARTS: Final = {
     "disk_full": ("disk_full_soon",),
 }
 """The parts of each check, by name."""
-
-LOSE_A_VOTER: Final = (
-    "peer_offline",
-    "peer_stalled",
-    "peer_flapping",
-    "leader_stalled",
-    *_LAGGING,
-    "disk_full",
-)
-"""The checks that show Prometheus that a voter is missing. The verdict has the standings instead."""
 
 
 def covers_all_members(whole: str) -> bool:

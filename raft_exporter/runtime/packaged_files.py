@@ -9,8 +9,9 @@ from typing import Final
 
 from raft_exporter.runtime.errors import RaftExporterError, system_reason
 
-RULE_FILES: Final = ("raft.rules.yml", "raft.alerts.yml")
-"""The alerts use the recording rules of the first file."""
+ALERT_FILE: Final = "raft.alerts.yml"
+RULE_FILES: Final = ("raft.rules.yml", ALERT_FILE)
+"""The first file has the recording rules."""
 
 EARLIER_RULE_FILE: Final = "raft.earlier.yml"
 """The recorded series of the first release."""

@@ -22,14 +22,16 @@ from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.health_checks import HealthChecks
+from raft_exporter.health.verdict import Verdict
 from raft_exporter.health.voters import quorum_of
 from raft_exporter.runtime.logs import OUTPUT
 from raft_exporter.views import metrics
-from raft_exporter.views.cluster_view import member_view, node_view
+from raft_exporter.views.cluster_view import NodeView, member_view, node_view
 from raft_exporter.views.metrics import Metric
-from raft_exporter.views.problem_labels import ProblemLabels
+from raft_exporter.views.problem_labels import LOOKBACK, EndedSeries, SteadyTexts
 from raft_exporter.views.process_metrics import process_metrics
 from raft_exporter.views.text_format import Buckets, Family, Sample, render
+from raft_exporter.views.verdict_metrics import VerdictMetrics
 
 CONTENT_KIND: Final = "raft"
 """The ``kind`` of a node whose API is not used."""
@@ -43,7 +45,6 @@ _FAILURES: Final = [each for each in Outcome if each is not Outcome.OK]
 _FEW_HEARTBEAT_BOUNDS: Final = (0.001, 0.005, 0.025, 0.1, 0.5, 2.5)
 _FEW_PROBE_BOUNDS: Final = dict.fromkeys(ProbeKind, _FEW_HEARTBEAT_BOUNDS[1:]) | {ProbeKind.SIDECAR: ()}
 _WHILE_ACTIVE: Final = {
-    metrics.ALERT.name,
     metrics.HEALTH_CHECK_ACTIVE.name,
     metrics.PEER_OVERRIDE_ACTIVE.name,
     metrics.PEER_OVERRIDE_END.name,
@@ -63,8 +64,6 @@ _NEVER_REJECTED: Final = {
     (source, each): 0 for source, text in _UNUSED_REASONS.items() for each in text.split()
 }
 """Released series that are always 0."""
-_LOOKBACK: Final = 300.0
-"""Seconds for which Prometheus uses the last value of a series that ended while it restarted."""
 
 
 class Exposition:
@@ -90,11 +89,9 @@ class Exposition:
         p99: Callable[[Timer, float], float | None] = lambda *_: None,
     ) -> None:
         self._p99 = p99
-        self._active_at: dict[str, dict[tuple[str, ...], float]] = {
-            name: {} for name in _WHILE_ACTIVE_IF_SMALL
-        }
+        self._ended = {name: EndedSeries() for name in _WHILE_ACTIVE_IF_SMALL}
         self._heartbeats, self._heartbeats_at = 0, NEVER
-        self._labels = ProblemLabels(state)
+        self._texts = SteadyTexts(state)
         self._state = state
         self._now = now
         self._perf = perf
@@ -105,6 +102,7 @@ class Exposition:
         started = Reloads(successful=True, succeeded_at=wall())
         self._reloads = reloads or (lambda: started)
         self._health = health or HealthChecks()
+        self._verdict_metrics = VerdictMetrics(state, self._health)
 
     def text(
         self,
@@ -112,40 +110,41 @@ class Exposition:
         openmetrics: bool = False,
         names: Set[str] = frozenset(),
         small: bool = False,
-        https: bool = False,
+        url: str = "",
     ) -> str:
         """Return the text of a scrape: all metrics, or those with one of these ``names``."""
-        families: Iterable[Family] = chain(self.collect(small=small, https=https), process_metrics())
+        families: Iterable[Family] = chain(self.collect(small=small, url=url), process_metrics())
         if names:
             families = ((metric, samples) for metric, samples in families if metric.names & names)
         return render(families, openmetrics=openmetrics)
 
-    def collect(self, *, small: bool = False, https: bool = False) -> Iterator[Family]:
+    def collect(self, *, small: bool = False, url: str = "") -> Iterator[Family]:
         """Yield every metric family of :mod:`raft_exporter.views.metrics`.
 
-        The ``small`` set has fewer buckets, and omits series that have nothing to report.
+        The ``small`` set has fewer buckets, and omits series that have nothing to report. ``url`` is the
+        address that the scraper has used.
         """
         started = self._perf()
         now = self._now()
-        yield from self._node(now)
+        node = node_view(self._state, now)
+        yield from self._node(node, now)
         sparse = _WHILE_ACTIVE_IF_SMALL if small else _WHILE_ACTIVE
-        for metric, samples in chain(self._cluster(now, small), self._peers(now, small)):
+        verdict = self._health.verdict(self._state, now)
+        yield from self._verdict_metrics.collect(verdict, node.term, url, now)
+        for metric, samples in chain(self._cluster(verdict, now, small), self._peers(now, small)):
             yield metric, self._with_ended(metric, samples, now) if metric.name in sparse else samples
-        yield from self._exporter(small, https)
+        yield from self._exporter(small, url.startswith("https:"))
         yield metrics.SCRAPE_DURATION, _one(self._perf() - started)
 
     def _with_ended(self, metric: Metric, samples: Iterable[Sample], now: float) -> list[Sample]:
-        """Add a 0 for each series that ended lately, so that its alert ends also if Prometheus restarts."""
-        values, peer = dict(samples), metric.labels.index("raft_peer" if metric is metrics.ALERT else "peer")
+        """Add the zeros of the series that ended, unless their member is gone."""
+        ended, peer = self._ended[metric.name], metric.labels.index("peer")
         known = {"", self._state.node.id, *self._state.members}
-        seen = self._active_at[metric.name] | {labels: now for labels, value in values.items() if value}
-        recent = {labels: at for labels, at in seen.items() if now - at < _LOOKBACK and labels[peer] in known}
-        self._active_at[metric.name] = recent
-        return [(labels, values.get(labels, 0)) for labels in dict.fromkeys([*values, *recent])]
+        ended.keep(lambda labels: labels[peer] in known)
+        return ended.added_to(samples, now)
 
-    def _node(self, now: float) -> Iterator[Family]:
+    def _node(self, view: NodeView, now: float) -> Iterator[Family]:
         state, node, status = self._state, self._state.node, self._state.node.status
-        view = node_view(state, now)
         yield metrics.NODE_UP, _one(view.up)
         protocol = status.protocol_version if status else None
         info = (
@@ -180,14 +179,13 @@ class Exposition:
         threads = (Timer.MAIN_THREAD, Timer.FSM_THREAD)
         yield metrics.NODE_THREAD_SATURATION, [((each,), node.latest.get(each)) for each in threads]
 
-    def _cluster(self, now: float, small: bool) -> Iterator[Family]:
+    def _cluster(self, verdict: Verdict, now: float, small: bool) -> Iterator[Family]:
         state = self._state
         suffrages = [member.server.suffrage for member in state.members.values() if not member.removed]
         yield (
             metrics.CLUSTER_MEMBERS,
             [((each,), suffrages.count(each) if suffrages else None) for each in Suffrage],
         )
-        verdict = self._health.verdict(state, now)
         quorum, writes = verdict.quorum, verdict.writes
         if verdict.alone:  # Prometheus can still compare what each sidecar finds by itself
             quorum = quorum_of(state, self._health.voters(state, now), now)
@@ -204,11 +202,9 @@ class Exposition:
         zeros = {(NODE_ISOLATED.name, own): 0} if small else _inactive_checks(own, tuple(state.members))
         yield metrics.HEALTH_CHECK, (zeros | ones).items()
         yield metrics.HEALTH_CHECK_ACTIVE, ones.items()
-        yield metrics.HEALTH_CHECK_CAUSE, self._labels.causes(problems, now)
+        yield metrics.HEALTH_CHECK_CAUSE, self._texts.causes(problems, now)
         yield metrics.HEALTH_CHECK_SINCE, sorted(active.items())
         yield metrics.WRITES, _one(writes)
-        yield metrics.ALERT, self._labels.alerts(self._health.history.held(now), now)
-        yield metrics.ALONE, _one(verdict.alone)
 
         blind = {check.name for checks in self._health.blind.values() for check in checks}
         yield metrics.BLIND_CHECK, [((name,), 1) for name in sorted(blind)]
@@ -218,7 +214,7 @@ class Exposition:
         total = sum(member.heartbeats_total for member in self._state.members.values())
         if total != self._heartbeats:
             self._heartbeats, self._heartbeats_at = total, now
-        return now - self._heartbeats_at < _LOOKBACK
+        return now - self._heartbeats_at < LOOKBACK
 
     def _peers(self, now: float, small: bool) -> Iterator[Family]:
         rows: dict[Metric, list[Sample]] = {metric: [] for metric in _OF_PEERS}

@@ -139,6 +139,48 @@ NODE_THREAD_SATURATION: Final = Metric(
     f"Share of time that a thread of hashicorp/raft works. main: main loop. fsm: state machine. {_UNKNOWN}",
     ("thread",),
 )
+# The alert rules read these five. Their labels have a prefix, so no label of a target collides with them.
+ALERT: Final = Metric(
+    "raft_cluster_alert",
+    _G,
+    "The weight of each problem that notifies. It raises its alert if the weight is above the highest "
+    "raft_cluster_witness of the cluster. It stays for 20 s after the problem, and for a minute at least, "
+    "and is then 0 for five minutes. raft_text says what is wrong. raft_step is the first step, which "
+    "continues in raft_more. raft_section is the anchor in the runbook. The texts can change in any "
+    "version.",
+    (
+        *("raft_check", "raft_peer", "raft_member", "raft_severity", "raft_section"),
+        *("raft_text", "raft_step", "raft_more", "raft_url"),
+    ),
+)
+WITNESS: Final = Metric(
+    "raft_cluster_witness",
+    _G,
+    "How much this sidecar knows. 4: it has the reports of most voters. 3: it has fewer. 2: it starts, or "
+    "does not know the members. 1: it finds no majority, and too few sidecars confirm that. 0: its node is "
+    "no member. The labels name its node, and the address at which it was scraped.",
+    ("raft_peer", "raft_member", "raft_url"),
+)
+PEER: Final = Metric(
+    "raft_cluster_peer",
+    _G,
+    "1 for each member, or 0 if an override at any sidecar mutes it. raft_override is the state of its "
+    "override at this sidecar.",
+    ("raft_peer", "raft_member", "raft_override", "raft_url"),
+)
+LEADER_TERM: Final = Metric(
+    "raft_cluster_leader_term",
+    _G,
+    "The term of this node while it leads, and then 0 for five minutes.",
+    ("raft_peer", "raft_member", "raft_url"),
+)
+SHARE: Final = Metric(
+    "raft_cluster_share",
+    _G,
+    "1 divided by the number of members, or 0 if this node is none. If the sum of a cluster is above 1, "
+    "it has too many sidecars.",
+)
+
 CLUSTER_MEMBERS: Final = Metric(
     "raft_cluster_members", _G, f"Members of the cluster, by suffrage. {_UNKNOWN}", ("suffrage",)
 )
@@ -195,22 +237,6 @@ HEALTH_CHECK_SINCE: Final = Metric(
 WRITES: Final = Metric(
     "raft_cluster_writes_possible", _G, f"Whether clients can write through most servers. {_UNKNOWN}"
 )
-# The labels have a prefix, so that no label of a target collides with them.
-ALERT: Final = Metric(
-    "raft_cluster_alert",
-    _G,
-    "1 for each problem on which the sidecars agree, unless it is muted or a part of another one. It stays "
-    "for a minute after the problem, and is then 0 for five minutes. raft_text says what is wrong. raft_step "
-    "is the first step, which continues in raft_step_rest. The texts can change in any version.",
-    ("raft_check", "raft_peer", "raft_name", "raft_cause", "raft_text", "raft_step", "raft_step_rest"),
-)
-ALONE: Final = Metric(
-    "raft_cluster_alone",
-    _G,
-    "1 if it looks to this sidecar as if no majority works, but too few other sidecars report to confirm it. "
-    "If this is 1 for all sidecars that answer, the quorum is lost.",
-)
-
 BLIND_CHECK: Final = Metric(
     "raft_health_check_blind",
     _G,

@@ -20,6 +20,7 @@ from urllib.parse import urlencode
 import aiohttp
 
 from raft_exporter.cluster.evidence import Server
+from raft_exporter.config.alert_labels import dashboard_link
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
 from raft_exporter.health.alerts import Alert
 from raft_exporter.runtime.errors import RaftExporterError, StartError, system_reason
@@ -70,13 +71,9 @@ class Origin(NamedTuple):
         runbook = self.config.runbook_url or (self.url and self.url + RUNBOOK_PATH)
         dashboard = self.url and f"{self.url}/"
         if self.config.grafana_url:
-            variables = {
-                "from": "now-1h",
-                "var-cluster": self.cluster,
-                "var-namespace": self.labels.get("namespace"),
-            }
-            query = urlencode({name: value for name, value in variables.items() if value})
-            dashboard = f"{self.config.grafana_url}/d/raft-cluster?{query}"
+            variables = {"cluster": self.cluster, "namespace": self.labels.get("namespace")}
+            query = (urlencode({f"var-{name}": value}) for name, value in variables.items() if value)
+            dashboard = "&".join((dashboard_link(self.config.grafana_url), *query))
         links = {"runbook_url": runbook and f"{runbook}#{alert_name.lower()}", "dashboard_url": dashboard}
         return {name: url for name, url in links.items() if url}
 

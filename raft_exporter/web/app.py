@@ -4,15 +4,19 @@ from __future__ import annotations
 
 import gzip
 import logging
+from contextlib import suppress
 from typing import Final
 
 import msgspec
 from aiohttp import web
 from aiohttp.typedefs import Handler
 
+from raft_exporter.config.urls import parse_sidecar_url
+from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.text import one_line, shown
 from raft_exporter.views.api_responses import Fault
+from raft_exporter.views.problem_labels import LENGTH
 from raft_exporter.views.text_format import CONTENT_TYPE, OPENMETRICS, OPENMETRICS_CONTENT_TYPE
 from raft_exporter.web.access import Access, prove_answer
 from raft_exporter.web.api import Handlers, Parts
@@ -35,6 +39,15 @@ _HEADERS: Final = {
 }
 
 
+def _own_url(request: web.Request) -> str:
+    """Return the address that a client has used. Only the answer to this request contains it."""
+    with suppress(ConfigError):
+        url = parse_sidecar_url(f"{request.scheme}://{request.headers.get('Host', '')}")
+        if len(url) <= LENGTH:
+            return url
+    return f"{request.scheme}://localhost"
+
+
 def make_app(parts: Parts, access: Access) -> web.Application:
     """Create the application."""
 
@@ -54,9 +67,8 @@ def make_app(parts: Parts, access: Access) -> web.Application:
             raise web.HTTPBadRequest(
                 reason=f"series: expected {' or '.join(SERIES)}, got {one_line(shown(series))}"
             )
-        body = parts.metrics(
-            openmetrics=openmetrics, names=names, small=series == "small", https=request.secure
-        ).encode()
+        url = _own_url(request)
+        body = parts.metrics(openmetrics=openmetrics, names=names, small=series == "small", url=url).encode()
         headers = {"Content-Type": OPENMETRICS_CONTENT_TYPE if openmetrics else CONTENT_TYPE}
         if "gzip" in request.headers.get("Accept-Encoding", ""):
             body, headers["Content-Encoding"] = gzip.compress(body, compresslevel=1), "gzip"

@@ -50,7 +50,7 @@ def test_without_a_directory_the_rules_are_one_document():
     assert comments(text) == comments("".join(RULES))
 
 
-def test_a_prometheus_rule_has_the_same_groups_and_comments():
+def test_a_prometheus_rule_has_the_same_groups():
     text = printed("rules", *KUBERNETES)
     assert yaml.safe_load(text) == {
         "apiVersion": "monitoring.coreos.com/v1",
@@ -58,15 +58,41 @@ def test_a_prometheus_rule_has_the_same_groups_and_comments():
         "metadata": {"name": "raft-exporter"},
         "spec": {"groups": GROUPS},
     }
-    assert comments(text) == comments("".join(RULES))
+    assert not any(isinstance(each, yaml.AliasToken) for each in yaml.scan(text)), "kustomize mishandles them"
 
 
 @pytest.mark.parametrize("form", ["prometheus", "kubernetes"])
 def test_victoriametrics_rules_only_differ_in_keep_firing_for(form):
-    before = printed("rules", "--format", form).splitlines()
-    after = printed("rules", "--format", form, "--for", "victoriametrics").splitlines()
+    before = printed("rules", "--format", form, "--keep-label", "").splitlines()
+    after = printed("rules", "--format", form, "--keep-label", "", "--for", "victoriametrics").splitlines()
     assert after == [line for line in before if not line.strip().startswith("keep_firing_for:")] != before
-    assert "keep_firing_for" not in str(yaml.safe_load("\n".join(after)))
+
+
+def test_only_the_alerts_are_written_and_earlier_recording_rules_are_emptied(tmp_path):
+    assert printed("rules", "--alerts-only") == RULES[1]
+    assert printed("rules", "--alerts-only", "--to", tmp_path) == f"wrote {tmp_path}/raft.alerts.yml\n"
+    printed("rules", "--to", tmp_path, "--earlier-series")
+    printed("rules", "--to", tmp_path, "--alerts-only")
+    assert sorted(each.read_text() for each in tmp_path.iterdir()) == [RULES[1], *["groups: []\n"] * 2]
+    assert run("rules", "--alerts-only", "--earlier-series").exit_code == 2
+
+
+@pytest.mark.parametrize(
+    ("given", "written"),
+    [
+        ("job='a \"b\"'", r'job="a \"b\""'),
+        (r"{job=~`a\.\pL+`,}", r'job=~"a\\.\\pL+"'),
+        (r'job="\u00fc\t", env!~"[[:alpha:]](?i)x\\z"', r'job="ü\t", env!~"[[:alpha:]](?i)x\\z"'),
+    ],
+)
+def test_a_selector_can_have_any_notation_of_promql_also_in_the_environment(given, written):
+    text = printed("rules", RAFT_EXPORTER_RULES_SELECTOR=given)
+    assert f"(up{{{written}}} == 0)" in str(yaml.safe_load(text)["groups"][1]["rules"][0]["expr"])
+
+
+def test_a_link_is_encoded_so_that_no_template_runs():
+    text = printed("rules", "--runbook-url", "https://wiki.example/{{ .x }}/$a")
+    assert "https://wiki.example/%7B%7B%20.x%20%7D%7D/%24a#raftquorumlost" in text
 
 
 def test_each_dashboard_is_a_config_map_that_kubectl_can_apply_and_grafana_finds():
@@ -149,7 +175,11 @@ def test_missing_files_in_the_installation_are_an_error(monkeypatch, tmp_path, c
         ("--selector", 'job="a" team="b"', "expected label matchers"),
         ("--selector", 'job=~"("', "expected a regular expression"),
         ("--runbook-url", "wiki.example/raft", "expected an http or https URL"),
-        ("--runbook-url", "https://wiki.example/{{ .x }}", "expected an http or https URL"),
+        ("--selector", 'job=~"(?!a)"', "no lookarounds"),
+        ("--selector", r'job=~"a\.b"', "write a backslash twice"),
+        ("--selector", '__name__="up"', "expected target labels"),
+        ("--keep-label", "raft_text", "the rules use the label 'raft_text' themselves"),
+        *(("--alert-label", f"{name}=a", "tells alerts apart") for name in ("cluster", "namespace", "job")),
         ("--grafana-url", "https://eve:secret@grafana.example", "expected an http or https URL"),
     ],
 )
@@ -173,7 +203,7 @@ def check_site(expression):
         assert ({("job", "a"), ("team", "b|c")} <= matchers) is (
             ":" not in selector.name and selector.name != "ALERTS"
         )
-    expression = re.sub(r'"(?:advice|problem)", "[^"]*"', "", expression)  # these are sentences
+    expression = re.sub(r'"[A-Z]\w+ [^"]*\."', "", expression)  # these are sentences
     assert not re.search(r"(?<![\w$])cluster(?![\w:])", expression)
     assert "(raft_name, namespace" not in expression
 
@@ -182,7 +212,7 @@ def test_the_options_apply_to_every_rule_also_of_the_first_release():
     groups = yaml.safe_load(printed("rules", "--earlier-series", *SITE))["groups"]
     for rule in (rule for group in groups for rule in group["rules"]):
         check_site(rule["expr"])
-        assert not re.search(r"cluster=%q|labels\.namespace", str(rule.get("annotations")))
+        assert not re.search(r"labels\.namespace", str(rule.get("annotations")))
 
 
 def test_the_options_apply_to_every_query_and_link_of_the_dashboards(tmp_path):

@@ -92,7 +92,7 @@ class Way:
 
     def __init__(self, mocker, reached="receiver"):
         self.reached, self.active, self.muted, self.outside = reached, False, False, []
-        self.rules = [{"name": "RaftTestAlert"}, {"name": "cluster:raft_problem:active"}]
+        self.rules = [{"name": "RaftTestAlert"}]
         self.managers, self.manager = [MANAGER], Manager(mocker, self, MANAGER)
         self.view, self.targets, self.grouping = view(), [*map(target, ("n1", "n2", "n3"))], ["cluster"]
         mocker.post(f"{SIDECAR}/api/v1/test-alert", text=lambda *_: self.switch(active=True))
@@ -100,10 +100,12 @@ class Way:
         mocker.get(f"{SIDECAR}/api/v1/health", json=lambda *_: self.health())
         mocker.get(f"{SIDECAR}/api/v1/cluster", json=lambda *_: self.view)
         mocker.get(f"{PROMETHEUS}/api/v1/query", json=self.query)
-        mocker.get(
-            f"{PROMETHEUS}/api/v1/rules", json=lambda *_: {"data": {"groups": [{"rules": self.rules}]}}
-        )
+        mocker.get(f"{PROMETHEUS}/api/v1/rules", json=lambda *_: self.loaded())
         mocker.get(f"{PROMETHEUS}/api/v1/alertmanagers", json=lambda *_: self.discovered())
+
+    def loaded(self):
+        query = f"topk by ({', '.join(self.grouping)}, raft_peer) (1, raft_cluster_alert)"
+        return {"data": {"groups": [{"rules": [{"query": query} | each for each in self.rules]}]}}
 
     def has(self, stage):
         return self.active and STAGES.index(self.reached) >= STAGES.index(stage)
@@ -128,9 +130,6 @@ class Way:
             "raft_health_check": self.targets[: self.has("scrape")],
             "raft_node_info": self.targets + self.outside,
             "raft_node_in_configuration": self.outside,
-            "cluster:raft_voting_sidecar:count": [
-                {name: each[name] for name in self.grouping if name in each} for each in self.targets
-            ],
         }[re.split("[{ ]", request.qs["query"][0])[0]]
         return {"data": {"result": [{"metric": each} for each in series]}}
 
@@ -175,7 +174,11 @@ def test_each_stage_is_shown_when_it_has_the_alert(way):
         ("health", {}, f"Prometheus does not scrape this sidecar. See {PROMETHEUS}/targets"),
         ("health", {"muted": True}, "an override or a maintenance mutes the alerts of this node"),
         ("scrape", {"rules": []}, "a rule file is missing in Prometheus"),
-        ("scrape", {"rules": [{"name": "RaftTestAlert"}]}, "a rule file is missing in Prometheus"),
+        (
+            "scrape",
+            {"rules": [{"name": "RaftTestAlert", "query": "cluster:raft_problem:active"}]},
+            "a rule file is missing in Prometheus",
+        ),
         ("scrape", {}, "the rule does not fire"),
         ("rule", {}, "Alertmanager does not receive it"),
         ("rule", {"managers": []}, "Prometheus has no Alertmanager"),

@@ -16,7 +16,7 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.override import IGNORE
 from raft_exporter.health import health_checks
 from raft_exporter.health.checks import BY_NAME, CHECKS
-from raft_exporter.health.parts import LOSE_A_VOTER, PARTS, is_part
+from raft_exporter.health.parts import PARTS, is_part
 from raft_exporter.health.recovery import Remedy
 from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.health.voters import Standing
@@ -102,7 +102,6 @@ def test_the_only_sidecar_still_notifies_but_says_that_it_is_not_confirmed(story
     (sent,) = story.verdict().notifications
     assert (sent.check.alert, sent.blocks_writes) == ("RaftQuorumLost", None)
     assert "No other sidecar confirms" in sent.title
-    assert story.health.history.held(story.now) == []
 
 
 def test_a_lost_quorum_is_one_problem_for_all_sidecars():
@@ -351,7 +350,7 @@ def test_a_late_report_does_not_end_its_problem_at_once():
     assert sidecars.run(2)["n2"].agreed() == set()
 
 
-def test_all_sidecars_record_the_same_problems_and_hold_them_for_a_minute():
+def test_all_sidecars_record_the_same_problems():
     sidecars = Sidecars()
     sidecars.block("n3")
     sidecars.run(25).blocked.clear()
@@ -359,9 +358,6 @@ def test_all_sidecars_record_the_same_problems_and_hold_them_for_a_minute():
     for node in ALL:
         began = [each.key for raised, _ in sidecars.events[node] for each in raised]
         assert sorted(began) == [("peer_offline", "n3"), ("peer_unreachable", "n3"), ("quorum_at_risk", "")]
-        held = {each.check.name for each in sidecars[node].health.history.held(sidecars.now)}
-        assert held == {"peer_offline", "quorum_at_risk"}
-    assert sidecars.run(40)["n1"].health.history.held(sidecars.now) == []
 
 
 def test_values_of_a_later_version_are_ignored():
@@ -376,7 +372,7 @@ def test_values_of_a_later_version_are_ignored():
 
 
 def test_the_tables_name_only_checks_that_exist_and_have_no_cycle():
-    assert {*PARTS, *LOSE_A_VOTER, *(each for parts in PARTS.values() for each in parts)} <= BY_NAME.keys()
+    assert {*PARTS, *(each for parts in PARTS.values() for each in parts)} <= BY_NAME.keys()
     order = list(PARTS)
     assert all(
         order.index(part) > order.index(whole) for whole in PARTS for part in PARTS[whole] if part in PARTS
@@ -463,3 +459,19 @@ def test_the_leader_is_not_released_while_the_other_sidecars_know_nothing_about_
     sidecars.rewrite = just_started
     assert "whether n2, n3 reach each other" in sidecars.run(3).advice("n1", "n1").reasons[0]
     assert sidecars.advice("n1", "n2").safe
+
+
+def test_a_voter_that_is_just_back_keeps_the_quorum_of_a_leader():
+    sidecars = Sidecars()
+    sidecars.dead = {"n2"}
+    sidecars.run(5).dead = set()
+    sidecars.run(1).dead = {"n3"}
+    for _ in range(10):
+        assert not any(each.quorum.lost for each in sidecars.run(0.5).verdicts())
+
+
+def test_a_sidecar_that_has_just_started_releases_no_member():
+    sidecars = Sidecars()
+    sidecars["n1"].table.started_at = sidecars.now
+    assert "just started" in sidecars.advice("n1", "n2").reasons[0]
+    assert sidecars.run(2).advice("n1", "n2").safe

@@ -1,12 +1,15 @@
-"""Runs a sidecar of the demo in which the flapping of a member ends sooner, like the accelerated rules."""
+"""Runs a sidecar of the demo in which problems end sooner, like the accelerated rules."""
 
 import runpy
 
 from raft_exporter.cluster import member
+from raft_exporter.health import published
 
 SPEED = 9.0
 """The default divisor for the durations in the rules and the Alertmanager configuration."""
 
 if __name__ == "__main__":
     member.FLAPPING_SECONDS /= SPEED
+    published.HELD /= SPEED
+    published.SHORTEST /= SPEED
     runpy.run_module("raft_exporter.demo.network", run_name="__main__", alter_sys=True)

@@ -48,14 +48,13 @@ def stalled_leader_store(run):
 
 
 def loss_of_quorum(run):
-    """Kill two of three nodes. Only one page is sent, although tickets for the members fire too."""
+    """Kill two of three nodes. Only one page is sent, and no ticket for the members."""
     victims = run.cluster.followers()
     for victim in victims:
         victim.kill()
     run.until_received(QUORUM_LOST)
     others = [each for each in run.cluster.nodes if each not in {victim.id for victim in victims}]
     run.until_state("offline", *victims, by=others)
-    run.until_firing("RaftPeerOffline")
     for victim in victims:
         victim.start()
     run.until_resolved()

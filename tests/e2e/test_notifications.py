@@ -42,10 +42,15 @@ def test_a_lost_quorum_pages_without_prometheus_and_its_alerts_are_merged_later(
             return sorted(alert["labels"]["alertname"] for alert in answer.json())
 
         home.run(monitoring.prometheus)
-        firing = 'count(ALERTS{alertstate="firing"}) >= 3'
+        firing = 'ALERTS{alertstate="firing"}'
         until(
             "all alerts fire in Prometheus", lambda: monitoring.ready() and monitoring.query(firing), TIMEOUT
         )
-        expected = ["RaftPeerOffline", "RaftPeerOffline", "RaftQuorumLost"]
-        until("all alerts in Alertmanager", lambda: alerts() >= expected, TIMEOUT)
-        assert alerts() == expected
+        sent = "prometheus_notifications_sent_total{"
+        until("Prometheus has sent it", lambda: counted(monitoring.url, sent), TIMEOUT)
+        assert alerts() == ["RaftQuorumLost"]
+
+
+def counted(url, metric):
+    lines = requests.get(f"{url}/metrics", timeout=5).text.splitlines()
+    return any(line.startswith(metric) and not line.endswith(" 0") for line in lines)

@@ -147,7 +147,7 @@ def site(alerting_parts, tmp_path_factory):
         site.scrape_recording("old", ["n1"], cluster="replaced")
         site.scrape_recording("new", site.cluster.nodes, cluster="replaced")
         site.publish()
-        site.until_found("count(cluster:raft_last_seen:timestamp) == 6")
+        site.until_found("count(group by (cluster, namespace) (raft_cluster_witness == 4)) == 6")
         site.until_found('cluster_peer:raft_leader_term:max{cluster="labelled", peer=~"n."}')
         site.cluster.nodes["n2"].kill()
         site.until_notified("RaftPeerOffline", "labelled")
@@ -212,7 +212,7 @@ def test_the_sidecar_of_a_replaced_host_is_named_and_has_no_alert_after_it_stopp
         "stop its old sidecar"
         in site.until_notified("RaftTooManyReporters", "replaced")[1].annotations["description"]
     )
-    site.until_found('instance:raft_former_member:group{cluster="replaced", instance="old-n1"}')
+    site.until_found('up{cluster="replaced", instance="old-n1"} == 0')
     site.until_found('absent(ALERTS{cluster="replaced"})')
 
 

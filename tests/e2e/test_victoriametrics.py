@@ -60,14 +60,17 @@ class SimulatedCluster:
             store_errors=lambda: 0,
             health=self._health[node],
         )
-        return exposition.text()
+        return exposition.text(url=f"http://{node}:19641")
 
     def _advance(self, to):
         while self._now + STEP <= to:
             self._now += STEP
             for own_id, story in self._stories.items():
                 story.take(*self._evidence_of(own_id), at=self._now)
-            reports = {own_id: story.table.report(self._now) for own_id, story in self._stories.items()}
+            reports = {
+                own_id: self._health[own_id].report(story.table, self._now)
+                for own_id, story in self._stories.items()
+            }
             for own_id, story in self._stories.items():
                 story.take(*(each for peer, each in reports.items() if each is not None and peer != own_id))
                 story.detect()
@@ -245,8 +248,6 @@ def victoriametrics(programs, tmp_path_factory):
         VictoriaMetrics(programs, home, port, rules) as running,
     ):
         until(f"{EXPECTED} in {home}", lambda: running.alerts(DEGRADED).keys() >= EXPECTED.keys(), TIMEOUT)
-        # The queries of an annotation can miss new series in the evaluation in which its alert fires.
-        until("the details", lambda: "Address:" in str(running.alerts(DEGRADED)["RaftPeerOffline"]), TIMEOUT)
         yield running
 
 

@@ -59,7 +59,7 @@ class Cluster:
         return {
             "raft_check": check,
             "raft_peer": peer,
-            "raft_name": self.name_of(peer),
+            "raft_member": self.name_of(peer),
             "raft_severity": BY_NAME[check].severity,
             "raft_section": BY_NAME[check].alert.lower(),
             "raft_text": f"Text of {check}.",
@@ -92,7 +92,7 @@ class Cluster:
             checks = self.checks if node in self.reporting else ()
             witness = self.witness.get(node, 1 if node in self.isolated else 4)
             if witness is not None:
-                export("raft_cluster_witness", witness, raft_peer=node, raft_name=self.name_of(node))
+                export("raft_cluster_witness", witness, raft_peer=node, raft_member=self.name_of(node))
             for check, subject in checks:
                 export("raft_health_check", 1, check=check, peer=subject)
                 export("raft_health_check_since_timestamp_seconds", 120, check=check, peer=subject)
@@ -248,7 +248,7 @@ def test_killed_member_reduces_the_failure_tolerance(ask, name):
 def test_a_problem_has_the_text_and_the_whole_step_of_the_sidecar_that_knows_most(ask):
     best = of_n1(
         "raft_cluster_alert",
-        'raft_check="peer_offline", raft_peer="n3", raft_name="n3", raft_severity="warning", '
+        'raft_check="peer_offline", raft_peer="n3", raft_member="n3", raft_severity="warning", '
         'raft_section="raftpeeroffline", raft_text="n3 is sealed.", raft_step="Unseal", raft_more="n3."',
     )
     assert ask.problems(Cluster("orders", checks=(("peer_offline", "n3"),), values={best: 4.4})) == [
@@ -264,7 +264,7 @@ def test_a_problem_has_the_text_and_the_whole_step_of_the_sidecar_that_knows_mos
 @pytest.mark.parametrize(
     ("labels", "row"),
     [
-        ('raft_check="peer_offline", raft_peer="n3", raft_name="web-3"', ("warning", "peer_offline web-3")),
+        ('raft_check="peer_offline", raft_peer="n3", raft_member="web-3"', ("warning", "peer_offline web-3")),
         ('raft_check="leader_stalled", raft_peer="n2"', ("critical", "leader_stalled n2")),
         ('raft_check="no_leader", raft_text="No leader."', ("critical", "No leader.")),
     ],
@@ -451,7 +451,7 @@ def test_nothing_is_known_without_sidecars(ask):
 
 
 def test_each_member_has_its_problem_and_the_end_of_its_maintenance(ask):
-    gone = {of_n1("raft_cluster_witness", 'raft_peer="n1", raft_name="n1"'): "4 stale _"}
+    gone = {of_n1("raft_cluster_witness", 'raft_peer="n1", raft_member="n1"'): "4 stale _"}
     cluster = Cluster("orders", checks=(("peer_offline", "n3"), *AT_RISK), overridden="n1", values=gone)
     members = {"dashboard": "raft-cluster", "panel": "Members"}
     found = {each.labels["peer"]: each.labels["raft_check"] for each in ask(cluster, **members, ref="F")}

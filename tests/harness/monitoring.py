@@ -16,7 +16,7 @@ _TIMEOUT: Final = 5.0
 WHOLE: Final = (
     "min by (cluster) (raft_cluster_voters_online)"
     ' == max by (cluster) (raft_cluster_members{suffrage="voter"})'
-    " and on (cluster) cluster:raft_voting_sidecar:count > 0"
+    " and on (cluster) min by (cluster) (raft_cluster_witness) >= 3"
 )
 """Selects the clusters with all voters online for which the shipped rules can fire alerts."""
 

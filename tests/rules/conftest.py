@@ -3,9 +3,14 @@ from pathlib import Path
 
 import pytest
 
-from tests.rules.scenario import ORDER, OTHER_ORDER, Scenario
+from tests.rules.scenario import OLDER, Scenario, with_added_label
 
 PROMETHEUS_3 = Path(__file__).parents[2] / "build"
+SITES = {
+    "5 s": {"step": 5},
+    "60 s": {"step": 60},
+    "older sidecars, added label": {"step": 30, "version": OLDER, "change": with_added_label},
+}
 
 
 @pytest.fixture(scope="session", params=["installed", pytest.param("Prometheus 3", marks=pytest.mark.slow)])
@@ -21,18 +26,7 @@ def run(promtool, tmp_path):
     return lambda scenario: scenario.run(promtool, tmp_path)
 
 
-@pytest.fixture(params=[ORDER, OTHER_ORDER], ids=lambda order: f"{order[2]} first")
-def run_in_any_order(request, promtool, tmp_path):
-    """Return a function that runs a scenario whose result must not depend on the order of the groups."""
-    return lambda scenario: scenario.run(promtool, tmp_path, request.param)
-
-
-@pytest.fixture
-def scenario():
-    return Scenario()
-
-
-@pytest.fixture
-def cluster(scenario):
-    """Return a healthy cluster of three in the scenario."""
-    return scenario.cluster()
+@pytest.fixture(params=SITES)
+def scenario(request):
+    """Return a scenario whose result must not depend on the intervals, the engine, or the version."""
+    return Scenario(**SITES[request.param])

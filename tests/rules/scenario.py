@@ -4,94 +4,100 @@ import json
 import subprocess
 import sys
 from collections.abc import Mapping
-from pathlib import Path
 
-RULES = Path(__file__).parents[2] / "rules"
-ORDER = [
-    "raft.older_warnings",
-    "raft.older",
-    "raft.rules",
-    "raft.prometheus",
-    "raft.leaders",
-    "raft.members",
-    "raft.targets",
-    "raft.former_members",
-    "raft.health",
-    "raft.nodes",
-]
-OTHER_ORDER = [
-    "raft.older_warnings",
-    "raft.older",
-    "raft.members",
-    "raft.targets",
-    "raft.former_members",
-    "raft.leaders",
-    "raft.prometheus",
-    "raft.rules",
-    "raft.health",
-    "raft.nodes",
-]
-"""Prometheus evaluates each group on its own, so any group can be the first that sees a scrape."""
+import yaml
+
+from raft_exporter import __version__
+from raft_exporter.health.checks import BY_NAME
+from raft_exporter.health.checks.check import Subject
+from raft_exporter.health.published import Sight
+from raft_exporter.runtime.packaged_files import ALERT_FILE, rule_texts
+
+OLDER = "0.2.0"
+WITHOUT_DETAILS = "No sidecar gives details. Run raft-exporter health on a host of the cluster."
+
+
+def with_added_label(text):
+    """Return a rule file as an engine evaluates it that adds a label to each result."""
+    document = yaml.safe_load(text)
+    for rule in (rule for group in document["groups"] for rule in group["rules"] if "record" in rule):
+        rule["labels"] = {"ruler": "a"}
+    return yaml.safe_dump(document)
 
 
 class Scenario:
-    """Clusters that Prometheus scrapes every ``step`` seconds, and the expected alerts."""
+    """Clusters that Prometheus scrapes and evaluates every ``step`` seconds, and the expected alerts."""
 
-    def __init__(self, seconds=600, step=5, target=None):
-        """``target`` has labels that Prometheus adds to each series. A value can contain ``{node}``."""
-        self.target = target or {}
-        self.external = {}
-        self.rules = [RULES / name for name in ("raft.rules.yml", "raft.alerts.yml")]
-        self._step = step
-        self._times = range(0, seconds + 1, step)
-        self._series = {}
-        self._expected = []
-        self._queries = []
+    def __init__(self, step=5, version=__version__, change=str):
+        """Only older sidecars get the recording rules, after ``change``."""
+        self.target, self.external = {}, {}
+        """The labels that Prometheus adds to each series, and to each alert. A value can contain {node}."""
+        self.step, self.version = step, version
+        texts = rule_texts()
+        self.rules = [texts[ALERT_FILE]] if version == __version__ else list(map(change, texts.values()))
+        self._series, self._expected, self._queries = {}, [], []
+        self._end = 0
 
     def cluster(self, name="orders", size=3, names="", ids="n", port=19641, **labels):
         """Add a healthy cluster. Members begin with ``names`` and ``ids``, its targets have ``labels``."""
-        return Cluster(
-            self,
-            {"cluster": name, "instance": f"{{node}}:{port}", **labels},
-            [f"{ids}{number + 1}" for number in range(size)],
-            names,
-        )
+        nodes = [f"{ids}{number + 1}" for number in range(size)]
+        return Cluster(self, {"cluster": name, "instance": f"{{node}}:{port}", **labels}, nodes, names)
 
-    def add(self, metric, labels, values, outages):
+    def add(self, metric, labels, values, outages=()):
         """Add a series, or replace its values. Samples in the ``outages`` are missing.
 
         ``values`` is a constant, or has the changes by their time in seconds. None ends the series.
         """
         shown = ",".join(f"{name}={json.dumps(value)}" for name, value in sorted(labels.items()) if value)
-        self._series[f"{metric}{{{shown}}}"] = " ".join(self._written(values, outages))
+        self._series[f"{metric}{{{shown}}}"] = values, outages
 
     def firing(self, at, *names):
         """Expect that exactly the alerts with these names fire."""
-        found = [{"labels": f'{{alertname="{name}"}}', "value": 1} for name in names]
-        query = 'group by (alertname) (ALERTS{alertstate="firing"})'
-        self._queries.append({"eval_time": f"{at}s", "expr": query, "exp_samples": found})
+        found = {f'{{alertname="{name}"}}': 1 for name in names}
+        self.query(at, 'group by (alertname) (ALERTS{alertstate="firing"})', found)
+
+    def query(self, at, expression, values):
+        """Expect the values of a query, by their labels."""
+        samples = [{"labels": labels, "value": value} for labels, value in values.items()]
+        self._queries.append({"eval_time": f"{at}s", "expr": expression, "exp_samples": samples})
+        self._end = max(self._end, at)
 
     def fires(self, at, name, *alerts):
         """Expect exactly these alerts of one name, ``at`` seconds after the start."""
         self._expected.append({"eval_time": f"{at}s", "alertname": name, "exp_alerts": list(alerts)})
+        self._end = max(self._end, at)
 
-    def run(self, promtool, home, order=ORDER):
-        """Run the test."""
+    def ignore_links(self):
+        """Do not compare the links. Of several equal sidecars, the rules can take any."""
+        documents = list(map(yaml.safe_load, self.rules))
+        rules = (rule for each in documents for group in each["groups"] for rule in group["rules"])
+        expected = (alert["exp_annotations"] for each in self._expected for alert in each["exp_alerts"])
+        for annotations in (*(rule["annotations"] for rule in rules if "alert" in rule), *expected):
+            annotations |= {"runbook_url": "", "dashboard_url": ""}
+        self.rules = list(map(yaml.safe_dump, documents))
+        return self
+
+    def run(self, promtool, home):
+        """Run the test. The alerts come first, so they read each recorded series one step late."""
+        files = [home / f"rules{number}.yml" for number, _ in enumerate(self.rules)]
+        for file, text in zip(files, self.rules, strict=True):
+            file.write_text(text)
+        groups = [each["name"] for text in reversed(self.rules) for each in yaml.safe_load(text)["groups"]]
+        series = [
+            {"series": name, "values": " ".join(self._written(*each))} for name, each in self._series.items()
+        ]
+        test = {
+            "interval": f"{self.step}s",
+            "external_labels": self.external,
+            "input_series": series,
+            "alert_rule_test": self._expected,
+            "promql_expr_test": self._queries,
+        }
         document = {
-            "rule_files": list(map(str, self.rules)),
-            "evaluation_interval": f"{self._step}s",
-            "group_eval_order": order,
-            "tests": [
-                {
-                    "interval": f"{self._step}s",
-                    "external_labels": self.external,
-                    "input_series": [
-                        {"series": series, "values": values} for series, values in self._series.items()
-                    ],
-                    "alert_rule_test": self._expected,
-                    "promql_expr_test": self._queries,
-                }
-            ],
+            "rule_files": list(map(str, files)),
+            "evaluation_interval": f"{self.step}s",
+            "group_eval_order": groups,
+            "tests": [test],
         }
         path = home / "scenario.yml"
         path.write_text(json.dumps(document))
@@ -102,63 +108,96 @@ class Scenario:
     def _written(self, values, outages):
         changes = values if isinstance(values, Mapping) else {0: values}
         value, exists = None, False
-        for time in self._times:
+        for time in range(0, self._end + 1, self.step):
             value = next((changes[at] for at in sorted(changes, reverse=True) if at <= time), None)
             missing = value is None or any(time in outage for outage in outages)
             yield ("stale" if exists else "_") if missing else f"{value:g}"
             exists = not missing
 
 
+def scaled(values, change):
+    """Return the values of a series after a function."""
+    changes = values if isinstance(values, Mapping) else {0: values}
+    return {at: None if value is None else change(value) for at, value in changes.items()}
+
+
 class Cluster:
-    """A cluster whose members n1, n2, ... have a sidecar each."""
+    """A cluster whose members n1, n2, ... have a sidecar each, with the series of its version."""
 
     def __init__(self, scenario, labels, nodes, names):
         self.nodes = nodes
-        self._scenario = scenario
-        self._labels = labels
-        self._names = names
+        self.is_older = scenario.version != __version__
+        self._scenario, self._labels, self._names = scenario, labels, names
         self._series = []
         self._outages = {node: [] for node in self.nodes}
-        self._removed = {}
-        self._added = {}
+        self._removed, self._added = {}, {}
         for node in self.nodes:
             self.set(node, "up", 1)
+            self.set(node, "raft_exporter_build_info", 1, version=scenario.version)
             self.set(node, "raft_node_info", 1, id=node)
-            self.set(node, "raft_node_isolated", 0)
-            self.set(node, "raft_node_in_configuration", 1)
             self.set(node, "raft_cluster_quorum", len(nodes) // 2 + 1)
-            self.set(node, "raft_cluster_members", len(nodes), suffrage="voter")
+            self.size(node, len(nodes))
+            self.sight(node, Sight.MOST_REPORTS)
             for peer in self.nodes:
-                member = f"{names}{peer}" if names else ""
-                self.set(
-                    node,
-                    "raft_peer_info",
-                    1,
-                    peer=peer,
-                    name=member,
-                    address=f"{peer}:7000",
-                    suffrage="voter",
-                )
+                self.member(node, peer, 1)
 
     def set(self, node, metric, values, **labels):
         """Set the values of a series of one sidecar."""
         self._series.append((node, metric, labels, values))
         self._add(node, metric, labels, values)
 
-    def vote(self, check, peer="", **votes):
-        """Set what the sidecars report for a health check, by node."""
-        for node, values in votes.items():
+    def size(self, node, values):
+        """Set the number of members that a sidecar knows."""
+        self.set(node, "raft_cluster_members", values, suffrage="voter")
+        self._set_new(node, "raft_cluster_share", scaled(values, lambda size: 1 / size))
+
+    def sight(self, node, values):
+        """Set how much a sidecar knows."""
+        self.set(node, "raft_node_isolated", scaled(values, lambda each: each == Sight.ALONE))
+        self.set(node, "raft_node_in_configuration", scaled(values, lambda each: each != Sight.NO_MEMBER))
+        self._set_new(node, "raft_cluster_witness", scaled(values, int), node)
+
+    def member(self, node, peer, values):
+        """Let a sidecar list a member."""
+        name = f"{self._names}{peer}" if self._names else ""
+        self.set(node, "raft_peer_info", values, peer=peer, name=name, address="a:7000", suffrage="voter")
+        self._set_new(node, "raft_cluster_peer", values, peer)
+
+    def lead(self, node, terms):
+        """Let a node lead. With the term 0, it does not."""
+        self.set(node, "raft_node_role", scaled(terms, bool), role="leader")
+        self.set(node, "raft_node_term", terms)
+        self._set_new(node, "raft_cluster_leader_term", terms, node)
+
+    def report(self, check, peer="", weight=4.3, **sidecars):
+        """Let sidecars have a problem while their value is 1. The first one has the best text."""
+        for number, (node, values) in enumerate(sidecars.items()):
             self.set(node, "raft_cluster_check_active", values, check=check, peer=peer)
             if peer and self._names:
                 self.set(node, "raft_peer_name", values, peer=peer, name=f"{self._names}{peer}")
+            if not number:
+                causes = scaled(values, lambda each: each or None)
+                self.set(node, "raft_cluster_check_cause", causes, check=check, peer=peer, cause="Text.")
+            texts = {"raft_text": "Other." if number else "Text.", "raft_step": "Step.", "raft_more": "More."}
+            weights = scaled(values, (weight - bool(number) / 10).__mul__)
+            self._set_new(node, "raft_cluster_alert", weights, peer, raft_check=check, **texts)
 
-    def override(self, node, peer, start, expires, cleared=None):
-        """Let one sidecar ignore a member until the override expires or is cleared."""
-        end = cleared or expires
-        ended = {end: 0, end + 300: None}
-        self.set(node, "raft_peer_override_active", {start: 1} | ended, peer=peer, state="ignore")
-        expiry = "raft_peer_override_end_timestamp_seconds"
-        self.set(node, expiry, {start: expires} | ended, peer=peer)
+    def isolate(self, node, start, end=sys.maxsize):
+        """Let a sidecar be alone, and suspect that the quorum is lost."""
+        self.sight(node, {0: Sight.MOST_REPORTS, start: Sight.ALONE, end: Sight.MOST_REPORTS})
+        self.report("node_isolated", node, **{node: {start: 1, end: 0}})
+        if not self.is_older:
+            self.report("quorum_lost", weight=1.3, **{node: {start: 1, end: 0}})
+
+    def override(self, node, peer, start, expires):
+        """Let one sidecar ignore a member until the override expires."""
+        ended = {expires: 0, expires + 300: None}
+        self.set(node, "raft_peer_override", {0: 0, start: 1, expires: 0}, peer=peer, state="ignore")
+        self.set(node, "raft_peer_override_end_timestamp_seconds", {start: expires} | ended, peer=peer)
+        for other in self.nodes:
+            muted = {0: 1, start: None if other == node else 0, expires: 1}
+            self._set_new(other, "raft_cluster_peer", muted, peer)
+        self._set_new(node, "raft_cluster_peer", {start: 0, expires: None}, peer, raft_override="ignore")
 
     def stop(self, node, outage):
         """Let a sidecar not answer Prometheus for some seconds."""
@@ -177,6 +216,22 @@ class Cluster:
         self._removed[node] = at
         self.stop(node, range(at, sys.maxsize))
 
+    def alert(self, check, peer="", *, text="", place="orders", **more):
+        """Return the expected alert of a check that :meth:`report` has set."""
+        check, name = BY_NAME[check], peer and f"{self._names}{peer}"
+        step = WITHOUT_DETAILS.partition(". ")[2] if self.is_older else "Step. More."
+        summary = check.headline.format(member=name or "a node without id" * (check.subject is Subject.NODE))
+        labels = {"check": check.name, "severity": check.severity.value, "peer": peer, "name": name} | more
+        description = f"{text or f'Text. {step}'} Cluster: {place}."
+        return other(check.alert, summary, description, place=place, **labels)
+
+    def _set_new(self, node, metric, values, peer=None, **labels):
+        if peer is not None:
+            url = f"http://{self._labels['instance'].format(node=node)}"
+            labels |= {"raft_peer": peer, "raft_member": peer and f"{self._names}{peer}", "raft_url": url}
+        if not self.is_older:
+            self.set(node, metric, values, **labels)
+
     def _add(self, node, metric, labels, values):
         outages = self._outages[node]
         if metric == "up":
@@ -187,3 +242,24 @@ class Cluster:
         outages = [*outages, range(self._added.get(node, 0))]
         own = {f"exported_{name}" if name in target else name: value for name, value in labels.items()}
         self._scenario.add(metric, target | own, values, outages)
+
+
+def other(alert, summary, description, *, via="n1", place="orders", **labels):
+    """Return an expected alert. Its links lead to the sidecar of the node ``via``."""
+    shown = {"cluster": "orders", "severity": "warning", **labels}
+    return {
+        "exp_labels": {name: value for name, value in shown.items() if value},
+        "exp_annotations": {
+            "summary": f"{place}: {summary}",
+            "description": description,
+            "runbook_url": via and f"http://{via}:19641/page/runbook.html#{alert.lower()}",
+            "dashboard_url": via and f"http://{via}:19641/",
+        },
+    }
+
+
+def sidecar_down(node, name="", **more):
+    """Return the expected RaftExporterDown."""
+    summary = f"The sidecar of {name or node} does not answer Prometheus."
+    labels = {"peer": node, "instance": f"{node}:19641", "job": "raft"} | more
+    return other("RaftExporterDown", summary, f"Check whether the sidecar {node}:19641 runs.", **labels)

@@ -135,13 +135,13 @@ def test_inhibitions_work_without_cluster_label(name):
 @every_alert
 def test_inhibiting_alert_stays_active_at_least_as_long(name):
     """Otherwise, Alertmanager would send the inhibited alert at the end of the incident."""
-    shorter = {other for other in inhibited_by(name) if minutes_kept(name) < minutes_kept(other)}
+    shorter = {other for other in inhibited_by(name) if seconds_kept(name) < seconds_kept(other)}
     assert shorter == set()
 
 
-def minutes_kept(name):
-    """Return keep_firing_for in minutes."""
-    return int(ALERTS[name].get("keep_firing_for", "0m").removesuffix("m"))
+def seconds_kept(name):
+    """Return keep_firing_for in seconds."""
+    return int(ALERTS[name].get("keep_firing_for", "0s").removesuffix("s"))
 
 
 @pytest.mark.parametrize("label", ["cluster", "namespace", "external_cluster"])

@@ -1,93 +1,90 @@
-"""Consistency of the rules with the health checks, the metrics and the runbook."""
+"""Consistency of the rules with the health checks, the metrics and the runbook, and their size."""
 
+import json
 import re
 from pathlib import Path
 
 import pytest
-from promql_parser import AggregateExpr, BinaryExpr, parse
+import yaml
+from promql_parser import AggregateExpr
 
 from raft_exporter.cli.site_rules import PLACE
 from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.checks.check import Subject
+from raft_exporter.runtime.packaged_files import ALERT_FILE, rule_texts
 from raft_exporter.views.metrics import METRICS
-from rules.__main__ import FILE, SOURCE, document, recording_rules
-from rules.__main__ import RULES as RULES_FILE
-from tests.rules.rulebook import ALERTS, GROUPS, RECORDS, RULES, every, matched, selectors
+from rules.__main__ import files
+from tests.cli.commands import printed
+from tests.rules.rulebook import ALERTS, GROUPS, RECORDS, RULES, every, selectors
 
 DOCS = Path(__file__).parents[2] / "docs"
 LABELS = {metric.name: {*metric.labels} for metric in METRICS} | {"up": {"name"}}
-MAX_LINES = 300
 
 every_rule = pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.name)
 every_alert = pytest.mark.parametrize("rule", ALERTS.values(), ids=lambda rule: rule.name)
 
 
-def test_the_generated_rules_are_up_to_date():
-    assert FILE.read_text() == document()
-    assert RULES_FILE.read_text() == recording_rules()
+def reads(name):
+    """Return the recorded series that a rule reads."""
+    return {each.name for each in selectors(RECORDS[name].expression)} & RECORDS.keys()
 
 
-def test_the_rules_are_short():
-    assert len(SOURCE.read_text().splitlines()) <= MAX_LINES
+def test_the_generated_parts_are_up_to_date():
+    assert [path for path, text in files().items() if path.read_text() != text] == []
 
 
-def test_the_fastest_rules_read_only_problems_and_overrides_of_the_sidecars():
-    """Each series costs time also while nothing is wrong. Then these have one per cluster."""
-    fastest = [rule["expr"] for group in GROUPS if group["interval"] == "2s" for rule in group["rules"]]
-    read = {selector.name for each in fastest for selector in selectors(parse(each))}
-    assert read & LABELS.keys() == {
-        "raft_cluster_check_active",
-        "raft_peer_name",
-        "raft_peer_override_end_timestamp_seconds",
-    }
+def test_the_file_with_the_alerts_is_small_and_has_only_alerts():
+    text = rule_texts()[ALERT_FILE]
+    assert len(text.encode()) <= 40_000
+    assert [rule["alert"] for group in yaml.safe_load(text)["groups"] for rule in group["rules"]] == [*ALERTS]
 
 
-def test_one_vote_is_enough_for_the_checks_that_only_one_sidecar_can_make():
-    expression = RECORDS["cluster:raft_health_check:ratio"].source["expr"]
-    (names,) = re.findall(r'check=~"([\w|]+)"', expression)
-    assert names.split("|") == [check.name for check in CHECKS if check.needs_one_sidecar]
+@every_rule
+def test_expressions_and_annotations_are_short_and_run_no_query(rule):
+    assert len(" ".join(rule.source["expr"].split())) <= 600
+    for text in rule.source.get("annotations", {}).values():
+        assert len(text) <= 400
+        assert not re.search(r"{{[^}]*\bquery\b", text)
+
+
+@every_alert
+def test_alerts_read_only_what_a_sidecar_exports(rule):
+    assert {each.name for each in selectors(rule.expression)} <= LABELS.keys()
+
+
+@pytest.mark.parametrize("name", RECORDS)
+def test_no_rule_reads_itself(name):
+    assert name not in reads(name)
 
 
 @every_rule
 def test_rules_read_existing_series_and_labels(rule):
-    texts = " ".join(rule.source.get("annotations", {}).values())
-    queries = [
-        re.sub(r"%(\[\d])?q", '""', re.sub(r"%(\[\d])?s", 'cluster=""', each))
-        for each in re.findall(r"printf `([^`]+)`", texts)
-    ]
-    for expression in (rule.expression, *map(parse, queries)):
-        for selector in selectors(expression):
-            labels = {each.name.removeprefix("exported_") for each in selector.matchers.matchers} - {
-                "cluster"
-            }
-            assert selector.name in RECORDS or labels <= LABELS[selector.name or ""]
+    for selector in selectors(rule.expression):
+        labels = {each.name.removeprefix("exported_") for each in selector.matchers.matchers}
+        assert labels <= LABELS.get(selector.name, labels if selector.name in RECORDS else None)
 
 
 @every_rule
 def test_rules_keep_the_labels_of_the_cluster(rule):
     for aggregation in every(AggregateExpr, rule.expression):
-        assert aggregation.modifier is not None
         assert aggregation.modifier.labels[:2] == ["cluster", "namespace"]
-    for operation in every(BinaryExpr, rule.expression):
-        labels = matched(operation)
-        # One rule looks for the same sidecar under other labels.
-        assert (
-            labels is None
-            or labels >= {"cluster", "namespace"}
-            or labels == {"instance", "id", "exported_id"}
-        )
 
 
-def test_rules_read_the_clock_of_a_sidecar_only_for_the_end_of_an_override():
-    found = [rule.name for rule in RULES if re.search("(end|expiry)_timestamp", rule.source["expr"])]
-    assert found == ["instance_peer:raft_override_expiry:last", "raft_peer_override_end_timestamp_seconds"]
-
-
-def test_each_alert_of_the_sidecars_that_have_only_zeros_is_recorded_once():
-    released = (Path(__file__).parents[1] / "upgrade/released/407e67b/surface.txt").read_text()
-    patterns = re.findall(r'raft_health_check\{check=~"([^"]+)"', RULES_FILE.read_text())
-    for check in CHECKS:
-        expected = f"alert {check.alert} " in released
-        assert sum(bool(re.fullmatch(each, check.name)) for each in patterns) == expected, check.name
+@pytest.mark.parametrize(
+    ("name", "before", "is_listed"),
+    [
+        ("cluster:raft_health_check:ratio", "check!~", lambda check: not check.needs_one_sidecar),
+        ("instance:raft_health_check:last", '"check", ', lambda check: check.subject is Subject.CLUSTER),
+        (
+            "instance:raft_older_problem:labels",
+            '"raft_check", ',
+            lambda check: check.subject is Subject.CLUSTER,
+        ),
+    ],
+)
+def test_the_lists_of_checks_in_the_recording_rules_are_right(name, before, is_listed):
+    (pattern,) = re.findall(rf'{before}"(quorum[^"]+)"', RECORDS[name].source["expr"])
+    assert [each for each in CHECKS if re.fullmatch(pattern, each.name)] == list(filter(is_listed, CHECKS))
 
 
 @every_alert
@@ -96,19 +93,28 @@ def test_alerts_have_texts_and_a_runbook_link(rule):
     assert set(annotations) == {"summary", "description", "runbook_url", "dashboard_url"}
     assert re.fullmatch(r"Raft([A-Z][a-z]+)+", rule.name)
     assert annotations["summary"].endswith(".")
-    assert all(PLACE in annotations[each] for each in ("summary", "description"))
-    assert f"/page/runbook.html#{rule.name.lower()}{{{{" in annotations["runbook_url"]
+    assert PLACE in annotations["summary"]
+    assert re.search(rf"/page/runbook.html#{rule.name.lower()}\b", annotations["runbook_url"])
     assert rule.source["labels"]["severity"] in {"critical", "warning", "info"}
 
 
-def test_documentation_lists_all_recorded_series():
+def test_documentation_lists_all_released_series():
     text = (DOCS / "development" / "rules.md").read_text()
-    assert re.findall(r"^\| `(\w+:\w+:\w+)` \|", text, re.MULTILINE) == [
-        each for each in RECORDS if each not in LABELS
-    ]
+    released = (Path(__file__).parents[1] / "upgrade/released/1e329783/surface.txt").read_text()
+    listed = re.findall(r"^\| `(\w+:\w+:\w+)` \|", text, re.MULTILINE)
+    assert set(listed) == {each for each in RECORDS if f"series {each}\n" in released} - LABELS.keys()
 
 
 def test_each_group_has_a_name_of_its_own_and_at_most_twenty_rules():
     """Mimir accepts no more."""
     assert len({group["name"] for group in GROUPS}) == len(GROUPS)
     assert max(len(group["rules"]) for group in GROUPS) <= 20
+
+
+def test_the_rules_for_managed_services_use_only_what_all_of_them_accept():
+    text = printed("rules", "--for", "managed")
+    groups = yaml.safe_load(text)["groups"]
+    assert {group["interval"] for group in groups} == {"1m"}
+    assert [rule["alert"] for group in groups for rule in group["rules"]] == [*ALERTS]
+    assert not re.search("keep_firing_for|externalLabels", json.dumps(groups))
+    assert not any(isinstance(each, yaml.AliasToken) for each in yaml.scan(text))

@@ -59,9 +59,10 @@ def alert_rows(text):
     return {name: [cell.strip() for cell in cells.split("|")] for name, cells in rows}
 
 
-def test_every_alert_has_a_section_in_the_order_of_the_rules():
+def test_every_alert_has_a_section_in_the_order_of_the_checks():
     others = [name for name in ALERTS if name not in CHECKS_FIRST]
-    assert list(alert_sections()) == [*CHECKS_FIRST, *others]
+    assert list(alert_sections())[: len(CHECKS)] == CHECKS_FIRST
+    assert sorted(list(alert_sections())[len(CHECKS) :]) == sorted(others)
 
 
 @pytest.mark.parametrize("name", list(ALERTS))

@@ -71,6 +71,11 @@ def rules(texts: Sequence[str]) -> Iterator[str]:
         if "alert" in rule:
             yield f"alert {rule['alert']} {rule['labels']['severity']}"
             labels = _labels(promql_parser.parse(rule["expr"]), records)
+            added = {name for name, value in rule["labels"].items() if value} - {
+                "severity",
+                "external_cluster",
+            }
+            labels = (labels - rule["labels"].keys()) | added
             yield from (f"alert {rule['alert']} {{{label}}}" for label in labels)
 
 
@@ -82,6 +87,8 @@ def _labels(part: Expr, records: Mapping[str, Expr]) -> set[str]:
             return _labels(records[name], others) if name in records else set()
         case promql_parser.VectorSelector():
             return _SCRAPED
+        case promql_parser.AggregateExpr(op=operator, expr=inner) if str(operator) == "topk":
+            return _labels(inner, records)
         case promql_parser.AggregateExpr(modifier=modifier, param=param):
             added = {param.val} if isinstance(param, promql_parser.StringLiteral) else set()
             return added.union(modifier.labels if modifier else ())

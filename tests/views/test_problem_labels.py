@@ -5,73 +5,101 @@ import pytest
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.views import metrics
 from raft_exporter.views.exposition import Exposition
-from raft_exporter.views.problem_labels import ProblemLabels
+from raft_exporter.views.problem_labels import LENGTH, SteadyTexts
 from tests.cluster.sidecars import Sidecars
-from tests.cluster.story import N1, Server, Story, agreed
+from tests.cluster.story import N1, Server, Story, unreachable
+
+URL = "http://sidecar:19641"
 
 
 def scraper(sidecars, node):
     story = sidecars[node]
     constants = dict.fromkeys(("perf", "wall", "lag", "store_errors"), lambda: 0)
     exposition = Exposition(story.table, now=lambda: sidecars.now, health=story.health, **constants)
-    return lambda metric: dict(dict(exposition.collect())[metric])
+    return lambda metric: dict(dict(exposition.collect(url=URL))[metric])
 
 
-def test_the_gauge_has_each_problem_with_its_texts_holds_it_and_then_is_0():
+def weights(scrape):
+    return {labels[:2]: value for labels, value in scrape(metrics.ALERT).items()}
+
+
+def test_the_gauge_has_each_problem_with_its_texts_and_then_is_0():
     sidecars = Sidecars()
     scrape = scraper(sidecars, "n2")
     assert scrape(metrics.ALERT) == {}
     sidecars.dead = {"n3"}
     sidecars.run(20)
-    offline = (
-        *("peer_offline", "n3", "n3", "refused", "n3 is offline: the Raft port refuses connections."),
-        *("Start n3. If it does not stay up, read the end of its log.", ""),
+    at_risk, offline = sorted(scrape(metrics.ALERT), reverse=True)
+    assert offline == (
+        *("peer_offline", "n3", "n3", "warning", "raftpeeroffline"),
+        "n3 is offline: the Raft port refuses connections.",
+        *("Start n3. If it does not stay up, read the end of its log.", "Address: 10.0.0.3:7000.", URL),
     )
-    assert scrape(metrics.ALERT)[offline] == 1
+    assert at_risk[-2].endswith("Down: n3 at 10.0.0.3:7000.")
+    assert scrape(metrics.ALERT)[offline] == 4.4
     sidecars.dead = set()
-    sidecars.run(55)
-    assert {labels[0] for labels, value in scrape(metrics.ALERT).items() if value} == {
-        "peer_offline",
-        "quorum_at_risk",
-    }
-    sidecars.run(15)
+    sidecars.run(70)
     assert set(scrape(metrics.ALERT).values()) == {0}
     sidecars.run(300)
     assert scrape(metrics.ALERT) == {}
 
 
-def test_a_part_and_a_muted_problem_are_not_in_the_gauge():
+def test_the_gauges_have_the_node_the_members_their_overrides_and_the_leader():
+    sidecars = Sidecars()
+    sidecars["n1"].override("n2", "ignore")
+    leader, follower = scraper(sidecars.run(1), "n1"), scraper(sidecars, "n3")
+    assert follower(metrics.WITNESS) == {("n3", "n3", URL): 4}
+    assert follower(metrics.SHARE) == {(): 1 / 3}
+    assert (leader(metrics.LEADER_TERM), follower(metrics.LEADER_TERM)) == ({("n1", "n1", URL): 3}, {})
+    assert leader(metrics.PEER)["n2", "n2", "ignore", URL] == 0
+    assert {labels[0]: value for labels, value in follower(metrics.PEER).items()} == {
+        "n1": 1,
+        "n2": 0,
+        "n3": 1,
+    }
+    sidecars.leader = "n3"
+    sidecars.run(1)
+    assert set(leader(metrics.LEADER_TERM).values()) == {0}
+
+
+def test_a_sidecar_that_becomes_alone_calls_no_problem_solved_and_names_the_unreachable_members():
     sidecars = Sidecars()
     scrape = scraper(sidecars, "n3")
     sidecars.dead = {"n2"}
-    sidecars.run(20)["n1"].override("n2", "ignore")
-    sidecars.run(1)
-    assert scrape(metrics.ALERT) == {}
-    sidecars.dead, sidecars.leader = {"n1", "n2"}, ""
     sidecars.run(20)
-    assert [labels[0] for labels, value in scrape(metrics.ALERT).items() if value] == ["quorum_lost"]
+    assert ("peer_offline", "n2") in weights(scrape)
+    sidecars.block("n3", unreachable, reports=True)
+    sidecars.run(30)
+    assert weights(scrape) == {("node_isolated", "n3"): 4.3, ("quorum_lost", ""): 1.3}
+    (lost,) = (labels for labels in scrape(metrics.ALERT) if labels[0] == "quorum_lost")
+    assert "at 10.0.0." in lost[-2]
 
 
-def test_a_sidecar_that_is_alone_exports_no_problem_but_keeps_its_own_view_for_prometheus():
+def test_a_sidecar_that_is_alone_keeps_its_own_view_for_the_released_rules():
     sidecars = Sidecars()
     sidecars.block("n3", reports=True)
     scrape = scraper(sidecars.run(20), "n3")
-    assert (scrape(metrics.ALERT), scrape(metrics.ALONE)) == ({}, {(): True})
     assert scrape(metrics.HEALTH_CHECK)["quorum_lost", ""] == 1
     assert (scrape(metrics.CLUSTER_FAILURE_TOLERANCE), scrape(metrics.WRITES)) == ({(): -1}, {(): False})
-    assert scraper(sidecars, "n1")(metrics.ALONE) == {(): False}
+
+
+def test_a_problem_that_the_others_do_not_confirm_weighs_less_than_any_witness():
+    sidecars = Sidecars(5)
+    sidecars["n5"].health._compare = lambda *_: ([], [])  # as if the vote had rejected it
+    sidecars.dead = {"n2"}
+    scrape = scraper(sidecars.run(70), "n5")
+    assert weights(scrape) == {}
+    sidecars.run(10)
+    assert weights(scrape) == {("peer_offline", "n2"): 0.5}
 
 
 @pytest.mark.parametrize("check", CHECKS, ids=lambda check: check.name)
-def test_each_first_step_fits_into_two_labels(check):
+def test_each_first_step_fits_into_two_labels_with_room_for_an_address(check):
     name = "consul-server-12.eu-central-1.internal"
-    for step in (check.step(cause, name) for cause in (None, *check.causes)):
-        ((labels, _),) = ProblemLabels(Story().table).alerts([agreed(check)._replace(step=step)], 0.0)
-        assert " ".join(labels[-2:]).strip() == step
-        assert max(map(len, labels)) <= 200
+    assert max(len(check.step(cause, name)) for cause in (None, *check.causes)) <= 2 * LENGTH - 70
 
 
 def test_a_name_that_is_a_number_is_no_figure():
-    labels = ProblemLabels(Story(N1, Server("2", "b:1"), Server("3", "c:1")).table)
+    texts = SteadyTexts(Story(N1, Server("2", "b:1"), Server("3", "c:1")).table)
     for text in ("Lost: 2.", "Lost: 3."):
-        assert labels.alerts([agreed(CHECKS[0], summary=text)], 0.0)[0][0][4] == text
+        assert texts.of({("quorum_lost", ""): text}, 0.0) == {("quorum_lost", ""): text}

@@ -20,7 +20,7 @@ podMonitor:
   enabled: true
   # Labels that the `podMonitorSelector` of your Prometheus selects, such as {release: prometheus}.
   labels: {}
-  # The rules need an interval of at most 15s.
+  # At most 60s. A longer interval delays the alerts.
   interval: 5s
   scrapeTimeout: 4s
   # The label of pods with a sidecar. Its value is the name of the cluster.
@@ -32,6 +32,8 @@ prometheusRule:
   enabled: true
   # Labels that the `ruleSelector` of your Prometheus selects.
   labels: {}
+  # Leave out the recording rules. Sidecars before version 0.3.0 then raise only RaftExporterOutdated.
+  alertsOnly: false
 
 dashboards:
   enabled: true

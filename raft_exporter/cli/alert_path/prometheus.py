@@ -17,10 +17,10 @@ _ALERTS: Final = f'ALERTS{{alertname="{TEST_ALERT.alert}"}}'
 _RAISED: Final = " or ".join(
     f'raft_health_check{{{label}="{TEST_ALERT.name}"}} == 1' for label in ("check", "exported_check")
 )
-_CLUSTERS: Final = (
-    "cluster:raft_voting_sidecar:count or sum without (check, peer) (cluster:raft_health_check:active)"
-)
-"""Its series have only the labels by which the rules distinguish clusters."""
+_GROUPING: Final = re.compile(r"\bby ?\(([\w, ]+?)(?:, raft_peer)?\)")
+"""The first list of labels in the rule of the test alert: those by which the rules distinguish clusters."""
+_EARLIER_GROUPING: Final = "cluster:raft_voting_sidecar:count"
+"""The rule that has this list in earlier releases."""
 
 
 class _Answer(Struct, Generic[_T]):
@@ -37,6 +37,7 @@ class _Vector(Struct):
 
 class _Rule(Struct):
     name: str
+    query: str = ""
 
 
 class _Group(Struct):
@@ -72,9 +73,9 @@ class Prometheus(HttpServer):
 
     def why_not_firing(self) -> str:
         """Return the reason and the next step."""
-        groups = self.json("/api/v1/rules", _Answer[_Groups]).data.groups
-        loaded = {rule.name for group in groups for rule in group.rules}
-        if {TEST_ALERT.alert, "cluster:raft_problem:active"} <= loaded:
+        rules = self._rules()
+        needed = {TEST_ALERT.alert, *re.findall(r"\w+:\w+:\w+", rules.get(TEST_ALERT.alert, ""))}
+        if needed <= rules.keys():
             return f"the rule does not fire. See {self.url}/rules"
         return "a rule file is missing in Prometheus. Load all rules that 'raft-exporter rules' writes"
 
@@ -85,7 +86,9 @@ class Prometheus(HttpServer):
 
     def targets(self) -> list[Target]:
         """Return the sidecars that answered their last scrape."""
-        names = {name for each in self._series(_CLUSTERS) for name in each} - {"__name__"}
+        rules = self._rules()
+        grouping = _GROUPING.search(rules.get(TEST_ALERT.alert, "") + rules.get(_EARLIER_GROUPING, ""))
+        names = set(grouping[1].split(", ")) if grouping else {"cluster", "namespace"}
 
         def place(labels: dict[str, str]) -> tuple[str, str, dict[str, str]]:
             cluster = {name: labels[name] for name in names & labels.keys()}
@@ -102,6 +105,10 @@ class Prometheus(HttpServer):
             )
             for each in self._series("raft_node_info")
         ]
+
+    def _rules(self) -> dict[str, str]:
+        groups = self.json("/api/v1/rules", _Answer[_Groups]).data.groups
+        return {rule.name: rule.query for group in groups for rule in group.rules}
 
     def _series(self, query: str) -> list[dict[str, str]]:
         return [each.metric for each in self.json("/api/v1/query", _Answer[_Vector], query=query).data.result]

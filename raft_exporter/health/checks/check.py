@@ -184,8 +184,6 @@ class HealthCheck(Struct, frozen=True):
     """Only the sidecar of the leader, or at one end of a broken connection, can detect the problem."""
     evident: bool = False
     """It is shown while it is being confirmed. Others are true for moments in a healthy cluster, too."""
-    keep_minutes: int = 1
-    """How long its alert stays after the check was cleared. A cause stays longer than its consequences."""
     abandoned_action: str = ""
     """Replaces ``action`` if the cluster was recovered without the member: it can form a second cluster."""
     restart: Restart = Restart.ANY

@@ -87,7 +87,6 @@ PEER_OFFLINE: Final = HealthCheck(
     lambda seen: _in_state(seen, {State.OFFLINE, State.RECOVERING}),
     Subject.MEMBER,
     evident=True,
-    keep_minutes=2,
     abandoned_action="The cluster was recovered without {member}, so it must never run with its old data. "
     "Add a server with an empty data directory instead.",
     causes=causes.OFFLINE,
@@ -213,7 +212,6 @@ PEER_FLAPPING: Final = HealthCheck(
     "Look in the log of {member} for the reason of its restarts.",
     _flapping,
     Subject.MEMBER,
-    keep_minutes=3,
 )
 
 

@@ -109,7 +109,6 @@ QUORUM_LOST: Final = HealthCheck(
     _quorum_lost,
     effect=NO_WRITES,
     evident=True,
-    keep_minutes=3,
     restart=Restart.NO_OTHER,
     causes=(*dict.fromkeys(_WITHOUT_QUORUM.values()), _START_AND_UNSEAL),
 )
@@ -146,7 +145,6 @@ TWO_CLUSTERS: Final = HealthCheck(
     _two_clusters,
     Subject.MEMBER,
     one_sidecar=True,
-    keep_minutes=3,
     causes=(_BOOTSTRAPPED,),
 )
 _NOT_ACTIVE: Final = Cause(
@@ -227,7 +225,6 @@ LEADER_STALLED: Final = HealthCheck(
     Subject.MEMBER,
     effect=NO_WRITES,
     evident=True,
-    keep_minutes=2,
     needs=(MAIN_LOOPS, LEADER),
     restart=Restart.FIRST,
 )

@@ -16,34 +16,28 @@ Changes the rule in `rule` for `site`, as `raft-exporter rules` does. It prints 
 {{- $site := .site }}
 {{- $expr := $rule.expr | replace "(cluster, namespace" (print "(" (join ", " $site.identity)) }}
 {{- with $site.selector }}
-  {{- $expr = regexReplaceAll `(^|[^\w:"])(up|raft_\w+)\{` $rule.expr "${1}${2}{#, " }}
-  {{- $expr = regexReplaceAll `(^|[^\w:"])(up|raft_\w+)([^\w:{]|$)` $expr "${1}${2}{#}${3}" }}
+  {{- $expr = regexReplaceAll `(^|[^\w:"])(up|raft_up|raft_[a-z]+_\w+)\{` $rule.expr "${1}${2}{#, " }}
+  {{- $expr = regexReplaceAll `(^|[^\w:"])(up|raft_up|raft_[a-z]+_\w+)([^\w:{]|$)` $expr "${1}${2}{#}${3}" }}
   {{- $expr = $expr | replace "(cluster, namespace" (print "(" (join ", " $site.identity)) | replace "#" . }}
 {{- end }}
 {{- $_ := set $rule "expr" $expr }}
 {{- if $rule.alert }}
-  {{- $matchers := list }}
-  {{- $values := list }}
   {{- $place := "" }}
-  {{- range $site.identity }}
-    {{- $matchers = append $matchers (print . "=%q") }}
-    {{- $values = append $values (print "(or $labels." . ` "")`) }}
-  {{- end }}
   {{- range rest $site.identity }}
-    {{- $place = print $place "{{ with $labels." . " }}{{ . }}/{{ end }}" }}
+    {{- $place = print $place "{{with $labels." . "}}{{.}}/{{end}}" }}
   {{- end }}
-  {{- $place = print $place "{{ or $labels." $site.clusterLabel ` "Raft" }}` }}
-  {{- $scope := print `"` (join ", " $matchers) `" ` (join " " $values) }}
+  {{- $place = print $place "{{or $labels." $site.clusterLabel " `Raft`}}" }}
   {{- range $name, $text := $rule.annotations }}
-    {{- $text = replace `"cluster=%q, namespace=%q" (or $labels.cluster "") (or $labels.namespace "")` $scope $text }}
-    {{- $text = replace `{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.cluster "Raft" }}` $place $text }}
-    {{- $_ := set $rule.annotations $name $text }}
+    {{- $_ := set $rule.annotations $name (replace "{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}" $place $text) }}
   {{- end }}
   {{- with $site.runbookUrl }}
-    {{- $_ := set $rule.annotations "runbook_url" (print (trimSuffix "/" .) "#" (lower $rule.alert)) }}
+    {{- $_ := set $rule.annotations "runbook_url" (print (ternary . (trimSuffix "/" .) (contains "?" .)) "#" (lower $rule.alert)) }}
   {{- end }}
   {{- with $site.grafanaUrl }}
-    {{- $url := print (trimSuffix "/" .) "/d/raft-cluster?from=now-1h" }}
+    {{- $parts := splitn "?" 2 . }}
+    {{- $url := print (trimSuffix "/" $parts._0) "/d/raft-cluster?" }}
+    {{- with $parts._1 }}{{ $url = print $url . "&" }}{{ end }}
+    {{- $url = print $url "from=now-1h" }}
     {{- $url = print $url "{{ with $labels." $site.clusterLabel " }}&var-cluster={{ urlquery . }}{{ end }}" }}
     {{- if has "namespace" $site.identity }}
       {{- $url = print $url "{{ with $labels.namespace }}&var-namespace={{ urlquery . }}{{ end }}" }}
@@ -51,6 +45,9 @@ Changes the rule in `rule` for `site`, as `raft-exporter rules` does. It prints 
     {{- $_ := set $rule.annotations "dashboard_url" $url }}
   {{- end }}
   {{- range $name, $value := $site.alertLabels }}
+    {{- if or (has $name $site.identity) (eq $name "job") (regexMatch "^raft_(check|peer|member|override|text|step|more|url)$" $name) }}
+      {{- fail (printf "site.alertLabels: the label %s tells alerts apart: choose another name" $name) }}
+    {{- end }}
     {{- $_ := set $rule.labels $name (replace "{" `{{ "{" }}` $value) }}
   {{- end }}
 {{- end }}

@@ -14,7 +14,7 @@ metadata:
 spec:
   groups:
     {{- /* Read and written anew: no file is a template here, for the braces in them are Prometheus' own. */}}
-    {{- range list "raft.rules.yml" "raft.alerts.yml" }}
+    {{- range ternary (list "raft.alerts.yml") (list "raft.rules.yml" "raft.alerts.yml") (.alertsOnly | default false) }}
     {{- $groups := ($.Files.Get (printf "files/%s" .) | fromYaml).groups }}
     {{- range $groups }}
     {{- range .rules }}

@@ -1,0 +1,110 @@
+"""The problems that Prometheus gets, each with a weight. The alert rules only compare these weights.
+
+A problem raises its alert if it weighs more than the sight of each sidecar that answers. So a sidecar that is
+cut off raises nothing while the others answer, and reports a lost quorum if they don't.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from enum import IntEnum
+from typing import Final, NamedTuple
+
+from raft_exporter.cluster.quorum import majority
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.health.alerts import HELD, Alert
+from raft_exporter.health.checks.check import Key, Subject
+from raft_exporter.health.checks.quorum import QUORUM_LOST
+from raft_exporter.health.parts import is_part
+from raft_exporter.health.verdict import Verdict
+from raft_exporter.health.vote import ABOUT_ALL
+
+SHORTEST = 60.0
+"""Seconds for which a problem stays at least, so that a slow scrape does not miss it."""
+_DELIVERED: Final = 30.0
+"""Seconds after which a problem has probably notified. If it becomes a part then, it is not resolved."""
+_ISOLATED: Final = "No sidecar that answers Prometheus reaches a majority of the voters."
+
+
+class Sight(IntEnum):
+    """How much a sidecar knows about its cluster."""
+
+    NO_MEMBER = 0
+    ALONE = 1
+    STARTING = 2
+    FEW_REPORTS = 3
+    MOST_REPORTS = 4
+
+
+def sight_of(state: ClusterState, verdict: Verdict, *, started: bool) -> Sight:
+    """Return the sight of this sidecar. Before it has ``started``, it raises no checks."""
+    if state.is_member is False or state.current_members is not None or state.identities.is_outsider:
+        return Sight.NO_MEMBER
+    if verdict.quorum is None or not started:
+        return Sight.STARTING
+    if verdict.alone:
+        return Sight.ALONE
+    has_most = len(verdict.vote.witnesses.keys() & verdict.voters.keys()) >= majority(verdict.quorum.voters)
+    return Sight.MOST_REPORTS if has_most else Sight.FEW_REPORTS
+
+
+class Weighted(NamedTuple):
+    """A problem that Prometheus gets from the observed time ``since``. It was last true ``at``."""
+
+    alert: Alert
+    weight: float
+    since: float
+    at: float
+
+
+class Published:
+    """The problems that notify, and those that have just ended."""
+
+    def __init__(self) -> None:
+        self.problems: dict[Key, Weighted] = {}
+
+    def update(self, verdict: Verdict, sight: Sight, isolated_since: float | None, now: float) -> None:
+        """Take the problems of a verdict. ``isolated_since`` is set while ``node_isolated`` is active."""
+        kept = {
+            key: each
+            for key, each in self.problems.items()
+            if (now - each.at < HELD or now - each.since < SHORTEST)
+            and (sight > Sight.ALONE or each.alert.check.subject is Subject.NODE)
+        }
+        for alert, level in _present(verdict, sight, isolated_since):
+            known = self.problems.get(alert.key)
+            if alert.muted:
+                kept.pop(alert.key, None)
+            elif known or alert.notifies:
+                # Of two sidecars with the same sight, the one that knows more has the better text.
+                weight = level + (1 + 2 * alert.own + (alert.cause is not None)) / 10
+                kept[alert.key] = Weighted(alert, weight, known.since if known else now, now)
+        self.problems = {key: each for key, each in kept.items() if not _is_new_part(each, kept.values())}
+
+
+def _is_new_part(part: Weighted, others: Iterable[Weighted]) -> bool:
+    """A whole with less sight can be outvoted, so it hides nothing."""
+    return any(
+        is_part(part.alert.key, each.alert.key)
+        and each.since - part.since < _DELIVERED
+        and int(each.weight) >= int(part.weight)
+        for each in others
+    )
+
+
+def _present(verdict: Verdict, sight: Sight, isolated_since: float | None) -> Iterator[tuple[Alert, Sight]]:
+    """Yield each problem with the sight that it rests on. Some need no votes, or are already proven."""
+    for each in verdict.alerts:
+        if each.check.needs_one_sidecar or each.check.name in ABOUT_ALL:
+            yield each, Sight.MOST_REPORTS
+        elif sight is not Sight.NO_MEMBER:
+            yield each, sight
+    if sight is Sight.ALONE:
+        if isolated_since is not None:
+            yield _lost_quorum(isolated_since), sight
+        yield from ((each, sight) for each in verdict.suspected if each.check.name in ABOUT_ALL)
+
+
+def _lost_quorum(since: float) -> Alert:
+    step = QUORUM_LOST.step(None, "")
+    return Alert(QUORUM_LOST, "", "", None, QUORUM_LOST.headline, _ISOLATED, step, since, 0.0, own=True)

@@ -1,0 +1,93 @@
+"""What Prometheus gets from each sidecar, and which of it raises an alert."""
+
+import pytest
+
+from raft_exporter.health.published import Sight
+from raft_exporter.health.trends import SidecarStatus
+from tests.cluster.sidecars import Sidecars
+from tests.cluster.story import N2, N3, Configuration, Story, unreachable
+
+AT_RISK = {"quorum_at_risk", "peer_offline n3"}
+
+
+def sight(story):
+    return story.health.sight(story.table, story.verdict())
+
+
+def firing(sidecars, scraped=None):
+    """Return the problems whose alerts the rules raise if only these sidecars answer."""
+    stories = [sidecars[node] for node in scraped or sidecars.stories.keys() - sidecars.stopped]
+    best = max(map(sight, stories))
+    found = (each for story in stories for each in story.health.published.problems.values())
+    return {" ".join(each.alert.key).strip() for each in found if each.weight > best}
+
+
+@pytest.mark.parametrize(("down_for", "ends_after"), [(20, 75), (100, 125)])
+def test_a_problem_stays_for_20_s_and_at_least_for_a_minute(down_for, ends_after):
+    sidecars = Sidecars()
+    sidecars.dead = {"n3"}
+    sidecars.run(down_for).dead = set()
+    assert firing(sidecars.run(ends_after - down_for - 5)) == AT_RISK
+    assert firing(sidecars.run(10)) == set()
+
+
+def test_an_override_ends_a_problem_at_once():
+    sidecars = Sidecars()
+    sidecars.dead = {"n3"}
+    sidecars.run(20)["n1"].override("n3", "ignore")
+    assert firing(sidecars.run(2)) == set()
+
+
+def test_a_lost_quorum_is_one_alert_from_its_start_until_after_its_end():
+    sidecars, seen = Sidecars(), set()
+    sidecars.dead, sidecars.leader = {"n1", "n2"}, ""
+    for second in range(90):
+        seen |= firing(sidecars.run(1))
+        if second == 40:
+            sidecars.dead = set()
+        if second == 44:
+            sidecars.leader = "n1"
+    assert (seen, firing(sidecars)) == ({"quorum_lost"}, set())
+
+
+@pytest.mark.parametrize(("later", "stays"), [(18, set()), (60, {"peer_offline n3"})])
+def test_a_part_that_has_notified_is_not_resolved_by_its_whole(later, stays):
+    sidecars = Sidecars()
+    sidecars.dead = {"n3"}
+    sidecars.run(later)
+    sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
+    assert firing(sidecars.run(70)) == {"quorum_lost", *stays}
+
+
+@pytest.mark.parametrize("rejects", [False, True])
+def test_a_sidecar_that_is_cut_off_reports_a_lost_quorum_only_if_no_other_one_answers(rejects):
+    sidecars = Sidecars()
+    sidecars.block("n3", *([] if rejects else [unreachable]), reports=True)
+    isolated = set() if rejects else {"node_isolated n3"}
+    assert firing(sidecars.run(25)) == AT_RISK | isolated
+    assert firing(sidecars, ["n3"]) == {"quorum_lost", *isolated}
+    sidecars.blocked, sidecars.deaf = {}, set()
+    for _ in range(20):
+        assert "quorum_lost" not in firing(sidecars.run(0.5))
+
+
+def test_a_lost_quorum_that_is_turned_off_is_not_suspected():
+    sidecars = Sidecars()
+    sidecars["n3"].sidecar = SidecarStatus(disabled=frozenset({"quorum_lost"}))
+    sidecars.block("n3", unreachable, reports=True)
+    assert firing(sidecars.run(25), ["n3"]) == {"node_isolated n3"}
+
+
+def test_a_sidecar_without_reports_is_outvoted_by_those_that_have_them():
+    sidecars = Sidecars()
+    sidecars.blocked["n3", "n2"], sidecars.deaf = unreachable, {("n3", "n1"), ("n3", "n2")}
+    assert "peer_offline n2" in firing(sidecars.run(30), ["n3"])
+    assert "peer_offline n2" not in firing(sidecars)
+    assert [sight(sidecars[node]) for node in ("n1", "n3")] == [Sight.MOST_REPORTS, Sight.FEW_REPORTS]
+
+
+def test_a_sidecar_that_starts_or_whose_node_is_no_member_has_no_sight():
+    story = Story()
+    assert sight(story) is Sight.STARTING
+    story.detect(Configuration((N2, N3), 5))
+    assert sight(story) is Sight.NO_MEMBER
