@@ -106,12 +106,12 @@ class OtherSidecars:
         token, wall = self._token(), time.time()
         if report is None:
             return None
+        muted = [(each.peer, each.end - wall) for each in overrides if each.is_active(wall)]
         if token is None:
-            muted = [(each.peer, each.end - wall) for each in overrides if each.is_active(wall)]
-            report = replace(report, muted=tuple(muted))
+            report, muted = replace(report, muted=tuple(muted)), []
         # An override that has ended early must not start again at a sidecar that does not have it.
         shared = [each.shared for each in overrides if each.ends_at != 0 or each.expires_at <= wall]
-        return encode(report, shared, token, self._state.node)
+        return encode(report, shared, token, self._state.node, muted)
 
     def known(self) -> Mapping[str, bool]:
         """Return the members whose sidecar has a known address, and whether its reports are used."""

@@ -168,6 +168,8 @@ class ReportDocument(Struct):
     """What else that sidecar concludes. Sidecars before version 0.3.0 do not send it."""
     muted: Annotated[list[_Muted], Meta(max_length=MAX_ENTRIES)] = []
     """The members with an override that only this sidecar has."""
+    muted_if_refused: Annotated[list[_Muted], Meta(max_length=MAX_ENTRIES)] = []
+    """The same for a reader that does not accept the overrides, because it has another token or none."""
     overrides: msgspec.Raw = msgspec.field(default_factory=lambda: _NO_OVERRIDES)
     """These are decoded only if the report or ``overrides_proof`` authenticates them."""
     overrides_proof: str = ""
@@ -190,7 +192,11 @@ class Message(Struct, frozen=True):
 
 
 def encode(
-    report: Report, overrides: Sequence[Override] = (), token: Secret | None = None, node: Node | None = None
+    report: Report,
+    overrides: Sequence[Override] = (),
+    token: Secret | None = None,
+    node: Node | None = None,
+    muted_if_refused: Sequence[tuple[str, float]] = (),
 ) -> bytes:
     """Encode a report of the sidecar of ``node``.
 
@@ -226,6 +232,7 @@ def encode(
         checks=[_Check(*each, causes.get(each, "")) for each in report.checks[:MAX_ENTRIES]],
         assessment=None if report.assessment is None else _encode_assessment(report.assessment),
         muted=[_Muted(*each) for each in report.muted[:MAX_ENTRIES]],
+        muted_if_refused=[_Muted(*each) for each in muted_if_refused[:MAX_ENTRIES]],
         overrides=encoded,
         overrides_proof="" if token is None else prove_overrides(bytes(encoded), token),
     )
@@ -253,6 +260,7 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
     _check_ids(node.id)
     _check_ids(*(member.peer for member in members))
     overrides = [] if token is None else _overrides(document, wall, token, proved=proved)
+    muted = document.muted or ([] if any(overrides) else document.muted_if_refused)
     return Message(
         report=Report(
             reporter=node.id,
@@ -268,7 +276,7 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
             api_down=node.api_down,
             follows=node.follows,
             log=None if node.log is None else ReportedLog(*astuple(node.log)),
-            muted=tuple((each.id, each.seconds) for each in document.muted),
+            muted=tuple((each.id, each.seconds) for each in muted),
             causes=tuple((each.check, each.peer, each.cause) for each in document.checks if each.cause),
             address=node.address[:_MAX_ADDRESS],
             cluster_id=node.cluster_id,

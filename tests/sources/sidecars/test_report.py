@@ -142,6 +142,7 @@ BODY = {
         "api_expired": True,
     },
     "muted": [{"id": "n3", "seconds": 60.0}],
+    "muted_if_refused": [],
     "overrides": [
         {
             "set_at": WALL - 60,
@@ -403,3 +404,12 @@ def test_mutated_bytes_are_a_report_or_a_report_error(at, gone, new):
 def test_any_bytes_are_a_report_or_a_report_error(body):
     with pytest.raises(ReportError):
         decode(body, WALL)
+
+
+@pytest.mark.parametrize(
+    ("token", "muted"),
+    [(TOKEN, ()), (Secret("another-token-than-theirs"), (("n2", 9.0),)), (None, (("n2", 9.0),))],
+)
+def test_an_override_that_is_not_accepted_still_mutes_its_member(token, muted):
+    body = encode(replace(MESSAGE.report, muted=()), MESSAGE.overrides, TOKEN, None, [("n2", 9.0)])
+    assert decode(body, WALL, token).report.muted == muted
