@@ -23,7 +23,7 @@ from raft_exporter.health.published import Published, Sight, sight_of
 from raft_exporter.health.reservation import Reservation, own_overrides
 from raft_exporter.health.trends import SidecarStatus, Trends
 from raft_exporter.health.verdict import OwnView, Verdict, judge
-from raft_exporter.health.voters import Troubles, Voter, voters_of
+from raft_exporter.health.voters import Standing, Troubles, Voter, voters_of
 
 _START: Final = 60.0
 """Seconds after which a cluster is no longer starting, even if not all voters were online yet."""
@@ -161,11 +161,13 @@ class HealthChecks:
         return self.history.update(verdict.alerts, verdict.suspected, verdict.confirming, blinded_by, now)
 
     def _report(self, state: ClusterState, voters: Mapping[str, Voter], now: float) -> Report:
+        was_paused = now - state.resumed_at < state.thresholds.suspect_after
         assessment = Assessment(
             leader=leadership(state, now).id or "",
             voters=tuple(
                 ReportedVoter(peer, each.standing, each.absence or "", each.confirms)
                 for peer, each in voters.items()
+                if not (was_paused and each.standing is Standing.COUNTS)  # that evidence is old
             ),
             confirming=tuple(self._confirming),
             blind=tuple(sorted({*self.errors, *(each.name for of in self._blind.values() for each in of)})),

@@ -475,3 +475,12 @@ def test_a_sidecar_that_has_just_started_releases_no_member():
     sidecars["n1"].table.started_at = sidecars.now
     assert "just started" in sidecars.advice("n1", "n2").reasons[0]
     assert sidecars.run(2).advice("n1", "n2").safe
+
+
+def test_a_sidecar_that_was_paused_vouches_for_no_voter():
+    sidecars = Sidecars()
+    sidecars.stopped = {"n3"}
+    sidecars.run(5).evidence["n1"] = [SidecarPaused()]
+    assert not sidecars.run(1).advice("n2", "n2").safe
+    sidecars.evidence["n1"] = []
+    assert sidecars.run(4).advice("n2", "n2").safe
