@@ -14,6 +14,7 @@ from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.alerts import HELD, Alert
 from raft_exporter.health.checks.check import Key, Subject
+from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.parts import is_part
 from raft_exporter.health.verdict import Verdict
@@ -23,6 +24,8 @@ SHORTEST = 60.0
 """Seconds for which a problem stays at least, so that a slow scrape does not miss it."""
 _DELIVERED: Final = 30.0
 """Seconds after which a problem has probably notified. If it becomes a part then, it is not resolved."""
+_UNMUTED: Final = 10.0
+"""Seconds after an override in which a problem is not new: its member may be back already."""
 _ISOLATED: Final = "No sidecar that answers Prometheus reaches a majority of the voters."
 
 
@@ -62,20 +65,24 @@ class Published:
 
     def __init__(self) -> None:
         self.problems: dict[Key, Weighted] = {}
+        self._muted_at: dict[Key, float] = {}
 
     def update(self, verdict: Verdict, sight: Sight, isolated_since: float | None, now: float) -> None:
         """Take the problems of a verdict. ``isolated_since`` is set while ``node_isolated`` is active."""
+        self._muted_at = {key: at for key, at in self._muted_at.items() if now - at < _UNMUTED}
         kept = {
             key: each
             for key, each in self.problems.items()
             if (now - each.at < HELD or now - each.since < SHORTEST)
+            and each.alert.check is not TEST_ALERT
             and (sight > Sight.ALONE or each.alert.check.subject is Subject.NODE)
         }
         for alert, level in _present(verdict, sight, isolated_since):
             known = self.problems.get(alert.key)
             if alert.muted:
                 kept.pop(alert.key, None)
-            elif known or alert.notifies:
+                self._muted_at[alert.key] = now
+            elif known or (alert.notifies and alert.key not in self._muted_at):
                 # Of two sidecars with the same sight, the one that knows more has the better text.
                 weight = level + (1 + 2 * alert.own + (alert.cause is not None)) / 10
                 kept[alert.key] = Weighted(alert, weight, known.since if known else now, now)

@@ -31,11 +31,22 @@ def test_a_problem_stays_for_20_s_and_at_least_for_a_minute(down_for, ends_after
     assert firing(sidecars.run(10)) == set()
 
 
-def test_an_override_ends_a_problem_at_once():
+def test_an_override_ends_a_problem_at_once_which_returns_only_if_it_lasts():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
     sidecars.run(20)["n1"].override("n3", "ignore")
     assert firing(sidecars.run(2)) == set()
+    sidecars["n1"].table.overrides.clear()
+    assert firing(sidecars.run(8)) == set()
+    assert firing(sidecars.run(4)) == AT_RISK
+
+
+def test_a_test_alert_is_not_held():
+    sidecars = Sidecars()
+    sidecars["n1"].sidecar = SidecarStatus(test_alert=True)
+    assert firing(sidecars.run(2)) == {"test_alert n1"}
+    sidecars["n1"].sidecar = SidecarStatus()
+    assert firing(sidecars.run(4)) == set()
 
 
 def test_a_lost_quorum_is_one_alert_from_its_start_until_after_its_end():
