@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from raft_exporter.cli.site_rules import EXTERNAL, PLACE
-from raft_exporter.health.alerts import KEEP_FIRING
+from raft_exporter.health.alerts import keep_firing
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
 from raft_exporter.health.checks.members import PEER_OFFLINE
@@ -71,7 +71,7 @@ def _alert(check: HealthCheck) -> str:
     return _ALERT.format(
         check=check,
         expression="\n      ".join([">", *lines] if len(lines) > 1 else lines),
-        keep=KEEP_FIRING,
+        keep=keep_firing(check),
         labels="cluster" if check.subject is Subject.CLUSTER else "member",
         summary=f"{EXTERNAL}{PLACE}: {check.headline.format(member=_NAMES[check.subject])}",
         runbook=f"{{{{with $labels.raft_url}}}}{{{{.}}}}{path}{{{{end}}}}"

@@ -40,7 +40,7 @@ groups:
       or on(instance) group by (cluster, namespace, job, instance) (up == 0) and on (cluster, namespace, job)
       (raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness or max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:1m]) > 1.5)
     for: 1m
-    keep_firing_for: 45s
+    keep_firing_for: 15s
     labels: {<<: *cluster, severity: warning, peer: "{{or $labels.raft_peer ``}}"}
     annotations:
       dashboard_url: *page
@@ -189,7 +189,7 @@ groups:
       > on (cluster, namespace) group_left () max by (cluster, namespace) (raft_cluster_witness)
       or on (cluster, namespace) last_over_time(max by (cluster, namespace) (max_over_time(raft_cluster_alert{raft_check="quorum_lost"}[15s]))[1h:15s]) > 1
       unless on (cluster, namespace) raft_cluster_witness >= 3
-    keep_firing_for: 45s
+    keep_firing_for: 60s
     labels: {<<: *cluster, severity: critical, check: quorum_lost}
     annotations:
       <<: &texts

@@ -3,15 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from raft_exporter.health.checks.check import Cause, HealthCheck, Key, Restart, Subject
+from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.parts import is_form, is_part
 
 HELD = 20.0
 """Seconds for which Prometheus still gets a problem that has ended."""
-KEEP_FIRING: Final = 45
-"""Seconds for which the rules keep its alert after that."""
+
+
+def keep_firing(check: HealthCheck) -> int:
+    """Return the seconds for which the rules keep an alert after that.
+
+    A lost quorum inhibits all tickets. If its alert ended first, Alertmanager would send them.
+    """
+    return 60 if check is QUORUM_LOST else 45
 
 
 class Alert(NamedTuple):
@@ -73,7 +80,7 @@ class Cleared(NamedTuple):
     @property
     def ends_at(self) -> float:
         """When its alert ends."""
-        return self.at + HELD + KEEP_FIRING
+        return self.at + HELD + keep_firing(self.alert.check)
 
 
 class AlertHistory:

@@ -80,6 +80,7 @@ def test_a_sidecar_that_is_cut_off_reports_a_lost_quorum_only_if_no_other_one_an
     sidecars.blocked, sidecars.deaf = {}, set()
     for _ in range(20):
         assert "quorum_lost" not in firing(sidecars.run(0.5))
+    assert "node_isolated n3" not in firing(sidecars.run(5))
 
 
 def test_a_lost_quorum_that_is_turned_off_is_not_suspected():

@@ -27,8 +27,8 @@ def test_the_alert_of_each_check_fires_and_resolves(scenario, run):
 
 def test_an_alert_fires_with_the_first_scrape_and_ends_45_s_after_the_last(run):
     scenario = Scenario()
-    scenario.cluster().report("quorum_lost", n1=ON)
-    for at, firing in ((55, []), (60, ["RaftQuorumLost"]), (400, ["RaftQuorumLost"]), (405, [])):
+    scenario.cluster().report("no_leader", n1=ON)
+    for at, firing in ((55, []), (60, ["RaftNoLeader"]), (400, ["RaftNoLeader"]), (405, [])):
         scenario.firing(at, *firing)
     run(scenario)
 

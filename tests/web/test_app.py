@@ -92,6 +92,21 @@ async def test_a_scrape_shows_whether_it_used_tls(https: int) -> None:
         assert f"\nraft_exporter_https {https}" in await answer.text()
 
 
+@pytest.mark.parametrize(
+    ("host", "url"),
+    [
+        ("db-1:80", "http://db-1:80"),
+        ("[::1]", "http://[::1]"),
+        ("a/b", "http://localhost"),
+        ("a." * 99, "http://localhost"),
+    ],
+)
+async def test_the_links_of_alerts_lead_to_the_address_of_the_scrape(host, url) -> None:
+    async with served(Application()) as (session, own):
+        answer = await session.get(f"{own}/metrics", headers={"Host": host})
+        assert f'raft_url="{url}"' in await answer.text()
+
+
 async def test_metrics_as_plain_text_and_as_openmetrics() -> None:
     async with served(Application()) as (session, url):
         plain = await session.get(f"{url}/metrics", headers={"Accept": "text/plain"})

@@ -200,7 +200,7 @@ spec:
 
         '
       for: 1m
-      keep_firing_for: 45s
+      keep_firing_for: 15s
       labels:
         external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_check: ''
@@ -427,7 +427,7 @@ spec:
       expr: 'topk by (cluster, namespace) (1, max by (cluster, namespace, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="quorum_lost"})) > on (cluster, namespace) group_left () max by (cluster, namespace) (raft_cluster_witness) or on (cluster, namespace) last_over_time(max by (cluster, namespace) (max_over_time(raft_cluster_alert{raft_check="quorum_lost"}[15s]))[1h:15s]) > 1 unless on (cluster, namespace) raft_cluster_witness >= 3
 
         '
-      keep_firing_for: 45s
+      keep_firing_for: 60s
       labels:
         external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_check: ''
