@@ -393,7 +393,10 @@ def lose_large_packets(exam):
 def leaders_starve(exam):
     """Each leader gets no CPU time until another one leads."""
     cluster, began = exam.cluster, time.time()
-    for _ in range(len(cluster.servers) + 2):
+    # The check allows one change for each voter of the last 15 minutes. A replacement doubles their number.
+    for changes in range(2 * len(cluster.servers) + 2):
+        if changes >= len(cluster.servers) + 2 and "leader_unstable" in exam.monitor.problems():
+            break
         leader, others = cluster.leader(), cluster.followers()
         exam.say(f"the leader {leader.name} starves")
         with exam.away(leader):
