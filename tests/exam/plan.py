@@ -35,7 +35,7 @@ def read_plan(output):
     entries = re.findall(r"(?m)^\s*- (\S+), (voter|non-voter)\s*$", steps)
     return Plan(
         next_command=shlex.split(command),
-        path=_first(r"([\w./-]*peers\.json)", _first(r"(?i)(write .*peers\.json)", steps).rpartition(" ")[2]),
+        path=_first(r"(?i)write .*?([\w./-]*peers\.json)", steps),
         content=_first(r"(?ms)^(\[\n.*?^\])", steps),
         id_file=_first(r"([\w./-]*node-id)", steps),
         entries=[(address, suffrage == "voter") for address, suffrage in entries],

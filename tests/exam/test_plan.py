@@ -14,6 +14,10 @@ FILE = '[\n  {\n    "id": "n1",\n    "address": "10.0.0.1:8201",\n    "non_voter
     [
         ("/opt/vault/raft/peers.json", "/opt/vault/raft/peers.json"),
         ("raft/peers.json in its data_dir", "raft/peers.json"),
+        (
+            "server/raft/peers.json in its data_dir (raft/peers.json in server.data_dir)",
+            "server/raft/peers.json",
+        ),
     ],
 )
 def test_a_plan_with_a_file(place, path):
