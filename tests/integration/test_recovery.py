@@ -66,9 +66,9 @@ def test_the_remaining_openbao_server_keeps_all_writes(tmp_path, openbao):
             assert leader.put(f"key-{number}", str(number), 10.0)
         survivor = cluster.followers()[0]
         sidecar = cluster.sidecars[survivor.id]
+        until("the sidecar knows all members", lambda: set(member_states(sidecar).values()) == {"online"})
         # A sidecar that has never seen its node can't report that it is gone.
         until("all sidecars report", lambda: len(sidecar.cluster().reporters) == len(cluster.nodes))
-        until("the sidecar knows all members", lambda: set(member_states(sidecar).values()) == {"online"})
         for node in cluster.nodes.values():
             if node is not survivor:
                 node.kill()
