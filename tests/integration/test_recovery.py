@@ -1,5 +1,6 @@
 """Clusters that lost two of their three nodes are recovered as ``recovery-plan`` describes it."""
 
+import os
 import re
 import shutil
 import subprocess
@@ -17,7 +18,8 @@ from tests.integration.scrape import until_healthy
 def plan(sidecar):
     """Return the output of the command."""
     command = [sys.executable, "-m", "raft_exporter", "recovery-plan", "--url", sidecar.url]
-    return subprocess.run(command, capture_output=True, text=True, timeout=60, check=True).stdout
+    wide = os.environ | {"COLUMNS": "1000"}
+    return subprocess.run(command, capture_output=True, text=True, timeout=60, check=True, env=wide).stdout
 
 
 def peers_json(text):
