@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_exporter.health.published import Sight
+from raft_exporter.health.published import Published, Sight
 from raft_exporter.health.trends import SidecarStatus
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import N2, N3, Configuration, Story, unreachable
@@ -103,3 +103,11 @@ def test_a_sidecar_that_starts_or_whose_node_is_no_member_has_no_sight():
     assert sight(story) is Sight.STARTING
     story.detect(Configuration((N2, N3), 5))
     assert sight(story) is Sight.NO_MEMBER
+
+
+@pytest.mark.parametrize(("seen", "published"), [(Sight.FEW_REPORTS, 2), (Sight.NO_MEMBER, 0)])
+def test_the_sidecar_of_a_node_that_is_no_member_accuses_no_member(seen, published):
+    sidecars, gauge = Sidecars(), Published()
+    sidecars.dead = {"n3"}
+    gauge.update(sidecars.run(20)["n1"].verdict(), seen, None, sidecars.now)
+    assert len(gauge.problems) == published
