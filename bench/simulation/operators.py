@@ -127,6 +127,7 @@ class _Sidecar(Sidecar):
             evidence = replace(evidence, term=term, last_log_index=index)
         elif isinstance(evidence, Report) and self.world.script.shares_overrides:
             self.state.overrides |= self.simulation.sidecars[evidence.reporter].state.overrides
+            self._update_overrides(now)  # as a real sidecar, it takes none that has expired
         super()._observed(evidence, now)
 
     def _detect(self, observed: float, now: float) -> None:
