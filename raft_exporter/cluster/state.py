@@ -234,6 +234,14 @@ class ClusterState:
         forced = self.overrides[peer].state if peer in self.overrides else IGNORE
         return self.members[peer].detected.state if forced == IGNORE else State(forced)
 
+    def muted(self, now: float) -> set[str]:
+        """Return the members that have an override at any sidecar."""
+        return {*self.overrides, *self.reports.muted(now)}
+
+    def has_just_woken(self, now: float) -> bool:
+        """Return whether the evidence may be from before a start, a pause or an isolation of the sidecar."""
+        return now - max(self.resumed_at, self.started_at) < self.thresholds.suspect_after
+
     def names(self) -> dict[str, str]:
         """Return the name of each member, by id. It is the id if there is no name or if it is not unique."""
         names = Counter(member.server.name for member in self.members.values())

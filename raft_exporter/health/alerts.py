@@ -3,18 +3,28 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from raft_exporter.health.checks.check import Cause, HealthCheck, Key, Restart, Subject
+from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.parts import is_form, is_part
 
 HELD = 20.0
 """Seconds for which Prometheus still gets a problem that has ended."""
+SHORTEST = 60.0
+"""Seconds for which Prometheus gets a problem at least, so that a slow scrape does not miss it."""
+_NOT_HELD: Final = (TEST_ALERT, NODE_ISOLATED)
+"""An isolation must end with the lost quorum that it suggests, which the next verdict outvotes at once."""
+
+
+def held_until(check: HealthCheck, began: float, ended: float) -> float:
+    """Return until when Prometheus gets a problem that was active between two observed times."""
+    return ended if check in _NOT_HELD else max(ended + HELD, began + SHORTEST)
 
 
 def keep_firing(check: HealthCheck) -> int:
-    """Return the seconds for which the rules keep an alert after that.
+    """Return the ``keep_firing_for`` of the alert of a check, in seconds.
 
     A lost quorum inhibits all tickets. If its alert ended first, Alertmanager would send them.
     """
@@ -80,7 +90,8 @@ class Cleared(NamedTuple):
     @property
     def ends_at(self) -> float:
         """When its alert ends."""
-        return self.at + HELD + keep_firing(self.alert.check)
+        alert = self.alert
+        return held_until(alert.check, alert.since + alert.raise_after, self.at) + keep_firing(alert.check)
 
 
 class AlertHistory:

@@ -161,13 +161,12 @@ class HealthChecks:
         return self.history.update(verdict.alerts, verdict.suspected, verdict.confirming, blinded_by, now)
 
     def _report(self, state: ClusterState, voters: Mapping[str, Voter], now: float) -> Report:
-        was_paused = now - state.resumed_at < state.thresholds.suspect_after
         assessment = Assessment(
             leader=leadership(state, now).id or "",
             voters=tuple(
                 ReportedVoter(peer, each.standing, each.absence or "", each.confirms)
                 for peer, each in voters.items()
-                if not (was_paused and each.standing is Standing.COUNTS)  # that evidence is old
+                if not (state.has_just_woken(now) and each.standing is Standing.COUNTS)
             ),
             confirming=tuple(self._confirming),
             blind=tuple(sorted({*self.errors, *(each.name for of in self._blind.values() for each in of)})),

@@ -55,9 +55,10 @@ def runs_but_refuses(state: ClusterState, member: Member, now: float) -> bool:
 
 
 def may_take_part(state: ClusterState, member: Member, now: float) -> bool:
-    """Return whether the leader of this node is a member that refuses it, or can use one that is back.
+    """Return whether a member that is not online for this sidecar may still help to commit.
 
-    The leader opens the connections, and steps down if it has no majority.
+    That is a member that is just back while there is a leader, or a leader that refuses connections:
+    it opens the connections itself, and would step down without a majority.
     """
     peer, detected, leader = member.server.id, member.detected, leadership(state, now).id
     if detected.state is State.RECOVERING:

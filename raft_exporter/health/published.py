@@ -12,22 +12,17 @@ from typing import Final, NamedTuple
 
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.alerts import HELD, Alert
+from raft_exporter.health.alerts import Alert, held_until
 from raft_exporter.health.checks.check import Key, Subject
-from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.parts import is_part
 from raft_exporter.health.verdict import Verdict
 from raft_exporter.health.vote import ABOUT_ALL
 
-SHORTEST = 60.0
-"""Seconds for which a problem stays at least, so that a slow scrape does not miss it."""
 _DELIVERED: Final = 30.0
 """Seconds after which a problem has probably notified. If it becomes a part then, it is not resolved."""
 _UNMUTED: Final = 10.0
 """Seconds after an override in which a problem is not new: its member may be back already."""
-_NOT_HELD: Final = (TEST_ALERT, NODE_ISOLATED)
-"""An isolation must end with the lost quorum that it suggests, which the next verdict outvotes at once."""
 _ISOLATED: Final = "No sidecar that answers Prometheus reaches a majority of the voters."
 
 
@@ -75,8 +70,7 @@ class Published:
         kept = {
             key: each
             for key, each in self.problems.items()
-            if (now - each.at < HELD or now - each.since < SHORTEST)
-            and each.alert.check not in _NOT_HELD
+            if now < held_until(each.alert.check, each.since, each.at)
             and (sight > Sight.ALONE or each.alert.check.subject is Subject.NODE)
         }
         for alert, level in _present(verdict, sight, isolated_since):

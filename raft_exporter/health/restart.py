@@ -49,8 +49,8 @@ def restart_advice(
     verdict = verdict or health.verdict(state, now)
     not_reserved = _why_not_reserved(state, health, peer, now)
     waiting = () if not not_reserved else tuple(_overrides(state, health, peer, now))
-    was_paused = now - max(state.resumed_at, state.started_at) < state.thresholds.suspect_after
-    reasons = (_PAUSED,) if was_paused else tuple(_reasons(state, health, verdict, peer, waiting))
+    is_early = state.has_just_woken(now)
+    reasons = (_PAUSED,) if is_early else tuple(_reasons(state, health, verdict, peer, waiting))
     first = _with(Restart.FIRST, verdict.alerts)
     return RestartAdvice(
         id=peer,

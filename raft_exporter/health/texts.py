@@ -95,7 +95,7 @@ class Texts(Struct, frozen=True):
 
     def _is_muted(self, check: HealthCheck, peer: str) -> bool:
         """Return whether an override at any sidecar covers the member, or all voters that are missing."""
-        muted = {*self.state.overrides, *self.state.reports.muted(self.now)}
+        muted = self.state.muted(self.now)
         if check is QUORUM_AT_RISK:
             missing = {peer for peer, each in self.voters.items() if each.absence}
             return not muted.isdisjoint(self.voters) and missing <= muted

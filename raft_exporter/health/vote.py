@@ -88,7 +88,7 @@ class Vote:
         return (failing & self._voters) - {peer}
 
     def known_to(self, reporter: str) -> set[str]:
-        """Return the voters whose standing a sidecar knows. Earlier versions do not report what they lack."""
+        """Return the voters whose standing a sidecar knows. A sidecar before 0.3.0 counts as knowing all."""
         if reporter not in self.witnesses:
             return set()
         if reporter not in self._assessing:

@@ -42,7 +42,7 @@ class VerdictMetrics:
         node = own, self._name(own)
         members = {} if sight is Sight.NO_MEMBER else state.members
         present = [peer for peer, each in members.items() if not each.removed]
-        muted = {*state.overrides, *state.reports.muted(now)}
+        muted = state.muted(now)
         peers: list[Sample] = [
             ((peer, self._name(peer), self._override(peer)), peer not in muted) for peer in present
         ]

@@ -26,8 +26,10 @@ from raft_exporter.cluster.override import IGNORE
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
+from raft_exporter.health.alerts import keep_firing
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.health.voters import Quorum
@@ -764,16 +766,20 @@ def test_a_leader_that_is_frozen_or_killed_is_not_only_unresponsive(story):
     assert "leader_unresponsive n1" not in checks(raised)
 
 
-def test_a_solved_problem_is_shown_until_its_alert_ends(story):
+@pytest.mark.parametrize("repaired", [40.0, 100.0], ids=["brief", "long"])
+def test_a_solved_problem_is_shown_until_its_alert_ends(story, repaired):
     alive = (leading(), probe("n1"), probe("n2"))
-    story.run(40.0, *alive, refused("n3"))
+    story.run(repaired, *alive, refused("n3"))
     assert story.health.history.ending == []
-    story.run(50.0, *alive, probe("n3"))
+    story.run(repaired + 10, *alive, probe("n3"))
     view = cluster_view(story.table, story.now, 0.0, story.health).health
     assert [each.check for each in view.ending] == ["quorum_at_risk", "peer_offline"]
-    assert 50 < view.ending[0].ends_in_seconds < 60
     assert view.ending[0].effect == "Writes continue."
-    story.run(200.0, *alive, probe("n3"), every=1.0)
+    last_sample = round(story.now + view.ending[0].ends_in_seconds) - keep_firing(QUORUM_AT_RISK)
+    for at, published in ((last_sample - 2, True), (last_sample + 2, False)):
+        story.run(at, *alive, probe("n3"))
+        assert (("quorum_at_risk", "") in story.health.published.problems) is published
+    story.run(250.0, *alive, probe("n3"), every=1.0)
     assert story.health.history.ending == []
 
 
