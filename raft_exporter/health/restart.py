@@ -124,9 +124,12 @@ def _reasons_of_voter(
 ) -> Iterator[str]:
     voter = verdict.voters[peer]
     is_lost = voter.standing is Standing.LOST
+    # While it is open whether writes work, a voter that only refuses connections may just have been elected.
+    is_settled = verdict.writes is not None or verdict.vote.is_down(peer)
+    is_unused = is_settled and verdict.vote.is_proven_lost(peer)
     if is_lost and voter.absence is Absence.CATCHING_UP:
         yield f"{state.names()[peer]} probably installs a snapshot. A restart would begin that again."
-    elif is_lost and voter.absence is not Absence.RECOVERING and verdict.vote.is_proven_lost(peer):
+    elif is_lost and voter.absence is not Absence.RECOVERING and is_unused:
         return  # the quorum does not depend on it
     elif expired := [each for each in verdict.alerts if each.cause is EXPIRED]:
         yield f"{expired[0].summary} A server that restarts can't connect again."

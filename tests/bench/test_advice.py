@@ -68,3 +68,13 @@ def test_a_wrong_answer_breaks_its_rule(case, lie, invariant):
     world, history = deepcopy(simulated(case))
     history.answers["n3"] = [each._replace(**lie) for each in history.answers["n3"]]
     assert {each.invariant for each in wrong_advice(world, history)} == {invariant}
+
+
+def test_a_voter_that_refuses_connections_is_not_released_while_it_can_be_elected():
+    faults = [
+        Fault(FaultKind.FREEZE_SIDECAR, ("n2",), (4.57, 11.7)),
+        Fault(FaultKind.FREEZE, ("n1",), (6.31, 15.89)),
+        Fault(FaultKind.FIREWALL, ("n2", "n3", "n1"), (10.37, 14.0), BOTH, rejects=True, directions=("in",)),
+        THREE,
+    ]
+    assert list(wrong_advice(*run(800125, faults, end_of(faults)))) == []
