@@ -81,6 +81,13 @@ class Sidecar(Process):
         except requests.RequestException:
             return None
 
+    def metrics(self):
+        """Return the text of a scrape, None if the sidecar does not answer."""
+        try:
+            return self._session.get(f"{self.url}/metrics", timeout=3).text if self.running else None
+        except requests.RequestException:
+            return None
+
 
 class SecuredCluster(SystemCluster):
     """``servers`` are the members, ``nodes`` also has former ones. ``exporter`` is the examined command."""

@@ -7,6 +7,7 @@ from contextlib import contextmanager
 
 from tests.exam import judge
 from tests.exam.cluster import number_of
+from tests.exam.comparison import Comparison
 from tests.exam.history import Promise, Readback, Rule, Span
 from tests.exam.plan import read_plan
 from tests.exam.waiting import PATIENCE, require, within
@@ -28,6 +29,7 @@ class Examination:
         """Seconds: two timeouts to notice the loss, four for split votes, and the start of the new leader."""
         self.longest_wait = 60.0 if cluster.variant.token else judge.YES_WITHIN
         """Seconds after which routine work continues without a yes, so that its step is completed."""
+        self.numbers = Comparison(cluster, history)
         self._endless = []
 
     def say(self, text):
@@ -204,9 +206,13 @@ class Examination:
         require("writes through every server", lambda: accepting() >= wanted, interval=0.5)
 
     def until_reported(self):
-        """Wait until the sidecars have seen the end of a step, and their last reports have become alerts."""
+        """Wait until the sidecars have seen the end of a step, and their last reports have become alerts.
+
+        Meanwhile, compare their numbers with the servers.
+        """
         within(30, lambda: self.monitor.problems() <= {"leader_unstable", "peer_flapping"})
-        time.sleep(_ALERT_LATENCY)
+        time.sleep(_ALERT_LATENCY - 3)  # a comparison takes three seconds at least
+        self.numbers.compare(is_calm=True)
 
     def rest(self, *, pages_only=False):
         """Wait until the alerts end, or until they violate the rule. Those of earlier violations may stay."""

@@ -46,6 +46,7 @@ def suffer(exam, what, fault, impaired, cure, *, visible=True):
             stack.enter_context(fault)
             await_notification(exam, span, visible=visible)
             time.sleep(max(span.began + _SHORTEST - time.time(), 0))
+            exam.numbers.compare(is_calm=False)
             if _is_blocked(exam):
                 _follow_first_step(exam, span, cure, stack.close)
             elif impaired:

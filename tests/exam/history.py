@@ -16,6 +16,7 @@ class Rule(StrEnum):
     SAFE_IS_SAFE = "Safe is safe"
     ADVICE_WORKS = "The advice works"
     EVERYTHING_ENDS = "Everything ends"
+    NUMBERS_ARE_TRUE = "A number is true, or NaN"
 
 
 @dataclass
@@ -97,6 +98,8 @@ class History:
     """The times in which ``safe-to-restart`` gave no yes."""
     bad_advice: list[Span] = field(default_factory=list)
     """The advice that could not be followed."""
+    untrue: list[Span] = field(default_factory=list)
+    """The numbers of the sidecars that contradicted the servers."""
     rests: list[Span] = field(default_factory=list)
     """The times in which the cluster was healthy, and the examination waited for the end of the alerts."""
     opinions: list[tuple[float, frozenset[str]]] = field(default_factory=list)

@@ -1,4 +1,4 @@
-"""The six rules of docs/development/examination.md. Each is a pure function of the history."""
+"""The rules of docs/development/examination.md. Each is a pure function of the history."""
 
 import re
 from dataclasses import dataclass
@@ -50,6 +50,7 @@ def violations(history, now):
         *_lost_writes(history),
         *_endless_alerts(history, now),
         *_unnotified_faults(history),
+        *(Violation(Rule.NUMBERS_ARE_TRUE, each.began, each.name) for each in history.untrue),
     ]
 
 
