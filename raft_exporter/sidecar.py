@@ -270,6 +270,8 @@ class Sidecar:
             store_errors=self._store.errors,
             expected_voters=self._config.cluster.expected_voters,
             free_disk=self._data.free,
+            data_bytes=self._data.sizes,
+            certificate_end=self._node.certificate_end,
             node_error=self._node.error,
             refused_token=self._node.refused_token,
             token_ends_in=self._node.token_ends_in,

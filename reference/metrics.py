@@ -6,10 +6,24 @@ import sys
 from collections.abc import Iterable
 from typing import Final
 
+from raft_exporter.sources.node_api.adapter import Condition
+from raft_exporter.sources.node_api.registry import SYSTEMS
 from raft_exporter.views import metrics
 from raft_exporter.views.process_metrics import process_metrics
 
 _HEAD: Final = ("| metric | type | labels | meaning |", "|---|---|---|---|")
+_HEAD_WITH_SYSTEMS: Final = ("| metric | type | labels | meaning | systems |", "|---|---|---|---|---|")
+_GO: Final = "Go service"
+OF_GO_SERVICE: Final = {
+    metrics.NODE_VERSION.name: Condition.NEVER,
+    metrics.NODE_SEALED.name: Condition.NEVER,
+    metrics.NODE_CERTIFICATE_EXPIRY.name: Condition.PROBE_TLS,
+    metrics.NODE_DISK_FREE.name: Condition.DATA_DIR,
+    metrics.NODE_DATA.name: Condition.DATA_DIR,
+    metrics.NODE_OPERATION_P99.name: Condition.TELEMETRY,
+    metrics.PEER_AUTOPILOT_HEALTHY.name: Condition.NEVER,
+}
+"""As ``Adapter.exports``, for a service with the observer."""
 
 
 def markdown() -> str:
@@ -24,9 +38,16 @@ def markdown() -> str:
         "- An unknown value is NaN, not 0.",
         "- `/metrics?series=small` returns [fewer series](fleet.md#the-small-set).",
         "- Prometheus adds the labels `cluster`, `instance` and `job`.",
+        "- The last column names the systems on which a metric has a value, with what it needs in brackets.",
+        "  See [Systems](systems.md). A Go service has the observer. Certificates need TLS.",
+        "- On the other systems, a gauge is NaN or has no series. **A counter or histogram stays 0 there**,",
+        "  because earlier releases promise its series. The same holds without what it needs.",
         "",
-        *_HEAD,
-        *(_row(metric.name, metric.kind, metric.labels, metric.help) for metric in metrics.METRICS),
+        *_HEAD_WITH_SYSTEMS,
+        *(
+            f"{_row(metric.name, metric.kind, metric.labels, metric.help)} {systems_of(metric.name)} |"
+            for metric in metrics.METRICS
+        ),
         "",
         "## Process metrics",
         "",
@@ -36,6 +57,20 @@ def markdown() -> str:
         *(_row(metric.name, metric.kind, metric.labels, metric.help) for metric, _ in process_metrics()),
     ]
     return "\n".join(lines) + "\n"
+
+
+def systems_of(metric: str) -> str:
+    """Return the systems on which a metric has a value, in words."""
+    exports = {name: each.exports for each in SYSTEMS.values() for name in each.names} | {_GO: OF_GO_SERVICE}
+    names: dict[Condition, list[str]] = {}
+    for name, conditions in exports.items():
+        names.setdefault(conditions.get(metric, Condition.ALWAYS), []).append(name)
+    return "; ".join(
+        ("all" if len(of) == len(exports) else ", ".join(of))
+        + ("" if each is Condition.ALWAYS else f" ({each})")
+        for each, of in names.items()
+        if each is not Condition.NEVER
+    )
 
 
 def _row(name: str, kind: str, labels: Iterable[str], meaning: str) -> str:

@@ -149,6 +149,9 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     """The ids of the servers that its gossip does not reach."""
     bootstrapped: tuple[str, ...] = ()
     """The names of the servers in its gossip that have started a cluster of their own."""
+    version: str = ""
+    autopilot: tuple[tuple[str, bool], ...] = ()
+    """Whether its autopilot regards each server as healthy, by id."""
 
 
 class Configuration(Struct, frozen=True, tag=True):
@@ -411,6 +414,7 @@ class Report(Struct, frozen=True, tag=True):
     commit_seconds: float | None = None
     follows: bool = False
     assessment: Assessment | None = None
+    server_version: str = ""
 
 
 class OtherReport(Struct, frozen=True, tag=True):

@@ -5,7 +5,6 @@ from __future__ import annotations
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Role
-from raft_exporter.cluster.member import age
 from raft_exporter.cluster.state import TELEMETRY_GAP, ClusterState
 from raft_exporter.cluster.states import NEVER, State
 
@@ -17,11 +16,6 @@ class Leadership(Struct, frozen=True):
     """Whether there is a leader. Its id can be unknown."""
     id: str | None
     address: str | None
-    contact_age: float | None
-    """Seconds since the last contact with the leader. If the node leads: since its main loop answered.
-
-    A leader whose disk hangs still reports that it leads, so its own status proves nothing.
-    """
     missing_since: float | None = None
     """Since when there is no leader."""
 
@@ -40,8 +34,6 @@ def leadership(state: ClusterState, now: float) -> Leadership:
         address = None
     elif leader != node.leader_id and leader in state.members:  # another sidecar reported it
         address = state.members[leader].server.address
-    never_probed = state.own is None or state.own.evidence.main_loop_at == NEVER
-    unproven = node.role is Role.LEADER and never_probed
     exists = True if leader is not None else _exists(state, now)
     missing_since = _missing_since(state) if exists is False else None
     if exists is None and state.knows_members and node.all_follow_since is not None:
@@ -50,7 +42,6 @@ def leadership(state: ClusterState, now: float) -> Leadership:
         exists=exists,
         id=leader,
         address=address,
-        contact_age=None if unproven else age(node.leader_contact_at, now),
         missing_since=missing_since,
     )
 

@@ -102,6 +102,8 @@ class Member:
 
     def _reset(self, now: float, contact_at: float) -> None:
         self.term: int | None = None
+        self.term_at = NEVER
+        """When ``term`` was reported."""
         self.last_log_index: int | None = None
         self.log_at = NEVER
         """When ``last_log_index`` was reported."""
@@ -212,7 +214,7 @@ class Member:
         self.evidence.status_at = at
         self._add_process_contact(at, thresholds, forgeable=status.forgeable)
         if status.term is not None:
-            self.term = status.term
+            self.term, self.term_at = status.term, at
         if status.log_index is not None:
             self.add_witnessed_log(status.log_index, None, at)
 
@@ -237,7 +239,7 @@ class Member:
     def add_witnessed_log(self, last_log_index: int, term: int | None, at: float) -> None:
         """Add the last index of its log and its term, as the node itself reports them."""
         if term is not None and at >= self.log_at:
-            self.term = term
+            self.term, self.term_at = term, at
         # Some nodes report only what is committed.
         if last_log_index >= (self.last_log_index or 0) or at - self._probed_log_at >= _PROBED_LOG:
             self.add_log(last_log_index, at)
@@ -407,12 +409,6 @@ class Member:
         """Return the seconds since the last contact, also before a restart of this sidecar. None: never."""
         return age(max(self.evidence.contact_at, self.restored_contact_at), now)
 
-    def main_loop_age(self, now: float) -> float | None:
-        """Return the seconds since the last answered Raft probe, or since the start. None: never probed."""
-        if self.evidence.main_loop_at > NEVER:
-            return age(self.evidence.main_loop_at, now)
-        return now - self.evidence.armed_at if self.probes[ProbeKind.RAFT].total else None
-
     def without_contact(self, now: float) -> float:
         """Return the seconds since the last contact, or since the member is known."""
         return max(now - max(self.evidence.contact_at, self.evidence.armed_at), 0.0)
@@ -460,7 +456,7 @@ class Member:
         self.answered_id = result.answered_id or self.answered_id
         self._reset_refusals()
         if result.term is not None:
-            self.term = result.term
+            self.term, self.term_at = result.term, at
             if result.last_log_index is not None:
                 self.add_log(result.last_log_index, at)
                 self._probed_log_at = at

@@ -21,6 +21,8 @@ _MIN_PAUSE: Final = 3.0
 
 With a long HeartbeatTimeout, an idle leader can pause for half of it.
 """
+_SAMPLE_VALID: Final = 15.0
+"""Seconds for which the samples of a timer describe the present: until the next scrape."""
 _STEP_DOWN: Final = 10.0
 """Seconds within which a server that steps down names its successor."""
 
@@ -71,8 +73,10 @@ class Node:
     elections_total: int = 0
     timers: dict[Timer, tuple[int, float]] = field(default_factory=dict)
     """The number of samples of each timer, and their sum."""
-    latest: dict[Timer, float] = field(default_factory=dict)
-    """The mean of the latest samples of each timer."""
+    _latest: dict[Timer, tuple[float, float]] = field(default_factory=dict)
+    """The time and the mean of the latest samples of each timer."""
+    _known_role: Role = Role.UNKNOWN
+    """The last role other than unknown."""
     _last_leader_id: str = ""
     _former_leader_id: str = ""
     _last_leader_term: int | None = None
@@ -113,12 +117,17 @@ class Node:
         """Add a sign of the node's telemetry."""
         self.telemetry_at = max(self.telemetry_at, now - heard.age)
 
-    def add_timer(self, timed: Timed, _: float) -> None:
+    def add_timer(self, timed: Timed, now: float) -> None:
         """Add the samples of a timer."""
         if timed.count:
             count, total = self.timers.get(timed.timer, (0, 0.0))
             self.timers[timed.timer] = count + timed.count, total + timed.total
-            self.latest[timed.timer] = timed.total / timed.count
+            self._latest[timed.timer] = now, timed.total / timed.count
+
+    def latest(self, timer: Timer, now: float) -> float | None:
+        """Return the mean of the latest samples of a timer, or None if they are old."""
+        at, mean = self._latest.get(timer, (NEVER, None))
+        return mean if now - at < _SAMPLE_VALID else None
 
     def add_request(self, request: RequestServed, now: float) -> None:
         """Add the result of a request to the leader."""
@@ -143,7 +152,11 @@ class Node:
         """Set the role, and return whether it changed."""
         if role is self.role:
             return False
-        self.elections_total += role is Role.CANDIDATE
+        if role not in {Role.UNKNOWN, self._known_role}:
+            # An election can be over between two reports.
+            has_won = (self._known_role, role) == (Role.FOLLOWER, Role.LEADER)
+            self.elections_total += role is Role.CANDIDATE or has_won
+            self._known_role = role
         self.role = role
         return True
 

@@ -124,7 +124,7 @@ class ClusterState:
     def detect(self, now: float) -> list[Transition]:
         """Update all detected states. Return the changes since the last call, joins and leaves first."""
         transitions, self.members.changes = self.members.changes, []
-        heartbeats = self._heartbeat_source(now)
+        heartbeats = self.heartbeat_source(now)
         self._update_isolation(now, heartbeats)
         self.identities.update(self.thresholds.gone_after, now)
         credible = self.reports.credible(self.thresholds, now)
@@ -171,7 +171,7 @@ class ClusterState:
         """
         if self.node.id is None:
             return None
-        heartbeats = self._heartbeat_source(now)
+        heartbeats = self.heartbeat_source(now)
         credible = self.reports.credible(self.thresholds, now)
         rows = [
             member.report(self.thresholds, now, heartbeats, own_contact_at(peer, credible))
@@ -194,6 +194,7 @@ class ClusterState:
             address=self.node.address,
             cluster_id=self.node.opinion.cluster_id if self.node_up(now) else "",
             leader=self.node.leader_id if self._has_leader(now) else "",
+            server_version=self.node.opinion.version if self.node_up(now) else "",
         )
 
     def remember(self, now: float) -> Memory:
@@ -326,7 +327,7 @@ class ClusterState:
             return None
         return ReportedLog(status.log_index, max(now - self.node.status_at, 0.0), status.term)
 
-    def _heartbeat_source(self, now: float) -> HeartbeatSource:
+    def heartbeat_source(self, now: float) -> HeartbeatSource:
         """Return whether the source of the node's heartbeats is up.
 
         If it is down, all heartbeats stop at once, which proves nothing about the members.
@@ -532,7 +533,8 @@ class ClusterState:
         member = self.members.get(log.peer)
         # What the leader knows is older than what the member itself reports, and can be the applied index.
         if member is not None and now - member.witnessed_log_at >= self.thresholds.gone_after:
-            member.add_log(log.last_log_index, now - log.age)
+            # A member that sends no reports to the leader keeps its last index.
+            member.add_log(log.last_log_index or member.last_log_index or 0, now - log.age)
 
     def _set_role(self, role: Role) -> None:
         if self.node.set_role(role):

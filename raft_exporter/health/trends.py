@@ -54,6 +54,10 @@ class SidecarStatus(Struct, frozen=True):
     """The configured number of voters."""
     free_disk: int | None = None
     """The free bytes of the node's data directory."""
+    data_bytes: Mapping[str, int] = {}
+    """The size of each part of the node's Raft data."""
+    certificate_end: float | None = None
+    """The Unix time at which the certificate of the node's API expires."""
     node_error: str = ""
     """Why the API of the node does not report its state, or an empty text."""
     refused_token: str = ""
@@ -78,6 +82,11 @@ class SidecarStatus(Struct, frozen=True):
     """An operator tests the way of the alerts."""
     disabled: frozenset[str] = frozenset()
     """The names of the checks that the configuration turns off."""
+
+    @property
+    def is_sealed(self) -> bool:
+        """Whether the server answers that it is sealed. It is so until it is initialized."""
+        return self.node_failure in {"sealed", "not_initialized"}
 
     @property
     def api_expired(self) -> bool:

@@ -49,3 +49,8 @@ def is_text(text: str, limit: int) -> bool:
 def unexpected(expected: str, text: str, hint: str = "") -> ConfigError:
     """Return the error for an invalid text. The caller adds the file and the key, or the flag."""
     return ConfigError([f"expected {expected}, got {shown(text)}{hint}"])
+
+
+def version_or_empty(text: str) -> str:
+    """Return the version of a program, or an empty text if it does not look like one."""
+    return text if re.fullmatch(r"[0-9A-Za-z][0-9A-Za-z.+_-]{0,63}", text) else ""

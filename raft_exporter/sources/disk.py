@@ -1,11 +1,13 @@
-"""Measures the free space of the node's data directory."""
+"""Measures the node's data directory: its free space, and the size of the Raft data."""
 
 from __future__ import annotations
 
 import asyncio
 import logging
 import os
-from collections.abc import Callable
+import stat
+from collections.abc import Callable, Mapping
+from contextlib import suppress
 from typing import Final
 
 from raft_exporter.runtime.errors import system_reason
@@ -18,16 +20,25 @@ _INTERVAL: Final = 2.0
 """Seconds between two measurements."""
 _PATIENCE: Final = 5.0
 """Seconds after which a measurement without a result means that the disk hangs."""
+_PARTS: Final = {
+    "log": ("raft.db", "wal"),
+    "snapshots": ("snapshots", "rsnapshots", "wsnapshots"),
+    "state": ("vault.db", "db.sqlite", "db.sqlite-wal"),
+}
+_FOLDERS: Final = ("", "raft", "server/raft")
+"""The names of the files and directories with Raft data, and where the systems keep them."""
 
 
 class DataDirectory:
     """The configured directory ``path``, or else the one that the node ``reported``.
 
     ``free`` is its free space in bytes, or None if it is unknown. It is 0 if no new file is possible.
+    ``sizes`` has the bytes of each part of the Raft data that the sidecar can see.
     """
 
     def __init__(self, path: str | None, reported: Callable[[], str] = str) -> None:
         self.free: int | None = None
+        self.sizes: Mapping[str, int] = {}
         self._path = path
         self._reported = reported
         self._problem = ""
@@ -49,16 +60,16 @@ class DataDirectory:
 
     async def _measure(self, path: str) -> None:
         """Measure once. While the disk hangs, this waits, so that only one thread hangs."""
-        measuring = asyncio.get_running_loop().run_in_executor(None, _free, path)
+        measuring = asyncio.get_running_loop().run_in_executor(None, lambda: (_free(path), _sizes(path)))
         done, _ = await asyncio.wait([measuring], timeout=_PATIENCE)
         if not done:
-            self.free = None
+            self.free, self.sizes = None, {}
             self._log(path, "the disk does not answer")
         try:
-            self.free = await measuring
+            self.free, self.sizes = await measuring
             self._problem = ""
         except OSError as error:
-            self.free = None
+            self.free, self.sizes = None, {}
             # The node can report a directory of another host or container.
             if self._path is not None or not isinstance(error, FileNotFoundError):
                 self._log(path, system_reason(error))
@@ -74,3 +85,26 @@ def _free(path: str) -> int:
     found = os.statvfs(path)
     has_inodes = found.f_favail > 0 or found.f_files == 0  # some file systems do not count them
     return found.f_bavail * found.f_frsize if has_inodes else 0
+
+
+def _sizes(path: str) -> dict[str, int]:
+    """Return the bytes of each part that exists. A part of which a directory can't be read is omitted."""
+    sizes = {}
+    for part, names in _PARTS.items():
+        with suppress(OSError):
+            found = [_size(f"{path}/{folder}/{name}") for folder in _FOLDERS for name in names]
+            if known := [each for each in found if each is not None]:
+                sizes[part] = sum(known)
+    return sizes
+
+
+def _size(path: str) -> int | None:
+    """Return the bytes of a file or a directory, or None if it does not exist. Links in it do not count."""
+    try:
+        found = os.stat(path)
+        if not stat.S_ISDIR(found.st_mode):
+            return found.st_size
+        with os.scandir(path) as entries:
+            return sum(_size(each.path) or 0 for each in entries if not each.is_symlink())
+    except (FileNotFoundError, NotADirectoryError):
+        return None

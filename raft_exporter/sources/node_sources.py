@@ -167,6 +167,11 @@ class NodeSources:
         return None if self._api is None else self._api.keeper.ends_in
 
     @property
+    def certificate_end(self) -> float | None:
+        """The Unix time at which the certificate of the node's API expires, if that is known."""
+        return None if self._api is None else self._api.certificate_end
+
+    @property
     def backing_off(self) -> str:
         """Why the sidecar sends fewer requests to the node than usual, or an empty text."""
         reasons = (each.throttle.reason for each in (self._api, self._prometheus) if each is not None)
@@ -244,6 +249,7 @@ class NodeSources:
             )
             self._clients.start("node API", self._api.run)
             self._clients.start("token", self._api.keep_token)
+            self._clients.start("certificate", self._api.watch_certificate)
         if prometheus.url is not None:
             token = TokenFile(api.token_file)
             self._prometheus = PrometheusTelemetry(
@@ -271,7 +277,10 @@ class NodeSources:
             now = self._now()
             self._telemetry.update(now)
             if self._statsd is not None:
-                self._statsd.update(now, self._state.thresholds.suspect_after)
+                # A node without a leader sends telemetry only with each election.
+                thresholds = self._state.thresholds
+                pause = 3 * thresholds.heartbeat_timeout if self._up(API) else 0.0
+                self._statsd.update(now, max(thresholds.suspect_after, pause))
             await asyncio.sleep(_FLUSH_SECONDS)
 
     def _take_from_api(self, evidence: Evidence) -> None:

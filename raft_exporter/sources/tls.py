@@ -38,6 +38,12 @@ def tls_context(tls: TlsConfig) -> ssl.SSLContext:
     return context
 
 
+def certificate_end(connection: ssl.SSLObject) -> float | None:
+    """Return the Unix time at which the certificate of the other side expires. None if it is not verified."""
+    certificate = connection.getpeercert()
+    return ssl.cert_time_to_seconds(str(certificate["notAfter"])) if certificate else None
+
+
 def _no_passphrase() -> str:
     """Replace OpenSSL's question on the terminal."""
     raise OSError(None, "expected a key without a passphrase")
@@ -60,8 +66,7 @@ class TlsLayer:
     @property
     def certificate_end(self) -> float | None:
         """When the certificate of the other side expires, as a Unix time. None if it is not verified."""
-        certificate = self._tls.getpeercert() if self.established else None
-        return ssl.cert_time_to_seconds(str(certificate["notAfter"])) if certificate else None
+        return certificate_end(self._tls) if self.established else None
 
     def begin(self) -> None:
         """Begin the handshake."""

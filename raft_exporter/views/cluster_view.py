@@ -12,6 +12,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raft_exporter import __version__
+from raft_exporter.cluster import readings
 from raft_exporter.cluster.evidence import Role, Suffrage
 from raft_exporter.cluster.leadership import leadership, role_of
 from raft_exporter.cluster.member import age
@@ -145,6 +146,8 @@ class MemberView(Struct, frozen=True):
     """Its id in the Raft configuration, if ``id`` is only its address, and its Raft port names the id."""
     process_runs: bool | None = None
     """Whether its process runs, as the sidecar on its host sees it. Null if that sidecar does not say."""
+    server_version: str = ""
+    """The version of its server, as its sidecar reports it. Empty if it is unknown."""
 
 
 class SightView(Struct, frozen=True):
@@ -351,27 +354,30 @@ def setting_for(need: Need, state: ClusterState, advice: Mapping[str, str]) -> s
 
 def node_view(state: ClusterState, now: float, system: str | None = None) -> NodeView:
     """Return the view of the node."""
-    node, status, own = state.node, state.node.status, state.own
-    log = own or status  # a node that is not in the configuration has only a status
+    node, status, own = state.node, state.recent_status(now), state.own
+    if own is not None:
+        term, last_log_index = readings.term(state, own, now), readings.last_log_index(own, now)
+    else:  # a node that is not in the configuration has only a status
+        term, last_log_index = (status.term, status.last_log_index) if status else (None, None)
     leader = leadership(state, now)
     return NodeView(
         id=node.id,
         address=node.address or None,
         up=_is_up(state, now),
         role=state.role(now),
-        term=log.term if log else None,
+        term=term,
         leader=leader.id,
         leader_address=leader.address,
-        leader_silence_seconds=leader.contact_age,
-        main_loop_silence_seconds=own.main_loop_age(now) if own else None,
+        leader_silence_seconds=readings.leader_silence(state, now),
+        main_loop_silence_seconds=readings.main_loop_silence(own, now) if own else None,
         isolated=state.isolated,
-        last_log_index=log.last_log_index if log else None,
+        last_log_index=last_log_index,
         commit_index=status.commit_index if status else None,
         applied_index=status.applied_index if status else None,
         has_leader=leader.exists,
         system=system,
         removed=state.current_members is not None,
-        protocol_version=status.protocol_version if status else None,
+        protocol_version=node.status.protocol_version if node.status else None,
     )
 
 
@@ -388,7 +394,7 @@ def _is_up(state: ClusterState, now: float) -> bool:
 def member_view(state: ClusterState, peer: str, name: str, now: float, wall: float) -> MemberView:
     """Return the view of the member with this id and name."""
     member, override = state.members[peer], state.overrides.get(peer)
-    detected, evidence = member.detected, member.evidence
+    detected, evidence, heard_at = member.detected, member.evidence, readings.heard_at(member)
     return MemberView(
         id=peer,
         name=name,
@@ -412,17 +418,18 @@ def member_view(state: ClusterState, peer: str, name: str, now: float, wall: flo
         if override
         else None,
         silence_seconds=SilenceView(
-            heartbeat=age(evidence.heartbeat_at, now),
-            raft=member.main_loop_age(now),
+            heartbeat=readings.heartbeat_silence(state, member, now),
+            raft=readings.main_loop_silence(member, now),
             sidecar=age(member.sidecar_at, now),
             report=age(evidence.reported_at, now),
             any=member.without_contact(now),
         ),
-        term=member.term,
-        last_log_index=member.last_log_index,
+        term=readings.term(state, member, heard_at),
+        last_log_index=readings.last_log_index(member, heard_at),
         sealed=state.is_sealed(peer, now),
         abandoned=member.abandoned,
         raft_id=member.answered_id,
+        server_version=readings.server_version(state, peer, now),
     )
 
 

@@ -144,16 +144,16 @@ class Exposition:
         return ended.added_to(samples, now)
 
     def _node(self, view: NodeView, now: float) -> Iterator[Family]:
-        state, node, status = self._state, self._state.node, self._state.node.status
+        state, node, status = self._state, self._state.node, self._state.recent_status(now)
         yield metrics.NODE_UP, _one(view.up)
-        protocol = status.protocol_version if status else None
         info = (
             view.id or "",
             view.address or "",
             self._kind() or CONTENT_KIND,
-            "" if protocol is None else str(protocol),
+            "" if view.protocol_version is None else str(view.protocol_version),
         )
         yield metrics.NODE_INFO, [(info, 1)]
+        yield from self._server(now)
         yield metrics.NODE_ROLE, _one_of(Role, view.role)
         yield metrics.NODE_TERM, _one(view.term)
         yield metrics.NODE_LAST_LOG_INDEX, _one(view.last_log_index)
@@ -162,6 +162,7 @@ class Exposition:
         yield metrics.NODE_SNAPSHOT_INDEX, _one(status.snapshot_index if status else None)
         yield metrics.NODE_FSM_PENDING, _one(status.fsm_pending if status else None)
         yield metrics.NODE_DISK_FREE, _one(self._health.free_disk)
+        yield metrics.NODE_DATA, [((part,), size) for part, size in self._health.sidecar.data_bytes.items()]
         own, is_member = state.own, state.is_member
         yield metrics.NODE_VOTER, _one(is_member and own is not None and own.is_voter)
         yield metrics.NODE_IN_CONFIGURATION, _one(is_member)
@@ -177,7 +178,19 @@ class Exposition:
         yield metrics.NODE_OPERATION_SECONDS, [((each,), total) for each, (_, total) in operations.items()]
         yield metrics.NODE_OPERATION_P99, [((each,), self._p99(each, now)) for each in operations]
         threads = (Timer.MAIN_THREAD, Timer.FSM_THREAD)
-        yield metrics.NODE_THREAD_SATURATION, [((each,), node.latest.get(each)) for each in threads]
+        yield metrics.NODE_THREAD_SATURATION, [((each,), node.latest(each, now)) for each in threads]
+
+    def _server(self, now: float) -> Iterator[Family]:
+        state, sidecar = self._state, self._health.sidecar
+        is_up, own = state.node_up(now), state.own
+        version = state.node.opinion.version if is_up else ""
+        yield metrics.NODE_VERSION, [((version,), 1)] if version else []
+        is_known = sidecar.has_seal and (is_up or sidecar.is_sealed)
+        yield metrics.NODE_SEALED, _one(sidecar.is_sealed if is_known else None)
+        ends = {"api": sidecar.certificate_end}
+        if own and own.certificate_end and now - own.answered_at < state.thresholds.suspect_after:
+            ends["raft"] = round(self._wall() + own.certificate_end - now)
+        yield metrics.NODE_CERTIFICATE_EXPIRY, [((port,), end) for port, end in ends.items() if end]
 
     def _cluster(self, verdict: Verdict, now: float, small: bool) -> Iterator[Family]:
         state = self._state
@@ -219,6 +232,7 @@ class Exposition:
     def _peers(self, now: float, small: bool) -> Iterator[Family]:
         rows: dict[Metric, list[Sample]] = {metric: [] for metric in _OF_PEERS}
         wall, led_lately = self._wall(), self._led_lately(now)
+        autopilot = dict(self._state.node.opinion.autopilot if self._state.node_up(now) else ())
         named = {peer for _, peer in self._health.history.active} | {
             each.peer for each in self._health.active
         }
@@ -257,6 +271,7 @@ class Exposition:
             rows[metrics.PEER_HEARTBEAT_FAILURES].append(((peer,), member.heartbeat_failures_total))
             rows[metrics.PEER_TERM].append(((peer,), view.term))
             rows[metrics.PEER_LAST_LOG_INDEX].append(((peer,), view.last_log_index))
+            rows[metrics.PEER_AUTOPILOT_HEALTHY] += [((peer,), autopilot[peer])] if peer in autopilot else []
             rows[metrics.PEER_TRANSITIONS] += [((peer, to), member.transitions.get(to, 0)) for to in _STATES]
             if not small or (led_lately and member.heartbeats_total):
                 durations = Buckets(member.heartbeats, _FEW_HEARTBEAT_BOUNDS if small else BOUNDS)

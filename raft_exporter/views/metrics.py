@@ -55,10 +55,26 @@ NODE_INFO: Final = Metric(
     "Information about the node beside this sidecar. Unknown labels are empty.",
     ("id", "address", "kind", "protocol_version"),
 )
+NODE_VERSION: Final = Metric(
+    "raft_node_version_info",
+    _I,
+    "1, with the version of the server, while it reports its state.",
+    ("version",),
+)
+NODE_SEALED: Final = Metric("raft_node_sealed", _G, f"Whether the server runs, but is sealed. {_UNKNOWN}")
+NODE_CERTIFICATE_EXPIRY: Final = Metric(
+    "raft_node_certificate_expiry_timestamp_seconds",
+    _G,
+    "Unix time at which the server's certificate expires, up to 30 s after a reload. api: the certificate of "
+    "its API. raft: that of its Raft port, with probe.tls. The sidecar must verify the certificate.",
+    ("port",),
+)
 NODE_ROLE: Final = Metric("raft_node_role", _G, "1 for the node's current role, else 0.", ("role",))
 NODE_TERM: Final = Metric("raft_node_term", _G, f"Current term of the node. {_UNKNOWN}")
 NODE_LAST_LOG_INDEX: Final = Metric(
-    "raft_node_last_log_index", _G, f"Index of the last entry in the node's log. {_UNKNOWN}"
+    "raft_node_last_log_index",
+    _G,
+    f"Index of the last entry in the node's log. Vault and OpenBao report only committed entries. {_UNKNOWN}",
 )
 NODE_COMMIT_INDEX: Final = Metric(
     "raft_node_commit_index", _G, f"Index of the last committed entry. {_UNKNOWN}"
@@ -74,6 +90,13 @@ NODE_FSM_PENDING: Final = Metric(
 )
 NODE_DISK_FREE: Final = Metric(
     "raft_node_disk_free_bytes", _G, f"Free space on the disk of the node's data. {_UNKNOWN}"
+)
+NODE_DATA: Final = Metric(
+    "raft_node_data_bytes",
+    _G,
+    "Size of the node's Raft data. log: raft.db or the write-ahead log. snapshots: the snapshots. state: "
+    "vault.db or db.sqlite. There is no series unless the sidecar may list the directory.",
+    ("part",),
 )
 NODE_VOTER: Final = Metric("raft_node_voter", _G, f"Whether the node is a voter of the cluster. {_UNKNOWN}")
 NODE_IN_CONFIGURATION: Final = Metric(
@@ -99,14 +122,14 @@ NODE_LEADER_INFO: Final = Metric(
 NODE_LEADER_SILENCE: Final = Metric(
     "raft_node_leader_silence_seconds",
     _G,
-    "Time since the last contact with the leader. On the leader: time since its main loop answered a "
-    "probe. NaN if there was no contact.",
+    "Time since the last contact with the leader. On the leader: time since the last sign of its main loop. "
+    "NaN if no source reports the contacts.",
 )
 NODE_MAIN_LOOP_SILENCE: Final = Metric(
     "raft_node_main_loop_silence_seconds",
     _G,
-    "Time since the node's main loop answered a Raft probe, or since the sidecar started. NaN if the node "
-    "is not probed.",
+    "Time since the last sign of the node's main loop, in a Raft probe or in telemetry, or since the sidecar "
+    "started. NaN if no source shows the main loop.",
 )
 NODE_LEADER_CHANGES: Final = Metric(
     "raft_node_leader_changes_total",
@@ -114,7 +137,10 @@ NODE_LEADER_CHANGES: Final = Metric(
     "Leader changes: a new leader, or a new term of the same leader. The first leader does not count.",
 )
 NODE_ELECTIONS: Final = Metric(
-    "raft_node_elections_total", _C, "Times that the node became a candidate, pre-votes included."
+    "raft_node_elections_total",
+    _C,
+    "Times that the node became a candidate, pre-votes included. The API of a node can miss a candidacy that "
+    "fails within a second.",
 )
 
 NODE_OPERATIONS: Final = Metric(
@@ -292,7 +318,7 @@ PEER_SILENCE: Final = Metric(
     "Time since the last contact with the member, by source. heartbeat: Raft heartbeats between this "
     "node and the member. raft: Raft probes. sidecar: reports of the member's own sidecar. report: "
     "contacts that other sidecars report. any: heartbeats and probes of this sidecar. NaN before the "
-    "first contact.",
+    "first contact, and if the source has ended.",
     ("peer", "source"),
 )
 PEER_LAST_CONTACT: Final = Metric(
@@ -340,9 +366,18 @@ PEER_PROBE_DURATION: Final = Metric(
     "Round-trip time of answered probes. For Raft probes, it is the latency of the member's main loop.",
     ("peer", "probe"),
 )
-PEER_TERM: Final = Metric("raft_peer_term", _G, f"Last known term of the member. {_UNKNOWN}", ("peer",))
+PEER_TERM: Final = Metric(
+    "raft_peer_term", _G, f"Term of the member at the last contact. {_UNKNOWN}", ("peer",)
+)
 PEER_LAST_LOG_INDEX: Final = Metric(
-    "raft_peer_last_log_index", _G, f"Last known log index of the member. {_UNKNOWN}", ("peer",)
+    "raft_peer_last_log_index", _G, f"Last log index of the member at the last contact. {_UNKNOWN}", ("peer",)
+)
+PEER_AUTOPILOT_HEALTHY: Final = Metric(
+    "raft_peer_autopilot_healthy",
+    _G,
+    "Whether the autopilot regards the member as healthy, up to 30 s ago. Only the sidecar of the active "
+    "node has series.",
+    ("peer",),
 )
 PEER_TRANSITIONS: Final = Metric(
     "raft_peer_transitions_total", _C, "Changes of the detected state, by new state.", ("peer", "to")

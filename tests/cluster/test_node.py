@@ -18,6 +18,7 @@ from raft_exporter.cluster.evidence import (
     Timer,
 )
 from raft_exporter.cluster.leadership import leadership, role_of
+from raft_exporter.cluster.readings import leader_silence
 from raft_exporter.cluster.states import State
 from raft_exporter.health.voters import Quorum, quorum_of
 from raft_exporter.views.cluster_view import node_view
@@ -79,17 +80,17 @@ def test_leader_silence_uses_the_main_loop_of_a_leader_and_the_leader_contact_of
     follower = Story()
     follower.take(status(), at=1.0)
     follower.take(status(contact=0.3), at=2.0)
-    assert leadership(follower.table, 2.0).contact_age == pytest.approx(0.3)
+    assert leader_silence(follower.table, 2.0) == pytest.approx(0.3)
     leader = Story()
     leader.take(leading(), at=1.0)
     leader.take(leading(), at=9.0)
-    assert leadership(leader.table, 9.0).contact_age is None, "its own status proves nothing"
+    assert leader_silence(leader.table, 9.0) is None, "its own status proves nothing"
     risen = Story()
     risen.take(status(), at=1.0)
     risen.take(status(contact=0.3), leading(), at=2.0)
-    assert leadership(risen.table, 60.0).contact_age is None, "nobody probes it"
+    assert leader_silence(risen.table, 60.0) is None, "nobody probes it"
     leader.take(probe("n1", age=0.5), at=10.0)
-    assert leadership(leader.table, 10.0).contact_age == 0.5
+    assert leader_silence(leader.table, 10.0) == 0.5
 
 
 def test_main_loop_silence_counts_from_the_first_probe_on(story):
@@ -116,7 +117,7 @@ def test_an_identity_is_no_evidence():
 def test_the_samples_of_a_timer_are_added(story):
     story.take(Timed(Timer.COMMIT, 2, 0.25), Timed(Timer.COMMIT, 2, 0.5), Timed(Timer.COMMIT, 0, 0.0))
     assert story.table.node.timers == {Timer.COMMIT: (4, 0.75)}
-    assert story.table.node.latest == {Timer.COMMIT: 0.25}
+    assert story.table.node.latest(Timer.COMMIT, 1.0) == 0.25
 
 
 def test_only_voters_count_in_the_quorum():

@@ -12,8 +12,8 @@ from raft_exporter.cluster.evidence import (
     RoleChanged,
     StatusLost,
 )
-from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.override import Override
+from raft_exporter.cluster.readings import leader_silence
 from raft_exporter.cluster.states import Reason, State
 from tests.cluster.story import N1, N2, N3, Story, answered, examples, leading, probe, refused, status
 
@@ -99,7 +99,7 @@ def test_the_own_node_is_unknown_after_its_status_source_disconnects(story):
 def test_a_leader_that_is_not_a_member_is_no_contact(story):
     story.take(status(leader="n9"), at=1.0)
     story.take(status(leader="n9"), at=2.0)
-    assert leadership(story.table, 2.0).contact_age is None
+    assert leader_silence(story.table, 2.0) is None
 
 
 def test_the_status_of_a_node_outside_the_configuration_is_no_evidence():

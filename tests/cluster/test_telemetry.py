@@ -13,6 +13,7 @@ from raft_exporter.cluster.evidence import (
     Timer,
 )
 from raft_exporter.cluster.leadership import leadership, role_of
+from raft_exporter.cluster.readings import leader_silence
 from raft_exporter.cluster.states import State
 from tests.cluster.story import N1, Story, answered, greeted, leading, probe, refused, status, unreachable
 
@@ -79,10 +80,10 @@ def test_a_follower_has_a_leader_without_knowing_its_id(story):
     story.repeat(3.0, *heard)
     assert leadership(story.table, 3.0).exists
     assert leadership(story.table, 3.0).id is None
-    assert leadership(story.table, 3.0).contact_age == 0.0
+    assert leader_silence(story.table, 3.0) == 0.0
     assert story.silence("n2").heartbeat is None
     story.repeat(6.0, api_status(Role.FOLLOWER), TelemetryHeard())
-    assert leadership(story.table, 6.0).contact_age == 3.0
+    assert leader_silence(story.table, 6.0) == 3.0
     assert not leadership(story.table, 6.0).exists
 
 
@@ -103,7 +104,7 @@ def test_a_leader_with_a_recent_contact_is_online_without_telemetry(story):
 
 def test_a_heartbeat_to_a_candidate_is_no_leader_contact(story):
     story.repeat(1.0, api_status(Role.CANDIDATE, ""), LeaderHeard(), TelemetryHeard())
-    assert leadership(story.table, 1.0).contact_age is None
+    assert leader_silence(story.table, 1.0) is None
 
 
 def test_the_leader_is_unknown_after_a_while_without_reports(story):

@@ -3,7 +3,7 @@
 import pytest
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, Server
-from raft_exporter.cluster.leadership import leadership
+from raft_exporter.cluster.readings import leader_silence, main_loop_silence
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.views.cluster_view import node_view
 from tests.cluster.story import Story, answered, cannot_reach, examples, greeted, leading, probe, reaches
@@ -37,7 +37,7 @@ def test_a_process_that_answers_is_online_with_an_unknown_main_loop():
     member = story.table.members["n3"]
     assert story.reason("n3") is Reason.FRESH
     assert (member.without_contact(4.0), member.evidence.process_at) == (1.0, 3.0)
-    assert member.main_loop_age(4.0) is None
+    assert main_loop_silence(member, 4.0) is None
     assert (member.probes[ProbeKind.TLS].total, member.probes[ProbeKind.RAFT].total) == (6, 0)
     assert member.probes[ProbeKind.TLS].durations.total == pytest.approx(0.006)
     assert (member.term, member.evidence.main_loop_at) == (None, NEVER)
@@ -82,10 +82,10 @@ def test_a_member_with_tls_probes_must_recover():
 
 def test_a_tls_probe_of_the_leader_is_no_leader_contact(story):
     story.take(leading(), greeted("n1"), at=1.0)
-    assert leadership(story.table, 5.0).contact_age is None
+    assert leader_silence(story.table, 5.0) is None
     story.take(leading(), probe("n1"), at=6.0)
     story.take(leading(), greeted("n1"), at=8.0)
-    assert leadership(story.table, 9.0).contact_age == 3.0
+    assert leader_silence(story.table, 9.0) == 3.0
 
 
 @pytest.mark.parametrize(("silence", "up"), [(0.5, True), (1.9, True), (2.1, False)])

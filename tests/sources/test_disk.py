@@ -73,3 +73,42 @@ def test_without_a_free_inode_the_disk_is_full(files, free_files, free, monkeypa
     found = SimpleNamespace(f_bavail=1, f_frsize=4096, f_files=files, f_favail=free_files)
     monkeypatch.setattr("os.statvfs", lambda _: found)
     assert disk._free("/data") == free
+
+
+@pytest.mark.parametrize(
+    ("files", "sizes"),
+    [
+        ("vault.db raft/raft.db raft/snapshots/1/meta.json node-id", {"log": 1, "snapshots": 1, "state": 1}),
+        ("raft/wal/1.wal raft/wal/2.wal raft/snapshots/1/state.bin serf/local", {"log": 2, "snapshots": 1}),
+        ("server/raft/raft.db alloc/1/raft.db", {"log": 1}),
+        ("raft.db db.sqlite db.sqlite-wal wsnapshots/1/data.db", {"log": 1, "snapshots": 1, "state": 2}),
+        ("raft", {}),
+    ],
+    ids=["Vault", "Consul", "Nomad", "rqlite", "a file in place of the folder"],
+)
+async def test_the_raft_data_is_measured_by_part(tmp_path, files, sizes):
+    for name in files.split():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_bytes(b"x")
+        (tmp_path / f"{name}.loop").symlink_to(tmp_path)
+    directory = DataDirectory(str(tmp_path))
+    directory.start()
+    await until(lambda: directory.free is not None)
+    await directory.close()
+    assert directory.sizes == sizes
+
+
+async def test_a_part_that_the_sidecar_may_not_list_has_no_size(tmp_path, monkeypatch):
+    def refuse(path):
+        raise PermissionError(path)
+
+    (tmp_path / "raft/wal").mkdir(parents=True)
+    for name in ("vault.db", "raft/raft.db"):
+        (tmp_path / name).write_bytes(b"x")
+    directory = DataDirectory(str(tmp_path))
+    with monkeypatch.context() as patch:
+        patch.setattr(disk.os, "scandir", refuse)
+        directory.start()
+        await until(lambda: directory.free is not None)
+        await directory.close()
+    assert directory.sizes == {"state": 1}

@@ -395,6 +395,7 @@ def test_unknown_values_are_nan() -> None:
 ONLY_WHEN_USED: Final = {
     "raft_cluster_check_cause",
     "raft_peer_abandoned",
+    "raft_peer_autopilot_healthy",
     "raft_peer_name",
     "raft_cluster_check_active",
     "raft_health_check_since_timestamp_seconds",

@@ -516,3 +516,19 @@ def test_a_contact_is_only_green_in_a_report_that_counts(credible):
     cluster = view(member("n1"), member("n2"), reporters=reporters)
     table = connectivity_table(cluster, {"n1": "n1", "n2": "n2"}, 80)[1]
     assert ("\x1b[32m" in drawn(table, colour=True)[-1]) == credible
+
+
+def test_the_leader_has_no_lag_although_the_index_of_a_follower_is_newer():
+    members = member(last_log_index=126), member("n2", role=Role.LEADER), member("n3", last_log_index=100)
+    rows = [line.split() for line in drawn(Screen(view(*members), details=False))[-3:]]
+    assert [row[5] for row in rows] == ["0", "0", "23"]
+
+
+@pytest.mark.parametrize("details", [True, False])
+def test_the_versions_are_shown_only_while_they_differ(details):
+    def lines(*versions):
+        members = (member(peer, server_version=each) for peer, each in zip(PLAIN, versions, strict=False))
+        return [line for line in drawn(Screen(view(*members), details=details)) if "1.2" in line]
+
+    assert lines("1.20", "1.21", "1.20") == ["The versions differ: 1.20 on n1, n3; 1.21 on n2."]
+    assert lines("1.21", "1.21", "") == []

@@ -375,3 +375,18 @@ def test_the_page_has_the_same_words_as_the_terminal(show):
         voters, tolerance = (words(name, msgspec.to_builtins(quorum)) for name in ("voters", "tolerance"))
         assert (voters, tolerance if quorum.lost else f"failure tolerance {tolerance}") == margin(quorum)
     assert [words("list", list("abc"[:count])) for count in range(4)] == ["", "a", "a and b", "a, b and c"]
+
+
+def test_the_page_shows_the_versions_only_while_they_differ(show):
+    def running(*versions):
+        members = (
+            replace(each, server_version=version)
+            for each, version in zip(THREE.members, versions, strict=True)
+        )
+        return replace(THREE, members=tuple(members))
+
+    sidecar, status_page = show(running("1.20.1", "1.21.0", "1.20.1"))
+    line = status_page.page.locator("#versions")
+    expect(line).to_have_text("The versions differ: 1.20.1 on n1, n3; 1.21.0 on n2.")
+    sidecar.view = running("1.21.0", "1.21.0", "")
+    expect(line).to_be_hidden()

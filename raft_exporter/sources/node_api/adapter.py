@@ -42,6 +42,16 @@ NO_SETTING: Final = "no setting adds it: the server does not report it"
 _JSON: Final = ("application/json",)
 _REASONS: Final = {401: "permission", 403: "permission", 404: "not_found"}
 NO_CONFIG: Final = NodeConfig()
+_OF_STATISTICS: Final = (
+    *("raft_node_version_info", "raft_node_term", "raft_node_last_log_index", "raft_node_commit_index"),
+    *("raft_node_applied_index", "raft_node_snapshot_index", "raft_node_fsm_pending"),
+    *("raft_node_disk_free_bytes", "raft_node_data_bytes", "raft_node_leader_silence_seconds"),
+    *("raft_cluster_leader_term", "raft_peer_term", "raft_peer_last_log_index"),
+)
+OF_TELEMETRY: Final = (
+    *("raft_node_operations_total", "raft_node_operation_seconds_total", "raft_node_operation_p99_seconds"),
+    *("raft_node_thread_saturation", "raft_peer_heartbeats_total", "raft_peer_heartbeat_duration_seconds"),
+)
 
 _T = TypeVar("_T")
 _Lasting = NodeIdentity | Configuration | ServerOpinion
@@ -130,6 +140,19 @@ class Adapter(ABC):
         needs.CERTIFICATES: Condition.PROBE_TLS,
     }
     """When the sidecar sees what the health checks need. docs/systems.md has the table."""
+    exports: ClassVar[dict[str, Condition]] = {
+        **dict.fromkeys(_OF_STATISTICS, Condition.TOKEN),
+        **dict.fromkeys(OF_TELEMETRY, Condition.TELEMETRY),
+        "raft_node_certificate_expiry_timestamp_seconds": Condition.ALWAYS,
+        "raft_node_main_loop_silence_seconds": Condition.TOKEN,
+        "raft_node_sealed": Condition.NEVER,
+        "raft_peer_autopilot_healthy": Condition.NEVER,
+        "raft_peer_heartbeat_failures_total": Condition.NEVER,
+        "raft_configuration_index": Condition.NEVER,
+        "raft_exporter_observations_total": Condition.NEVER,
+        "raft_exporter_observations_dropped_total": Condition.NEVER,
+    }
+    """When the metrics that depend on the system have a value. The examination checks it."""
     exceptions: ClassVar[dict[str, Condition]] = {LEADER_DEPOSED.name: Condition.NEVER}
     """The health checks that work under another condition than their needs, by name."""
 

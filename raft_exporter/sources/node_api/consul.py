@@ -16,9 +16,10 @@ from raft_exporter.sources.node_api.hashicorp_agent import LEADER, SELF, Agent, 
 from raft_exporter.sources.raft_stats import GoDuration, Id, RaftAddress, RaftStats
 
 
-class _Config(Struct, frozen=True, rename={"node_id": "NodeID", "server": "Server"}):
+class _Config(Struct, frozen=True, rename="pascal"):
     server: bool
-    node_id: Id
+    node_id: Id = field(name="NodeID")
+    version: str = ""
 
 
 class _Consul(Struct, frozen=True):
@@ -99,5 +100,6 @@ class ConsulAdapter(Agent):
             data_dir=found.debug_config.data_dir,
             server_dir=found.debug_config.data_dir,
             member=found.member,
+            version=found.config.version,
             raft_requires_tls=found.debug_config.tls.internal_rpc.verify_incoming,
         )

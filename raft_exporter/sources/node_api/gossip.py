@@ -35,6 +35,7 @@ class Tags(Struct, frozen=True):
     port: _Number = ""
     rpc_addr: RaftAddress = ""
     region: str = ""
+    build: str = ""
     expect: _Number = ""
     bootstrap: str = ""
     nonvoter: str = ""

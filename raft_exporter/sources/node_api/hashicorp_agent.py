@@ -30,6 +30,7 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.runtime.text import version_or_empty
 from raft_exporter.sources.node_api.adapter import (
     NO_CONFIG,
     OPTIONAL_SHARE,
@@ -74,6 +75,7 @@ class OwnServer(Struct, frozen=True):
     """Its name, if the names of all servers need more permissions than the example has."""
     member: GossipMember = GossipMember()
     raft_requires_tls: bool = False
+    version: str = ""
 
 
 class _Member(
@@ -178,7 +180,9 @@ class Agent(Adapter):
         if own is not None:
             if self._led:
                 await self._gossip.update(api)
-            opinion = self._gossip.opinion(own.member, self._servers)
+            opinion = replace(
+                self._gossip.opinion(own.member, self._servers), version=version_or_empty(own.version)
+            )
         self.hints.pop(MEMBERS, None)
         if self._gossip.hint:
             self.hints[MEMBERS] = self._gossip.hint

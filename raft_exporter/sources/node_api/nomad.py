@@ -99,5 +99,6 @@ class NomadAdapter(Agent):
             server_dir=own_dir or (data_dir and f"{data_dir}/server"),
             name=found.member.name,
             member=found.member,
+            version="" if found.member.tags is None else found.member.tags.build,
             raft_requires_tls=tls.rpc and not tls.upgrade,
         )

@@ -8,13 +8,15 @@ from typing import Annotated, Final
 from msgspec import Meta, Struct
 from msgspec.json import Decoder
 
-from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Server
+from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Server, ServerOpinion
 from raft_exporter.health.checks import needs
 from raft_exporter.health.checks.members import FOLLOWER_LAGGING
 from raft_exporter.health.checks.quorum import APPLY_STALLED
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.runtime.text import version_or_empty
 from raft_exporter.sources.node_api.adapter import (
+    OF_TELEMETRY,
     Adapter,
     Condition,
     address_of,
@@ -57,8 +59,13 @@ class _Mux(Struct, frozen=True):
     tls: str = ""
 
 
+class _Build(Struct, frozen=True):
+    version: str = ""
+
+
 class _Status(Struct, frozen=True):
     store: _Store
+    build: _Build = _Build()
     mux: _Mux = _Mux()
 
 
@@ -81,6 +88,11 @@ class RqliteAdapter(Adapter):
         needs.COMMIT_TIMES: Condition.NEVER,
         needs.REQUESTS: Condition.TOKEN,
     }
+    exports = (
+        Adapter.exports
+        | dict.fromkeys(OF_TELEMETRY, Condition.NEVER)
+        | dict.fromkeys(("raft_node_main_loop_silence_seconds", "raft_peer_term"), Condition.TOKEN)
+    )
     # Its API hangs together with its state machine.
     exceptions = Adapter.exceptions | {
         FOLLOWER_LAGGING.name: Condition.TOKEN,
@@ -123,7 +135,8 @@ class RqliteAdapter(Adapter):
             timeout = parse_heartbeat_timeout(STATUS, store.heartbeat_timeout)
             identity = NodeIdentity(store.node_id, store.addr, timeout)
         status = store.raft.status(*_leader(store.leader, servers))
-        return [*self._turns.news(identity, members), status]
+        opinion = ServerOpinion(version=version_or_empty(found.build.version))
+        return [*self._turns.news(opinion, identity, members), status]
 
 
 def _leader(leader: _Leader | None, servers: Sequence[Server]) -> tuple[str | None, str]:

@@ -5,7 +5,9 @@ from __future__ import annotations
 import asyncio
 import logging
 import re
+import time
 from collections.abc import Callable
+from math import inf
 from typing import Final
 
 import aiohttp
@@ -13,11 +15,13 @@ from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Evidence, NodeStatus, RequestServed, Role, StatusLost
 from raft_exporter.cluster.input_counters import InputCounters
+from raft_exporter.cluster.states import NEVER
 from raft_exporter.config.schema import ApiConfig, ApiKind, NodeConfig
 from raft_exporter.health.checks import needs
 from raft_exporter.runtime.errors import NodeError, SealedError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.sources.node_api import certificate
 from raft_exporter.sources.node_api.adapter import Adapter, Condition
 from raft_exporter.sources.node_api.client import REASONS, TIMEOUT_SHARE, Api, Poller, TokenFile
 from raft_exporter.sources.node_api.pace import Situation
@@ -28,6 +32,7 @@ from raft_exporter.sources.node_api.vault_token import TokenKeeper
 _log = logging.getLogger(__name__)
 
 SOURCE: Final = "node"
+_NO_CONNECTION: Final = {"refused", "unreachable", "broken", "tls"}
 _WEB_INTERFACE: Final = re.compile(r"\A(https?://[^/]+(?:/[^/?]+)*?)/ui(?:[/?].*)?\Z")
 """A URL that was copied from the browser. The API is beside the web interface."""
 
@@ -86,6 +91,8 @@ class NodeSource(Poller):
         self._leads = False
         """Whether the node leads, and its API shows whether it serves requests."""
         self._sealed = False
+        self.certificate_end: float | None = None
+        """The Unix time at which the certificate of the API expires."""
         self.token: Secret | None = None
         """The token in use: of the login, the file or the environment."""
         self.keeper = TokenKeeper(config.api.login, self._connect, lambda: self.token)
@@ -95,6 +102,18 @@ class NodeSource(Poller):
         await self._detected.wait()
         if class_of(self.kind).renews_token:
             await self.keeper.run()
+
+    async def watch_certificate(self) -> None:
+        """Update ``certificate_end`` until cancelled: regularly, and when the API answers again."""
+        loop, due = asyncio.get_running_loop(), NEVER
+        while self._url.startswith("https:"):
+            if self.failure in _NO_CONNECTION or self._context is None:
+                has_expired = self.failure == "tls" and (self.certificate_end or inf) < time.time()
+                self.certificate_end, due = self.certificate_end if has_expired else None, NEVER
+            elif loop.time() >= due:
+                due, name = loop.time() + certificate.INTERVAL, self._tls.server_name
+                self.certificate_end = await certificate.read_certificate_end(self._url, self._context, name)
+            await asyncio.sleep(self._interval())
 
     @property
     def kind(self) -> ApiKind | None:

@@ -42,6 +42,7 @@ from raft_exporter.health.checks.members import PEER_STALLED
 from raft_exporter.health.checks.quorum import LEADER_DEPOSED
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.runtime.text import version_or_empty
 from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import (
@@ -128,6 +129,23 @@ class VaultAdapter(Adapter):
         needs.SNAPSHOTS: Condition.NEVER,
         needs.CERTIFICATES: Condition.NEVER,
     }
+    exports = Adapter.exports | {
+        "raft_node_sealed": Condition.ALWAYS,
+        "raft_node_version_info": Condition.ALWAYS,
+        "raft_node_term": Condition.TELEMETRY,
+        "raft_node_last_log_index": Condition.ALWAYS,
+        "raft_node_commit_index": Condition.ALWAYS,
+        "raft_node_applied_index": Condition.ALWAYS,
+        "raft_node_snapshot_index": Condition.NEVER,
+        "raft_node_fsm_pending": Condition.TELEMETRY,
+        "raft_node_disk_free_bytes": Condition.DATA_DIR,
+        "raft_node_data_bytes": Condition.DATA_DIR,
+        "raft_node_main_loop_silence_seconds": Condition.TELEMETRY,
+        "raft_node_leader_silence_seconds": Condition.TELEMETRY,
+        "raft_cluster_leader_term": Condition.TELEMETRY,
+        "raft_peer_term": Condition.TELEMETRY,
+        "raft_peer_autopilot_healthy": Condition.TOKEN,
+    }
     exceptions = Adapter.exceptions | {
         PEER_STALLED.name: Condition.TELEMETRY,  # a standby of Vault refuses its metrics, whatever the token
         LEADER_DEPOSED.name: Condition.TOKEN,
@@ -173,6 +191,8 @@ class VaultAdapter(Adapter):
         self._is_deposed = False
         """Whether the node is active, but in a later term than that in which it led."""
         self._active_term = 0
+        self._autopilot: Autopilot | None = None
+        """The last answer of the autopilot, while the node is active and its requests succeed."""
 
     @staticmethod
     def recognizes(answer: object) -> bool:
@@ -238,7 +258,7 @@ class VaultAdapter(Adapter):
         except NodeError as error:
             self._entries = StateEntries()  # the node can have restarted before its next answer
             self._intervals.reset()
-            self._servers, self._metrics, self._is_settled = None, None, False
+            self._servers, self._metrics, self._autopilot, self._is_settled = None, None, None, False
             self._active_term = self._active_term if error.reason == "timeout" else 0
             raise
         own = health, self._active, self._failed.get(CONFIGURATION), self._is_settled
@@ -313,6 +333,8 @@ class VaultAdapter(Adapter):
             cluster_id=health.cluster_id,
             address=own_address or self._local_address,
             future_voters=self._future_voters,
+            version=version_or_empty(health.version),
+            autopilot=() if self._autopilot is None or self._is_deposed else self._autopilot.health,
         )
 
     async def _check_storage(
@@ -364,12 +386,16 @@ class VaultAdapter(Adapter):
         """Request the state of the autopilot. A standby needs it only for logs, and for future voters."""
         needs_logs = not self.situation.sees_logs and not api.backs_off
         has_nonvoters = self._servers is not None and not all(each.voter for each in self._servers.servers)
+        if health.standby:
+            self._autopilot = None
         if health.standby and not needs_logs and not has_nonvoters:
             return None
         is_refused = self._failed.get(AUTOPILOT) == "permission"
         if not self._pace.is_due(AUTOPILOT, _LOGS_PAUSE if needs_logs and not is_refused else _PAUSE):
             return None
-        return await self._optional(AUTOPILOT, ask_autopilot, api.without(NO_FORWARDING))
+        found = await self._optional(AUTOPILOT, ask_autopilot, api.without(NO_FORWARDING))
+        self._autopilot = None if health.standby else found
+        return found
 
     def _own(
         self, servers: Servers, own_id: str | None, own_address: str, api_host: str

@@ -58,6 +58,7 @@ class Health(Struct, frozen=True):
     performance_standby: bool = False
     """Whether this is a standby of Vault Enterprise that answers requests by itself."""
     replication_dr_mode: str = ""
+    version: str = ""
     removed_from_cluster: bool = False
     cluster_id: Annotated[str, Meta(pattern=r"\A[ -~]{0,256}\Z")] = ""
     ha_connection_healthy: bool | None = None
@@ -128,6 +129,7 @@ class _Log(Struct, frozen=True):
     last_contact: GoDuration
     last_term: _Index = 0
     node_type: str = ""
+    healthy: bool | None = None
 
 
 class Autopilot(Struct, frozen=True):
@@ -135,6 +137,11 @@ class Autopilot(Struct, frozen=True):
 
     leader: Id
     servers: dict[str, _Log]
+
+    @property
+    def health(self) -> tuple[tuple[str, bool], ...]:
+        """Whether it regards each member as healthy."""
+        return tuple((each.id, each.healthy) for each in self.servers.values() if each.healthy is not None)
 
     @property
     def terms(self) -> tuple[int, int]:

@@ -28,7 +28,7 @@ from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS, MAX_TEXT, Override
 from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.runtime.text import is_text
+from raft_exporter.runtime.text import is_text, version_or_empty
 from raft_exporter.sources.sidecars.proof import overrides_are_proved, prove_overrides
 
 VERSION: Final = 1
@@ -82,6 +82,7 @@ class _Node(Struct):
     cluster_id: _Name = ""
     leader: _Address = ""
     commit_seconds: _Age | None = None
+    server_version: str = ""
 
 
 class _Server(Struct, omit_defaults=True):
@@ -226,6 +227,7 @@ def encode(
             cluster_id=report.cluster_id,
             leader=report.leader,
             commit_seconds=report.commit_seconds,
+            server_version=report.server_version,
         ),
         configuration=_encode_configuration(report.configuration),
         members=members[:MAX_ENTRIES],
@@ -282,6 +284,7 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
             cluster_id=node.cluster_id,
             leader=node.leader,
             commit_seconds=node.commit_seconds,
+            server_version=version_or_empty(node.server_version),
             assessment=msgspec.convert(document.assessment, Assessment | None, from_attributes=True),
         ),
         overrides=tuple(each for each in overrides if each is not None),

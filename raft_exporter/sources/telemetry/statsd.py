@@ -73,9 +73,9 @@ class StatsdSource:
             event(_log, logging.INFO, "listening for telemetry", address=place.where)
         self._telemetry.forgeable = any(place.path is None for place in self._places)
 
-    def update(self, now: float, suspect_after: float) -> None:
-        """Set whether telemetry is up: the last Raft metric is at most ``suspect_after`` seconds old."""
-        up = now - self._heard_at < max(suspect_after, _MIN_SILENCE)
+    def update(self, now: float, pause: float) -> None:
+        """Set whether telemetry is up: the last Raft metric is at most ``pause`` seconds old."""
+        up = now - self._heard_at < max(pause, _MIN_SILENCE)
         if up != self._inputs.up.get(SOURCE):
             self._inputs.up[SOURCE] = up
             level = logging.INFO if up else logging.WARNING

@@ -10,7 +10,7 @@ from rich.console import JustifyMethod
 from rich.table import Table
 from rich.text import Text
 
-from raft_exporter.cluster.evidence import Suffrage
+from raft_exporter.cluster.evidence import Role, Suffrage
 from raft_exporter.cluster.states import REASONS, Reason, State
 from raft_exporter.health.verdict import QUORUM_IS_LOST
 from raft_exporter.views.cluster_view import ClusterView, MemberView
@@ -57,7 +57,7 @@ def short_table(view: ClusterView, width: int) -> Table:
     Names get the space that is left. A long address is wrapped, but never cut.
     """
     # An isolated node does not know how far the log of the cluster is.
-    last = None if view.node.isolated else max((each.last_log_index or 0 for each in view.members), default=0)
+    last = None if view.node.isolated else _last_index(view)
     members = sorted(view.members, key=lambda member: member.state is State.ONLINE)
     rows = [_short_row(member, last) for member in members]
     widths = {title: _width(title, rows) for title in _SHORT}
@@ -74,12 +74,18 @@ def short_table(view: ClusterView, width: int) -> Table:
     return table
 
 
+def _last_index(view: ClusterView) -> int:
+    """Return the index of the leader, or else the highest one. That of a follower can be a moment newer."""
+    known = [(each.role is Role.LEADER, each.last_log_index) for each in view.members if each.last_log_index]
+    return max(known, default=(False, 0))[1]
+
+
 def _width(column: str, rows: list[dict[str, Text]]) -> int:
     return max(map(cell_len, [column, *(row[column].plain for row in rows)]))
 
 
 def _short_row(member: MemberView, last: int | None) -> dict[str, Text]:
-    lag = None if last is None or member.last_log_index is None else last - member.last_log_index
+    lag = None if last is None or member.last_log_index is None else max(last - member.last_log_index, 0)
     is_lost = member.judged_state is State.OFFLINE or member.reason is Reason.ISOLATED
     return {
         "state": Text(member.state, COLOURS[member.state]),
@@ -105,6 +111,13 @@ def if_they_fail(view: ClusterView, names: Mapping[str, str]) -> Iterator[Text]:
 
 def member_notes(view: ClusterView, names: Mapping[str, str]) -> Iterator[Text]:
     """Describe what the table has no column for."""
+    versions: dict[str, list[str]] = {}
+    for member in view.members:
+        if member.server_version:
+            versions.setdefault(member.server_version, []).append(names[member.id])
+    if len(versions) > 1:
+        listed = (f"{version} on {', '.join(members)}" for version, members in versions.items())
+        yield Text(f"The versions differ: {'; '.join(listed)}.")
     for member in view.members:
         name = names[member.id]
         if member.flapping:

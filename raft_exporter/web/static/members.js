@@ -21,6 +21,16 @@ export function drawMembers(view, reasons, change) {
   };
   updateChildren(byId("members").tBodies[0], members, (member) => member.id, newRow,
     (row, member) => drawRow(row, member, reasons, change));
+  drawVersions(view.members);
+}
+
+/** Show the versions of the servers while they differ. */
+function drawVersions(members) {
+  const versions = [...new Set(members.map((member) => member.server_version).filter(Boolean))];
+  const names = (version) => members.filter((member) => member.server_version === version).map(({ name }) => name);
+  const listed = versions.map((version) => `${version} on ${names(version).join(", ")}`);
+  byId("versions").hidden = versions.length < 2;
+  setText(byId("versions"), versions.length < 2 ? "" : `The versions differ: ${listed.join("; ")}.`);
 }
 
 /** Return why a member has its detected state. */

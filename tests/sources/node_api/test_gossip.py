@@ -46,7 +46,11 @@ async def test_the_gossip_names_the_servers_that_fail_and_those_that_should_vote
     ]
     others = [("client", False, {"port": ""}), ("far", False, {"region": "other"})]
     assert await opinion(system, gossip(system, *members, *others)) == ServerOpinion(
-        address=system.addresses[0], expected_voters=3, future_voters=("a", "b"), failed_in_gossip=("b",)
+        address=system.addresses[0],
+        expected_voters=3,
+        future_voters=("a", "b"),
+        failed_in_gossip=("b",),
+        version="1.21.4" if system is CONSUL else "2.0.6-dev",
     )
 
 

@@ -8,7 +8,14 @@ from typing import get_args
 
 import pytest
 
-from raft_exporter.cluster.evidence import Configuration, NodeIdentity, NodeStatus, RequestServed, StatusLost
+from raft_exporter.cluster.evidence import (
+    Configuration,
+    NodeIdentity,
+    NodeStatus,
+    RequestServed,
+    ServerOpinion,
+    StatusLost,
+)
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.config.schema import ApiConfig, ApiKind, NodeConfig
 from raft_exporter.config.urls import parse_api_url
@@ -63,7 +70,12 @@ async def beside(node, **config):
 async def test_the_kind_is_detected_once():
     node = Node({"/status": returns(rqlite_status())})
     async with beside(node) as source:
-        assert [type(each) for each in await source.update()] == [NodeIdentity, Configuration, NodeStatus]
+        assert [type(each) for each in await source.update()] == [
+            ServerOpinion,
+            NodeIdentity,
+            Configuration,
+            NodeStatus,
+        ]
         assert source.kind == "rqlite"
         assert source.inputs.up[SOURCE] is True
         node.paths()

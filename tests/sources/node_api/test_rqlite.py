@@ -50,7 +50,8 @@ async def turn(answer):
     ],
 )
 async def test_every_recorded_state_is_read(recorded, own, role, leader, term):
-    identity, members, status = (await turn(returns(captured(RQLITE, recorded)["/status"]))).evidence
+    opinion, identity, members, status = (await turn(returns(captured(RQLITE, recorded)["/status"]))).evidence
+    assert opinion.version == "10"
     assert identity == NodeIdentity(own, ADDRESSES[own], heartbeat_timeout=1.0)
     assert members == MEMBERS
     assert (status.role, status.leader_id, status.term) == (role, leader, term)
@@ -62,7 +63,7 @@ async def test_only_status_is_requested():
     async with asking(node, RqliteAdapter()) as turns:
         lengths = [len((await turns()).evidence) for _ in range(EVERY + 1)]
     assert set(node.paths()) == {"/status"}
-    assert lengths == [3, *[1] * (EVERY - 1), 3]
+    assert lengths == [4, *[1] * (EVERY - 1), 4]
 
 
 @pytest.mark.parametrize("opened", [True, {}, None], ids=["before 8.21.3", "since 8.21.3", "missing"])
@@ -92,7 +93,7 @@ async def test_the_leader_s_id_and_address_complete_each_other(leader, expected)
 
 
 async def test_an_old_version_without_id_and_nodes_reports_only_its_state():
-    (status,) = (await turn(store(node_id=None, nodes=None))).evidence
+    _, status = (await turn(store(node_id=None, nodes=None))).evidence
     assert (status.role, status.leader_id) == (Role.FOLLOWER, "r2")
 
 

@@ -700,7 +700,12 @@ async def test_the_server_reports_its_cluster_and_the_servers_that_should_vote()
     for each, kind in (("n1", "voter"), ("n2", "voter"), ("n3", "read-replica")):
         body["data"]["servers"][each]["node_type"] = kind
     assert (await turn(standby(autopilot=returns(body)))).of(ServerOpinion) == [
-        ServerOpinion("6ba10f71-7df4-2d8f-3b5f-f3f9d4b8c0a1", "127.0.0.1:28302", future_voters=("n1", "n2"))
+        ServerOpinion(
+            "6ba10f71-7df4-2d8f-3b5f-f3f9d4b8c0a1",
+            "127.0.0.1:28302",
+            future_voters=("n1", "n2"),
+            version="2.7.2",
+        )
     ]
 
 
@@ -750,3 +755,23 @@ AUDIT_FAILED = returns({"errors": ["internal error"]}, 500)
 )
 async def test_only_the_active_node_shows_whether_it_serves_requests(node, options, served):
     assert [each.served for each in (await turn(node, **options)).of(RequestServed)] == served
+
+
+@pytest.mark.parametrize("then", ["steps down", "is refused", "is deposed"])
+async def test_only_a_working_active_node_has_the_opinion_of_its_autopilot(then):
+    adapter, body = VaultAdapter(), autopilot()
+    for each, log in body["data"]["servers"].items():
+        log |= {"healthy": each != "n3", "last_term": 4}
+    (opinion,) = (await turn(active(autopilot=returns(body)), adapter)).of(ServerOpinion)
+    assert dict(opinion.autopilot) == {"n1": True, "n2": True, "n3": False}
+    body["data"]["servers"]["n1"]["last_term"] = 5
+    nodes = {"steps down": standby(autopilot=returns(body)), "is refused": active(autopilot=DENIED)}
+    (opinion,) = (await turn(nodes.get(then, active(autopilot=returns(body))), adapter)).of(ServerOpinion)
+    assert opinion.autopilot == ()
+
+
+@pytest.mark.parametrize(
+    ("text", "version"), [("1.20.1+ent", "1.20.1+ent"), ("1\n\x1b[2J", ""), ("1" * 99, "")]
+)
+async def test_only_a_text_that_looks_like_a_version_is_one(text, version):
+    assert (await turn(standby(health=health(version=text)))).of(ServerOpinion)[0].version == version

@@ -58,6 +58,7 @@ REPORT = Report(
     causes=(("peer_offline", "n2", "refused"),),
     address="a:1",
     cluster_id="c-1",
+    server_version="1.20.1",
     leader="n1",
     commit_seconds=0.004,
     assessment=Assessment(
