@@ -96,7 +96,7 @@ def of_fleet() -> Table:
             f"sample every {_FLEET_STEP} s. For a long time range, select few clusters.",
             _NOT_KNOWN,
         ),
-        Size(24, 10),
+        Size(24, tables.HEIGHT),
         *(
             Column(named(each.expression), each.title, each.unit, decimals=each.decimals)
             for each in _figures(_FLEET_STEP)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from grafana_foundation_sdk.builders.common import VizTextDisplayOptions
 from grafana_foundation_sdk.builders.dashboard import AnnotationQuery, Dashboard
 
 from grafana import availability, latency, members, palette, panels, promql, states, variables
@@ -12,29 +11,29 @@ from grafana.problems import problems
 from grafana.promql import copied, label, member, of, where
 
 _NO_SIDECAR = "no sidecar answers"
-_NAME_SIZE = 18
-"""Pixels. Grafana's own choice breaks a long name before its last character."""
 
 
 def build() -> Dashboard:
-    """Build the dashboard. The numbers, the problems and the members fit on a screen of 1280 x 800 pixels."""
+    """Build the dashboard. The numbers, the problems and the timelines fit on a screen of 1366 x 768."""
     begun = dashboard(
         "cluster",
         "One Raft cluster: its problems, failure tolerance, leader, writes, members and availability.",
         several_clusters=False,
     )
-    for number in (_writes(), _tolerance(), _leader(), _commits()):
+    for number in (_writes(), _tolerance(), _voters(), _leader(), _commits()):
         begun.with_panel(number)
     begun.with_panel(problems(Size(24, 6), one_cluster=True))
     for panel in (
+        members.states_over_time(),
+        members.roles_over_time(),
         members.overview(),
         members.connectivity(),
-        members.states_over_time(),
+        members.last_contact(),
         *availability.of_cluster(),
     ):
         begun.with_panel(panel)
     begun.with_row(collapsed("Details", *members.details()))
-    begun.with_row(collapsed("History", *members.history()))
+    begun.with_row(collapsed("History", members.connectivity_over_time()))
     begun.with_row(collapsed("Latency", *latency.details()))
     begun.with_row(collapsed("Disks", latency.free_space()))
     return begun.annotation(_state_changes()).annotation(_new_leaders())
@@ -44,7 +43,7 @@ def _writes() -> Built:
     minutes = f"clamp_min(floor((time() - ({promql.BLOCKED_SINCE})) / 60), 0) or 0 * {promql.KNOWN}"
     return panels.number(
         Words("Writes", "Whether the cluster accepts writes, and for how long it has not.", _NO_SIDECAR),
-        Size(8, 3),
+        Size(5, 3),
         f"max((1 - {promql.WRITES}) * (1 + ({minutes})) - 1) or vector(-2)",
         unit="suffix: min blocked",
         mappings=states.minutes_blocked(),
@@ -54,9 +53,28 @@ def _writes() -> Built:
 def _tolerance() -> Built:
     return panels.number(
         Words("Failure tolerance", "How many more voters can fail before the quorum is lost.", _NO_SIDECAR),
-        Size(5, 3),
-        f"min({promql.FAILURE_TOLERANCE}) or vector({states.NO_DATA_TOLERANCE})",
-        mappings=states.tolerance(),
+        Size(4, 3),
+        f"{states.CRITICAL_TOLERANCE} + min({promql.CRITICAL_TOLERANCE}) "
+        f"or min({promql.FAILURE_TOLERANCE}) or vector({states.NO_DATA_TOLERANCE})",
+        # It is not green, because writes can be blocked with any failure tolerance.
+        mappings=[*states.tolerance(enough=palette.NONE), *states.critical_tolerance()],
+    )
+
+
+def _voters() -> Built:
+    online = f'count_values by (cluster) ("online", {promql.VOTERS_ONLINE})'
+    voters = f'count_values by (cluster) ("voters", {promql.VOTERS})'
+    both = f"{online} * on (cluster) group_left (voters) {voters}"
+    unknown = label("vector(1)", "text", "unknown")
+    return panels.number(
+        Words(
+            "Voters online",
+            "As the best-informed sidecars count them. It is unknown while the state of a voter is unknown.",
+            _NO_SIDECAR,
+        ),
+        Size(4, 3),
+        f'label_join({both}, "text", " of ", "online", "voters") or on () {unknown}',
+        name="text",
     )
 
 
@@ -76,7 +94,7 @@ def _leader() -> Built:
         f"or on () {states.NO_DATA} * {label('vector(1)', 'member', 'no data')}",
         mappings=states.yes_no(yes="leads", no="no writes"),
         name="member",
-    ).text(VizTextDisplayOptions().value_size(_NAME_SIZE))
+    )
 
 
 def _commits() -> Built:

@@ -8,10 +8,11 @@ from grafana import palette, panels, promql, states, tables
 from grafana.layout import collapsed, dashboard
 from grafana.panels import Built, Size, Words
 from grafana.problems import reported
-from grafana.promql import SIDECAR, by_sidecar, each_node, named, of, reporter
+from grafana.promql import SIDECAR, by_sidecar, each_node, named, observed, of, reporter
 from grafana.tables import Column
 
 _NO_SIDECAR = "no sidecar answers"
+_NO_OBSERVER = "Needs the Go observer. Consul, Nomad, Vault, OpenBao and rqlite have none."
 _BY_SIDECAR = "{{cluster}} {{reporter}}"
 _VERSION = of("raft_exporter_build_info")
 _UP = f"{of('up')} and {SIDECAR} {promql.TARGETS}"
@@ -38,43 +39,35 @@ def build() -> Dashboard:
     begun.with_panel(
         reported("The problems that each sidecar reports about itself.", f'raft_check=~"{_OF_SIDECAR}"')
     )
-    begun.with_row(
-        collapsed(
-            "Performance",
-            _seconds(
-                "Event loop lag",
-                "raft_exporter_event_loop_lag_seconds",
-                "Delay of the last evaluation. It grows if the sidecar gets too little CPU time.",
-            ),
-            _seconds(
-                "Scrape duration",
-                "raft_exporter_scrape_duration_seconds",
-                "Time to generate the metrics of the last scrape.",
-            ),
+    begun.with_panel(
+        _seconds(
+            "Event loop lag",
+            "raft_exporter_event_loop_lag_seconds",
+            "Delay of the last evaluation. It grows if the sidecar gets too little CPU time.",
+        )
+    )
+    begun.with_panel(
+        _seconds(
+            "Scrape duration",
+            "raft_exporter_scrape_duration_seconds",
+            "Time to generate the metrics of the last scrape.",
         )
     )
     return begun.with_row(
         collapsed(
             "Observations and errors",
-            _rate(
+            _of_observer(
                 "Observations",
                 "raft_exporter_observations_total",
                 "Observations of hashicorp/raft that the observers send.",
-                "no observations",
             ),
-            _rate(
+            _of_observer(
                 "Dropped observations",
                 "raft_exporter_observations_dropped_total",
                 "Observations that the observer drops because its queue is full.",
-                "the observer is not connected",
             ),
             _rejected(),
-            _rate(
-                "Database errors",
-                "raft_exporter_store_errors_total",
-                "Failed reads and writes of the database.",
-                "no errors",
-            ),
+            _database_errors(),
         )
     )
 
@@ -90,7 +83,7 @@ def _sidecars() -> Built:
             "Sidecars that answered in the last hour. Loaded: when the configuration was loaded.",
             "no sidecar answered in the last hour",
         ),
-        Size(24, 10),
+        Size(24, tables.HEIGHT),
         Column(promql.SIDECAR_NAMES, ""),
         Column(by_sidecar(_UP), "Up", mappings=yes_no, width=80),
         Column(
@@ -99,7 +92,7 @@ def _sidecars() -> Built:
             mappings=yes_no,
             width=85,
         ),
-        Column(by_sidecar(f"(1000 * {reloaded})"), "Loaded", unit="dateTimeAsIsoNoDateIfToday", width=155),
+        Column(by_sidecar(f"(1000 * {reloaded})"), "Loaded", unit=tables.DATE, width=155),
         Column(named(f"topk by (cluster, instance) (1, {versions})"), ""),
         labels={
             "reporter": "Node",
@@ -118,15 +111,19 @@ def _sidecars() -> Built:
 
 
 def _sources() -> Built:
-    return panels.samples(
+    up = of("raft_exporter_source_up")
+    by_source = "max by (cluster, job, instance, source)"
+    now = f"{by_source} ({up} >= 0)"
+    earlier = f"{by_source} (max_over_time({up}[{promql.REMEMBERED}]) >= 0)"
+    return panels.timeline(
         Words(
             "Sources connected",
-            "Whether each source is connected. Sources that are not configured are not shown. Gap: the "
-            "sidecar did not answer.",
-            _NO_SIDECAR,
+            "Whether each source is connected. Sources that are not configured are not shown. If the sidecar "
+            "does not answer: 'no data' for one hour.",
+            "No sidecar with an API, telemetry or an observer answers.",
         ),
-        Size(24, 12),
-        (reporter(f"({of('raft_exporter_source_up')} >= 0)"), f"{_BY_SIDECAR} {{{{source}}}}"),
+        Size(24, 8),
+        (reporter(f"({now} or {states.NO_DATA} + 0 * {earlier})"), f"{_BY_SIDECAR} {{{{source}}}}"),
         mappings=states.yes_no(yes="connected", no="not connected"),
     )
 
@@ -136,11 +133,21 @@ def _seconds(title: str, metric: str, description: str) -> Built:
     return panels.lines(words, Size(12, 8), (each_node(of(metric)), _BY_SIDECAR), unit="s")
 
 
-def _rate(title: str, metric: str, description: str, no_data: str) -> Built:
-    rate = f"sum by (cluster, job, instance) (rate({of(metric)}[$__rate_interval]))"
+def _rate(metric: str) -> str:
+    return f"sum by (cluster, job, instance) (rate({of(metric)}[$__rate_interval]))"
+
+
+def _of_observer(title: str, metric: str, description: str) -> Built:
+    rates = each_node(observed(_rate(metric)), promql.OBSERVER)
     return panels.lines(
-        Words(title, description, no_data), Size(12, 8), (each_node(rate), _BY_SIDECAR), unit="ops"
+        Words(title, description, _NO_OBSERVER), Size(12, 8), (rates, _BY_SIDECAR), unit="ops"
     )
+
+
+def _database_errors() -> Built:
+    words = Words("Database errors", "Failed reads and writes of the database.", _NO_SIDECAR)
+    rates = each_node(_rate("raft_exporter_store_errors_total"))
+    return panels.lines(words, Size(12, 8), (rates, _BY_SIDECAR), unit="ops")
 
 
 def _rejected() -> Built:
@@ -149,7 +156,7 @@ def _rejected() -> Built:
         Words(
             "Rejected input",
             "Invalid input that the sidecar ignores, by reason and source. The color is that of the source.",
-            "no rejected input was reported",
+            "No rejected input was reported.",
         ),
         Size(12, 8),
         (reporter(rate), f"{_BY_SIDECAR} {{{{reason}}}} from {{{{source}}}}"),

@@ -11,7 +11,7 @@ from grafana import availability, palette, panels, promql, states, tables
 from grafana.layout import collapsed, dashboard
 from grafana.panels import Built, Size, Words
 from grafana.problems import problems
-from grafana.promql import copied, events, label, named, of, where
+from grafana.promql import copied, label, named, of, where
 from grafana.tables import Column
 
 _TO_CLUSTER = "/d/raft-cluster?${datasource:queryparam}&var-cluster=${__value.raw}&${__url_time_range}"
@@ -31,7 +31,7 @@ def build() -> Dashboard:
     for number in _numbers():
         begun.with_panel(number)
     begun.with_panel(_table())
-    begun.with_panel(_with_links(problems(Size(24, 10))))
+    begun.with_panel(_with_links(problems(Size(24, 8))))
     begun.with_row(collapsed("Availability", _with_links(availability.of_fleet())))
     return begun.with_row(collapsed("History", _by_tolerance(), _leader_changes(), _reduced_tolerance()))
 
@@ -142,11 +142,11 @@ def _leader_changes() -> Built:
     return panels.bars(
         Words(
             "Leader changes",
-            "Number of new leaders per cluster. Highest count of all sidecars.",
-            "no leader changes were reported",
+            "Number of new leaders per cluster, as the sidecar of each new leader counts them.",
+            "No selected sidecar reported that its node became the leader.",
         ),
         Size(12, 8),
-        (f"max by (cluster) {events(of('raft_node_leader_changes_total'))}", "cluster {{cluster}}"),
+        (promql.LEADER_CHANGES, "cluster {{cluster}}"),
         unit="none",
     )
 

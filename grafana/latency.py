@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from grafana import palette, panels
 from grafana.panels import Built, Size, Words
-from grafana.promql import RATE_INTERVAL, each_member, each_node, member, of, where
+from grafana.promql import RATE_INTERVAL, each_member, each_node, member, observed, of, where
 
 _BY_NODE = "{{reporter}}"
 _REASON_COLOURS = {
@@ -22,14 +22,15 @@ def details() -> tuple[Built, ...]:
             "Heartbeat latency",
             "Round-trip time of the leader's heartbeats.",
             of("raft_peer_heartbeat_duration_seconds_bucket"),
-            "no heartbeats, or the observer is not connected",
+            "Needs a leader with telemetry or the Go observer. rqlite has neither.",
         ),
         *_latency(
             "Main loop latency",
             "Round-trip time of requests to the Raft port, which the member's main loop answers. Only "
             "answered requests count: during a stall, the line has a gap.",
             of("raft_peer_probe_duration_seconds_bucket", where("probe", "raft")),
-            "no answered probes, or the probe is disabled",
+            "Needs answered Raft probes. Vault and OpenBao answer none. Other systems need probe.tls if "
+            "their Raft port has TLS.",
         ),
         _failed_heartbeats(),
         _failed_probes(),
@@ -42,7 +43,7 @@ def free_space() -> Built:
         Words(
             "Free disk space",
             "On the disk with the data of each node.",
-            "unknown: set node.data_dir, or use --data-dir",
+            "Needs the data directory of the node on the host of the sidecar. Name it with --data-dir.",
         ),
         Size(24, 8),
         (each_node(of("raft_node_disk_free_bytes")), _BY_NODE),
@@ -64,13 +65,14 @@ def _latency(title: str, description: str, metric: str, no_data: str) -> list[Bu
 
 
 def _failed_heartbeats() -> Built:
-    failures = f"rate({of('raft_peer_heartbeat_failures_total')}{RATE_INTERVAL})"
+    failures = observed(f"rate({of('raft_peer_heartbeat_failures_total')}{RATE_INTERVAL})")
     return panels.lines(
         Words(
             "Failed heartbeats",
             "Failed heartbeats of the leader. hashicorp/raft retries less often after each failure, so a low "
             "rate can be a long outage.",
-            "the observer is not connected",
+            "Only the Go observer counts failed heartbeats. Consul, Nomad, Vault, OpenBao and rqlite have "
+            "none: see Failed probes.",
         ),
         Size(12, 8),
         (each_member(f"sum by (cluster, peer) ({failures})"), _BY_NODE),
@@ -88,7 +90,7 @@ def _failed_probes() -> Built:
             "Failed probes",
             "Share of the probes that fail, by kind and reason. refused: the process does not run. "
             "timeout: no answer from the process or its host. The color is that of the reason.",
-            "no failed probes were reported",
+            "No failed probes were reported.",
         ),
         Size(12, 8),
         (member(share), "{{member}} {{probe}} {{reason}}"),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from grafana import panels, promql, states, tables
 from grafana.panels import Built, Size, Words
-from grafana.promql import copied, informed, label, member, of, reporter, where
+from grafana.promql import copied, informed, label, member, of, of_own_member, reporter, where
 from grafana.tables import Column
 from raft_exporter.health.checks import CHECKS
 
@@ -17,35 +17,56 @@ _BY_MEMBER = "by (cluster, peer)"
 
 
 def overview() -> Built:
-    """Show one row for each member."""
+    """Show one row for each member, the worst state first."""
     itself = f"{promql.REPORTED_ROLE} * {promql.SIDECAR} group_left (peer) {promql.ITSELF}"
     leader = f"{states.ROLE_NUMBERS['leader']} * {promql.LEADER}"
     role = f"max {_BY_MEMBER} ({itself}) or {leader}"
     ends = f"max {_BY_MEMBER} ({of('raft_peer_override_expiry_timestamp_seconds')} > 0)"
     roles = states.plain({str(number): word for word, number in states.ROLE_NUMBERS.items()})
+    sealed = f"max {_BY_MEMBER} {of_own_member(of('raft_node_sealed'))} >= 0"
+    autopilot = f"min {_BY_MEMBER} ({of('raft_peer_autopilot_healthy')})"
+    healthy = states.yes_no(yes="healthy", no="unhealthy")
     table = tables.rows(
         Words(
             "Members",
             "State: the worst that an informed sidecar detects. Role: what the node reports. Lag: log "
-            "entries that the leader has and the member lacks. Maintenance: an override mutes its alerts.",
+            "entries that the leader has and the member lacks. Autopilot: what the active Vault or OpenBao "
+            "node reports. Maintenance: an override mutes its alerts. Versions appear while they differ.",
             _NO_SIDECAR,
         ),
-        Size(24, 7),
+        Size(24, tables.HEIGHT),
         Column(member(promql.MEMBERS), ""),
         Column(role, "Role", texts=roles, width=85),
         Column(promql.STATE, "State", mappings=states.states(), width=95),
         Column(promql.LOG_LAG, "Lag", width=80),
-        Column(f"1000 * {ends}", "Maintenance until", unit="dateTimeAsIsoNoDateIfToday", width=155),
+        Column(f"1000 * {ends}", "Maintenance until", unit=tables.DATE, width=155, optional=True),
         Column(_problem(), ""),
-        labels={"member": "Member", "raft_check": "Problem", "peer": "", "cluster": "", "namespace": ""},
-        widths={"Member": tables.NAME_WIDTH},
+        Column(sealed, "Seal", mappings=states.sealed(), width=85, optional=True),
+        Column(autopilot, "Autopilot", mappings=healthy, width=90, optional=True),
+        Column(_label_of_member("address", of("raft_peer_info")), ""),
+        Column(_label_of_member("version", of_own_member(promql.DIFFERENT_VERSIONS)), ""),
+        labels={
+            "member": "Member",
+            "raft_check": "Problem",
+            "address": "Address",
+            "version": "Version",
+            **dict.fromkeys(("peer", "cluster", "namespace"), ""),
+        },
+        widths={"Member": tables.NAME_WIDTH, "Version": 100},
         keys=promql.MEMBERS,
-        first=("Member", "Role", "State", "Problem"),
-        sort_by="Member",
+        first=("Member", "Role", "State", "Seal", "Autopilot", "Problem"),
+        sort_by="State",
+        then_by="Member",
+        descending=("State",),
     )
     words = {check.name: check.name.removeprefix("peer_").replace("_", " ") for check in CHECKS}
     words |= {"none": states.DASH, "sidecar_down": "its sidecar does not answer"}
     return tables.with_texts(table, "Problem", states.plain(words))
+
+
+def _label_of_member(name: str, series: str) -> str:
+    """Return one value of a label for each member, even if the sidecars differ."""
+    return f"group by (cluster, peer, {name}) (topk {_BY_MEMBER} (1, {series}))"
 
 
 def _problem() -> str:
@@ -61,16 +82,17 @@ def _problem() -> str:
 
 def connectivity() -> Built:
     """Show the state of each member as each sidecar detects it."""
+    detected = _detected_by_each()
     return tables.matrix(
         Words(
-            "Who reaches whom",
-            "Each row is a sidecar, each column a member with the state that this sidecar detects. One row "
-            "differs from all others: that node has a network problem. One column has the same state in all "
-            "rows: that member has a problem.",
+            "What each sidecar sees",
+            "Each row is a sidecar, each column a member. A sidecar also reports while its own node is down. "
+            "One row differs from all others: that host has a network problem. One column has the same state "
+            "in all rows: that member has a problem.",
             _NO_SIDECAR,
         ),
-        Size(24, 8),
-        _detected_by_each(),
+        Size(12, tables.HEIGHT),
+        f'label_replace({detected}, "from", "sidecar of $1", "from", "(.+)")',
         row="from",
         column="to",
         mappings=states.states(),
@@ -90,7 +112,7 @@ def states_over_time() -> Built:
             "isolated. If none answers: 'no data' for one hour.",
             _NO_SIDECAR,
         ),
-        Size(24, 7),
+        Size(12, 6),
         (member(promql.STATE_OR_NO_DATA), "{{member}}"),
         mappings=states.states(),
     )
@@ -106,11 +128,11 @@ def _members() -> Built:
     age = f"min {_BY_MEMBER} {informed(of('raft_peer_judged_state_age_seconds'))}"
     columns = (
         Column(member(promql.MEMBERS), ""),
-        Column(f"1000 * (time() - {age})", "State since", unit="dateTimeAsIsoNoDateIfToday", width=155),
+        Column(f"1000 * (time() - {age})", "State since", unit=tables.DATE, width=155),
         Column(
             f"1000 * max {_BY_MEMBER} ({informed(of('raft_peer_last_contact_timestamp_seconds'))} > 0)",
             "Last contact",
-            unit="dateTimeAsIsoNoDateIfToday",
+            unit=tables.DATE,
             width=155,
         ),
         Column(
@@ -124,20 +146,28 @@ def _members() -> Built:
             "Flapping",
             texts=states.plain({"1": "yes", "0": "no"}),
         ),
+        _certificate("api", "API certificate until"),
+        _certificate("raft", "Raft certificate until"),
     )
     return tables.rows(
         Words(
             "Details of each member",
-            "State since and last contact: the latest of all informed sidecars.",
+            "State since and last contact: the latest of all informed sidecars. A certificate appears if the "
+            "member's sidecar verifies it. That of the Raft port needs probe.tls.",
             _NO_SIDECAR,
         ),
-        Size(24, 7),
+        Size(24, tables.HEIGHT),
         *columns,
         labels={"member": "Member", "peer": "", "cluster": "", "namespace": ""},
         widths={"Member": tables.NAME_WIDTH},
         keys=promql.MEMBERS,
         sort_by="Member",
     )
+
+
+def _certificate(port: str, heading: str) -> Column:
+    expiry = of_own_member(of("raft_node_certificate_expiry_timestamp_seconds", where("port", port)))
+    return Column(f"1000 * min {_BY_MEMBER} {expiry}", heading, unit=tables.DATE, width=165, optional=True)
 
 
 def _reporters() -> Built:
@@ -152,7 +182,7 @@ def _reporters() -> Built:
             "Config: log index of the Raft configuration. Click an instance to open its node.",
             _NO_SIDECAR,
         ),
-        Size(24, 7),
+        Size(24, tables.HEIGHT),
         Column(promql.SIDECAR_NAMES, ""),
         Column(reported("raft_node_isolated"), "Isolated", mappings=states.isolated(), width=78),
         Column(reported("raft_node_in_configuration"), "Member", mappings=yes_no, width=78),
@@ -172,51 +202,48 @@ def _reporters() -> Built:
     return tables.linked(table, "Instance", "Show this node", _TO_NODE)
 
 
-def history() -> tuple[Built, ...]:
-    """Return the panels of last contact, roles and connectivity over time."""
-    return _last_contact(), _roles(), _connectivity_over_time()
-
-
-def _last_contact() -> Built:
+def last_contact() -> Built:
+    """Draw the time since the last contact with each member."""
     silence = f"min {_BY_MEMBER} {informed(of('raft_peer_silence_seconds', where('source', 'any')))}"
     panel = panels.lines(
         Words(
             "Last contact with each member",
-            "Time since any informed sidecar had contact with the member. Dashed lines: detection "
-            "thresholds (docs/development/architecture.md).",
+            "Time since any informed sidecar had contact with the member. Without contact, it is "
+            "suspect above the dotted line, and offline above the dashed one.",
             _NO_SIDECAR,
         ),
-        Size(12, 8),
+        Size(12, tables.HEIGHT),
         (promql.each_member(silence), "{{reporter}}"),
         (f"max by (cluster, threshold) ({promql.LIMITS})", "threshold for {{threshold}}"),
-        unit="s",
-        from_zero=False,
+        unit=panels.SECONDS,
     )
-    return panels.with_thresholds(panels.logarithmic(panel))
+    return panels.with_thresholds(panel)
 
 
-def _roles() -> Built:
+def roles_over_time() -> Built:
+    """Draw the role of each node, and so the leader."""
     return panels.timeline(
         Words(
             "Role of each node",
             "As the node reports it. If its sidecar does not answer: 'no data' for one hour.",
             _NO_SIDECAR,
         ),
-        Size(12, 8),
+        Size(12, 6),
         (promql.ROLE, "{{reporter}}"),
         mappings=states.roles(),
     )
 
 
-def _connectivity_over_time() -> Built:
+def connectivity_over_time() -> Built:
+    """Draw the state of each member as each sidecar detected it."""
     return panels.samples(
         Words(
-            "Who reached whom",
+            "What each sidecar saw",
             "The state that the sidecar on the left detects for the member on the right. Gap: the sidecar "
             "did not answer.",
             _NO_SIDECAR,
         ),
-        Size(24, 14),
-        (_detected_by_each(), "{{from}} → {{to}}"),
+        Size(24, 11),
+        (_detected_by_each(), "sidecar of {{from}} → {{to}}"),
         mappings=states.states(),
     )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from grafana_foundation_sdk.builders.dashboard import Dashboard
 
-from grafana import palette, panels, promql, states, tables
+from grafana import panels, promql, states, tables
 from grafana.layout import collapsed, dashboard
 from grafana.panels import Built, Size, Words
 from grafana.problems import reported
@@ -15,14 +15,16 @@ from grafana.promql import (
     each_member,
     each_node,
     events,
+    named,
     of,
-    reporter,
     where,
 )
 from grafana.tables import Column
 
 _BY_NODE = "{{cluster}} {{reporter}}"
-_NOT_REPORTED = "not reported by the node, or its sidecar does not answer"
+_NO_SIDECAR = "no sidecar answers"
+_FROM_STATUS = "No node reports it. If the server has ACLs, its sidecar needs a token."
+_NEEDS_TIMERS = "telemetry or the Go observer. rqlite has neither."
 _SILENT = 5
 """Seconds without an answer of the main loop, after which its last report is too old."""
 
@@ -40,27 +42,38 @@ def build() -> Dashboard:
             "The problems that each sidecar reports about its own node. Raft / Cluster has all problems."
         )
     )
-    begun.with_row(
-        collapsed(
-            "Main loop and leader",
-            _last_contact(
-                "Last contact with the main loop",
-                "raft_node_main_loop_silence_seconds",
-                "Time since the main loop of the node answered a probe. If the disk hangs, this time grows "
-                "while heartbeats continue.",
-            ),
-            _last_contact(
+    begun.with_panel(
+        _last_contact(
+            Words(
                 "Last contact with the leader",
-                "raft_node_leader_silence_seconds",
                 "Time since the last contact of the node with the leader.",
+                "No source reports these contacts. Add a token or telemetry.",
             ),
-            _saturation("main", "main loop"),
-            _saturation("fsm", "state machine"),
-            _elections(),
-            _leader_changes(),
+            "raft_node_leader_silence_seconds",
         )
     )
-    begun.with_row(collapsed("Log", _indices(), _lag(), _fsm_queue(), _since_snapshot()))
+    begun.with_panel(
+        _last_contact(
+            Words(
+                "Last contact with the main loop",
+                "Time since the last sign that the main loop of the node works: an answered probe, or its "
+                "telemetry. If the disk hangs, this time grows while heartbeats continue.",
+                "Needs Raft probes or telemetry. Vault and OpenBao answer no Raft probes.",
+            ),
+            "raft_node_main_loop_silence_seconds",
+        )
+    )
+    begun.with_row(
+        collapsed(
+            "Elections and load",
+            _elections(),
+            _leader_changes(),
+            _saturation("main", "main loop"),
+            _saturation("fsm", "state machine"),
+        )
+    )
+    begun.with_row(collapsed("Log", *_indices(), _lag(), _fsm_queue(), _since_snapshot()))
+    begun.with_row(collapsed("Size of the data", *_sizes()))
     return begun.with_row(
         collapsed(
             "Commits and writes",
@@ -72,29 +85,50 @@ def build() -> Dashboard:
 
 def _nodes() -> Built:
     own_state = f"{promql.STATE_BY_SIDECAR} and on (cluster, job, instance, peer) {promql.ITSELF}"
+    isolated = f"{states.ISOLATED} * ({of('raft_node_isolated')} == 1)"
+    expiry = named(f"min by (cluster, instance) ({of('raft_node_certificate_expiry_timestamp_seconds')})")
     yes_no = states.yes_no(yes="yes", no="no")
     table = tables.rows(
         Words(
             "Nodes",
-            "Each node as its own sidecar sees it. An isolated node can be online here and offline for the "
-            "others. Main loop: time since it answered a probe.",
-            "no sidecar answers",
+            "Each node as its own sidecar sees it. Isolated: it reaches no majority of the voters. "
+            "Certificate: the one of its API or Raft port that expires first. Versions appear while they "
+            "differ within a cluster.",
+            _NO_SIDECAR,
         ),
-        Size(24, 10),
+        Size(24, tables.HEIGHT),
         Column(promql.SIDECAR_NAMES, ""),
-        Column(by_sidecar(own_state), "State", mappings=states.states(), width=90),
+        Column(by_sidecar(f"{isolated} or {own_state}"), "State", mappings=states.own_states(), width=90),
         Column(
-            by_sidecar(of("raft_node_main_loop_silence_seconds")), "Main loop", unit="s", decimals=1, width=85
+            by_sidecar(f"{of('raft_node_sealed')} >= 0"),
+            "Seal",
+            mappings=states.sealed(),
+            width=85,
+            optional=True,
+        ),
+        Column(
+            by_sidecar(of("raft_node_main_loop_silence_seconds")),
+            "Main loop seen",
+            unit="suffix: s ago",
+            decimals=1,
+            width=125,
         ),
         Column(by_sidecar(of("raft_node_has_leader")), "Has leader", mappings=yes_no, width=90),
-        Column(by_sidecar(of("raft_node_isolated")), "Isolated", mappings=states.isolated(), width=80),
         Column(by_sidecar(of("raft_node_in_configuration")), "Member", mappings=yes_no, width=80),
         Column(
             by_sidecar(of("raft_node_voter")), "Voter", texts=states.plain({"1": "yes", "0": "no"}), width=55
         ),
         Column(by_sidecar(of("raft_node_term")), "Term", width=55),
-        labels={"reporter": "Node", "instance": "", "cluster": "Cluster", "namespace": "Namespace"},
-        widths={"Node": tables.NAME_WIDTH},
+        Column(f"1000 * {expiry}", "Certificate until", unit=tables.DATE, width=155, optional=True),
+        Column(named(f"group by (cluster, instance, version) {promql.DIFFERENT_VERSIONS}"), ""),
+        labels={
+            "reporter": "Node",
+            "instance": "",
+            "cluster": "Cluster",
+            "namespace": "Namespace",
+            "version": "Version",
+        },
+        widths={"Node": tables.NAME_WIDTH, "Version": 100},
         keys=by_sidecar(promql.TARGETS),
         sort_by="Node",
     )
@@ -106,29 +140,30 @@ def _roles() -> Built:
         Words(
             "Role",
             "As the node reports it. If its sidecar does not answer: 'no data' for one hour.",
-            _NOT_REPORTED,
+            _NO_SIDECAR,
         ),
-        Size(24, 8),
+        Size(24, 6),
         (promql.ROLE, _BY_NODE),
         mappings=states.roles(),
     )
 
 
-def _last_contact(title: str, metric: str, description: str) -> Built:
+def _last_contact(words: Words, metric: str) -> Built:
     panel = panels.lines(
-        Words(title, description, _NOT_REPORTED),
+        words,
         Size(12, 8),
         (each_node(of(metric)), _BY_NODE),
-        (f"max by (threshold) ({promql.LIMITS})", "threshold for {{threshold}}"),
-        unit="s",
-        from_zero=False,
+        (f"max by (threshold) ({promql.LIMITS} and on () {of(metric)} >= 0)", "threshold for {{threshold}}"),
+        unit=panels.SECONDS,
     )
-    return panels.with_thresholds(panels.logarithmic(panel))
+    return panels.with_thresholds(panel)
 
 
 def _elections() -> Built:
     words = Words(
-        "Elections", "How often the node became a candidate. Pre-votes count.", "no elections were reported"
+        "Elections",
+        "How often the sidecar saw its node become a candidate. Pre-votes count.",
+        "No candidate was seen. With only the API, a short candidacy can be missed.",
     )
     return panels.bars(
         words, Size(12, 8), (each_node(events(of("raft_node_elections_total"))), _BY_NODE), unit="none"
@@ -138,32 +173,37 @@ def _elections() -> Built:
 def _leader_changes() -> Built:
     words = Words(
         "Leader changes",
-        "Number of new leaders. Highest count of the selected nodes.",
-        "no leader changes were reported",
+        "Number of new leaders, as the sidecar of each new leader counts them.",
+        "No selected sidecar reported that its node became the leader.",
     )
-    changes = f"max by (cluster) {events(of('raft_node_leader_changes_total'))}"
-    return panels.bars(words, Size(12, 8), (changes, "cluster {{cluster}}"), unit="none")
+    return panels.bars(words, Size(12, 8), (promql.LEADER_CHANGES, "cluster {{cluster}}"), unit="none")
 
 
-def _indices() -> Built:
-    panel = panels.lines(
-        Words(
-            "Log indices",
-            "The last, committed and applied index. If the last index grows but the committed index does "
-            "not, the cluster commits no writes.",
-            _NOT_REPORTED,
+def _indices() -> list[Built]:
+    indices = {
+        "raft_node_last_log_index": Words(
+            "Last index",
+            "The last entry in the log of each node. Vault and OpenBao report only committed entries. The "
+            "lines of nodes that keep up cover each other.",
+            _FROM_STATUS,
         ),
-        Size(12, 8),
-        (reporter(f"({of('raft_node_last_log_index')} >= 0)"), f"{_BY_NODE} last"),
-        (reporter(f"({of('raft_node_commit_index')} >= 0)"), f"{_BY_NODE} committed"),
-        (reporter(f"({of('raft_node_applied_index')} >= 0)"), f"{_BY_NODE} applied"),
-        unit="none",
-        decimals=0,
-        from_zero=False,
-    )
-    return panels.with_colours(
-        panel, {"last": palette.ORANGE, "committed": palette.SKY, "applied": palette.GREEN}
-    )
+        "raft_node_commit_index": Words(
+            "Committed index",
+            "If the last index grows but this one does not, the cluster commits no writes.",
+            _FROM_STATUS,
+        ),
+        "raft_node_applied_index": Words(
+            "Applied index",
+            "If the committed index grows but this one does not, the state machine of the node is stalled.",
+            _FROM_STATUS,
+        ),
+    }
+    return [
+        panels.lines(
+            words, Size(8, 8), (each_node(of(metric)), _BY_NODE), unit="none", decimals=0, from_zero=False
+        )
+        for metric, words in indices.items()
+    ]
 
 
 def _lag() -> Built:
@@ -172,9 +212,9 @@ def _lag() -> Built:
             "Entries behind the leader",
             "How many entries each member is behind the leader. The variables must include the sidecar "
             "of the leader.",
-            "no sidecar of a leader answers",
+            "Needs the sidecar of the leader, and the last index of the members.",
         ),
-        Size(12, 8),
+        Size(8, 8),
         (each_member(promql.LOG_LAG, promql.LEADS), _BY_NODE),
         unit="none",
         decimals=0,
@@ -186,9 +226,9 @@ def _fsm_queue() -> Built:
         Words(
             "FSM queue",
             "Committed entries that the FSM of the node has not applied yet.",
-            _NOT_REPORTED,
+            _FROM_STATUS,
         ),
-        Size(12, 8),
+        Size(8, 8),
         (each_node(of("raft_node_fsm_pending")), _BY_NODE),
         unit="none",
         decimals=0,
@@ -201,13 +241,33 @@ def _since_snapshot() -> Built:
         Words(
             "Entries since the last snapshot",
             "Entries that the node replays when it restarts.",
-            _NOT_REPORTED,
+            "Needs the snapshot index. Vault and OpenBao do not report it. Consul and Nomad with ACLs need a "
+            "token.",
         ),
-        Size(12, 8),
+        Size(8, 8),
         (each_node(entries), _BY_NODE),
         unit="none",
         decimals=0,
     )
+
+
+def _sizes() -> list[Built]:
+    parts = {
+        "log": ("Size of the log", "The log store. A BoltDB file does not shrink when entries are deleted."),
+        "snapshots": ("Size of the snapshots", "All snapshots that the node keeps."),
+        "state": ("Size of the state", "The database of the state machine."),
+    }
+    needs = "Needs read access to the data directory (--data-dir)."
+    reasons = {"state": f"{needs} Consul and Nomad keep their state in memory."}
+    return [
+        panels.lines(
+            Words(title, description, reasons.get(part, needs)),
+            Size(8, 8),
+            (each_node(of("raft_node_data_bytes", where("part", part))), _BY_NODE),
+            unit="bytes",
+        )
+        for part, (title, description) in parts.items()
+    ]
 
 
 def _operation(operation: str, title: str, description: str) -> list[Built]:
@@ -218,14 +278,14 @@ def _operation(operation: str, title: str, description: str) -> list[Built]:
     mean = f"(rate({seconds}{RATE_INTERVAL}) / rate({number}{RATE_INTERVAL}))"
     return [
         panels.lines(
-            Words(f"{title}, {name}", description, f"no writes, or {reason}"),
+            Words(f"{title}, {name}", description, f"Needs writes, and {reason}"),
             Size(12, 8),
             (each_node(expression), _BY_NODE),
             unit="s",
         )
         for name, expression, reason in (
-            ("mean", mean, "neither observer nor telemetry is connected"),
-            ("99th percentile", slowest, "no telemetry is connected"),
+            ("mean", mean, _NEEDS_TIMERS),
+            ("99th percentile", slowest, "telemetry. rqlite has none."),
         )
     ]
 
@@ -240,7 +300,7 @@ def _saturation(thread: str, name: str) -> Built:
             f"Busy {name}",
             f"Share of time that the {name} of each node works. Gap: the node is down, or its main loop does "
             "not answer.",
-            "neither observer nor telemetry is connected",
+            f"Needs {_NEEDS_TIMERS}",
         ),
         Size(12, 8),
         (each_node(busy, saturation), _BY_NODE),

@@ -29,7 +29,6 @@ from grafana_foundation_sdk.models.common import (
     GraphDrawStyle,
     LegendDisplayMode,
     LegendPlacement,
-    ScaleDistribution,
     SortOrder,
     StackingMode,
     TooltipDisplayMode,
@@ -49,6 +48,10 @@ from grafana.variables import DATASOURCE
 
 Built: TypeAlias = Builder[Panel]
 _BARS: Final = 30
+_TEXT_SIZE: Final = 24
+"""Of all tiles, in pixels. Grafana's own choice differs between tiles, and breaks long names."""
+SECONDS: Final = "suffix: s"
+"""The unit of axes that can reach minutes. Grafana's own unit shows 1,000 s as "16.7 mins"."""
 SAMPLES: Final = 90
 """Samples in a panel of states. Grafana 9.4 shows an error if there are too many."""
 
@@ -59,6 +62,7 @@ class Words(NamedTuple):
     title: str
     description: str
     no_data: str
+    """Grafana can't choose this text by the system, so it must be true on each."""
 
 
 class Size(NamedTuple):
@@ -141,6 +145,7 @@ def number(
         .color_mode(BigValueColorMode.BACKGROUND_SOLID if mappings else BigValueColorMode.NONE)
         .graph_mode(BigValueGraphMode.NONE)
         .text_mode(shown)
+        .text(common.VizTextDisplayOptions().value_size(_TEXT_SIZE))
         .reduce_options(common.ReduceDataOptions().calcs(["lastNotNull"]).values(False))
         .with_target(now(expression, "A", f"{{{{{name}}}}}" if name else words.title))
     )
@@ -173,12 +178,6 @@ def lines(
     return _with_queries(panel, queries)
 
 
-def logarithmic(panel: timeseries.Panel) -> timeseries.Panel:
-    """Use a logarithmic axis, so that one large value does not flatten all others."""
-    scale = common.ScaleDistributionConfig().type(ScaleDistribution.LOG).log(10)
-    return panel.scale_distribution(scale)
-
-
 def bars(words: Words, size: Size, *queries: tuple[str, str], unit: str) -> timeseries.Panel:
     """Draw stacked bars over time, for counts of events."""
     return (
@@ -193,15 +192,17 @@ def bars(words: Words, size: Size, *queries: tuple[str, str], unit: str) -> time
 
 
 def with_thresholds(panel: timeseries.Panel) -> timeseries.Panel:
-    """Draw series as dashed lines if their legend starts with ``threshold``."""
-    return panel.override_by_regexp(
-        "/^threshold /",
-        [
-            DynamicConfigValue(id_val="custom.lineStyle", value={"fill": "dash", "dash": [8, 6]}),
-            DynamicConfigValue(id_val="custom.lineWidth", value=2),
-            DynamicConfigValue(id_val="color", value={"mode": "fixed", "fixedColor": palette.THRESHOLD}),
-        ],
-    )
+    """Draw the threshold for suspect as a dotted line, and that for offline as a dashed one."""
+    for state, style, dash in (("suspect", "dot", [0, 6]), ("offline", "dash", [8, 6])):
+        panel.override_by_name(
+            f"threshold for {state}",
+            [
+                DynamicConfigValue(id_val="custom.lineStyle", value={"fill": style, "dash": dash}),
+                DynamicConfigValue(id_val="custom.lineWidth", value=2),
+                DynamicConfigValue(id_val="color", value={"mode": "fixed", "fixedColor": palette.THRESHOLD}),
+            ],
+        )
+    return panel
 
 
 def with_colours(panel: timeseries.Panel, colours: dict[str, str]) -> timeseries.Panel:

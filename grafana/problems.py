@@ -30,6 +30,8 @@ OF_PROMETHEUS: Final = (
 """The alerts that only Prometheus raises. PromQL can't convert their names to anchors of the runbook."""
 _ALL_ALERTS: Final = "alerts"
 """The anchor of the list of all alerts."""
+_NO_SECTION: Final = " "
+"""A blank cell. Without the label, the column would disappear."""
 _WITHOUT_CHECK: Final = alerts('check=""')
 _SEVERITIES: Final = {
     "critical": palette.BAD,
@@ -99,7 +101,7 @@ def _fine() -> str:
     fine = label(f"{worst} == 1 unless on () ({promql.problems()} or {_WITHOUT_CHECK})", "cluster", ".*")
     # It has a label wherever the clusters have one, so that the columns stay.
     fine = f'label_replace({fine}, "namespace", ".*", "namespace", ".+")'
-    return _row(fine, "ok", _ALL_ALERTS, "No problems.")
+    return _row(fine, "ok", _NO_SECTION, "No problems.")
 
 
 def problems(size: Size, *, one_cluster: bool = False) -> table.Panel:
@@ -140,8 +142,8 @@ def reported(description: str, *matchers: str) -> table.Panel:
         f"0 * ({own}) + on (cluster, job, instance, raft_check, raft_peer) group_left () (time() - {since})"
     )
     panel = tables.rows(
-        Words("Own health checks", description, "none is reported"),
-        Size(24, 6),
+        Words("Own health checks", description, "No sidecar reports such a problem."),
+        Size(24, 5),
         Column(
             f"max by (cluster, severity, member, raft_check, runbook) ({promql.named(_classified(ages))})",
             "For",

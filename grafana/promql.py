@@ -17,7 +17,6 @@ SCOPE: Final = f'{_CLUSTERS}, job=~"$job", instance=~"$instance"'
 SINCE: Final = "raft_health_check_since_timestamp_seconds"
 SIDECAR: Final = "on (cluster, job, instance)"
 RATE_INTERVAL: Final = "[$__rate_interval]"
-IDENTIFIED: Final = 'id!=""'
 REMEMBERED: Final = "1h"
 """How long panels show "no data" for a series that ended."""
 
@@ -92,6 +91,20 @@ TARGETS: Final = f"last_over_time({of('raft_up')}[{REMEMBERED}])"
 """Sidecars that answered in the last hour."""
 ITSELF: Final = copied(f"group by (cluster, job, instance, id) ({of('raft_node_info')})", "id", "peer")
 """Each sidecar with its node as ``peer``."""
+
+
+def of_own_member(expression: str) -> str:
+    """Add the label ``peer`` to series about the node of a sidecar. Nodes that are no members are omitted."""
+    return f"({expression} * {SIDECAR} group_left (peer) {ITSELF} and on (cluster, peer) {_INFO})"
+
+
+OBSERVER: Final = f"({of('raft_exporter_source_up', where('source', 'observer'))} == 1)"
+"""Sidecars with a connected observer."""
+
+
+def observed(expression: str) -> str:
+    """Select the series of these sidecars, for counters that stay 0 without the observer."""
+    return f"({expression} and {SIDECAR} {OBSERVER})"
 
 
 def member(expression: str, target: str = "member") -> str:
@@ -176,6 +189,10 @@ VOTERS: Final = verdict(_VOTERS)
 _ALL_ALONE: Final = f"({_HIGHEST} == 1)"
 FAILURE_TOLERANCE: Final = f"(-1 * {_ALL_ALONE} or {verdict(_TOLERANCE)})"
 """Voters that can fail before the quorum is lost. It is lost if all sidecars that answer are alone."""
+_AT_RISK: Final = problems(where("raft_check", "quorum_at_risk"))
+CRITICAL_TOLERANCE: Final = f"({verdict(_TOLERANCE)} == 0 and on (cluster) {_AT_RISK})"
+"""0 if that failure tolerance is a problem. It is none for a single voter, or during maintenance."""
+VOTERS_ONLINE: Final = verdict(f"{_ONLINE} >= 0")
 _LOWEST: Final = f"min_over_time({_TOLERANCE}[$__rate_interval])"
 LOWEST_FAILURE_TOLERANCE: Final = f"(-1 * {_ALL_ALONE} or {verdict(_LOWEST)})"
 """The same since the last step of a panel, so that it also shows short failures."""
@@ -220,7 +237,17 @@ SIDECAR_DOWN: Final = f"({of('up')} == 0 and {SIDECAR} {TARGETS})"
 """Sidecars that answered in the last hour, but do not answer now."""
 NODE_WITHOUT_SIDECAR: Final = f"{_seen(WITNESS)} unless on (cluster, raft_peer) {WITNESS}"
 """Their nodes as ``raft_peer``, unless they have a new sidecar."""
-LEADS: Final = f"{of('raft_node_role', where('role', 'leader'))} == 1"
+_IS_LEADER: Final = of("raft_node_role", where("role", "leader"))
+LEADS: Final = f"{_IS_LEADER} == 1"
+_BEGAN_TO_LEAD: Final = f"max_over_time({_IS_LEADER}[$__interval]) > {_IS_LEADER} offset $__interval"
+LEADER_CHANGES: Final = (
+    f"max by (cluster) ({events(of('raft_node_leader_changes_total'))} "
+    f"and {SIDECAR} ({LEADS} or {_BEGAN_TO_LEAD}))"
+)
+"""As the sidecar of the new leader counts them. Others can count the same change in a later step."""
+_VERSIONS: Final = f"count by (cluster) (group by (cluster, version) (raft_node_version_info{_ALL_SIDECARS}))"
+DIFFERENT_VERSIONS: Final = f"({of('raft_node_version_info')} and on (cluster) {_VERSIONS} > 1)"
+"""The version of each server, in the clusters that have more than one."""
 LOG_LAG: Final = (
     f"max by (cluster, peer) (clamp_min(({of('raft_node_last_log_index')} and {SIDECAR} {LEADS}) "
     f"- {SIDECAR} group_right () {of('raft_peer_last_log_index')}, 0))"

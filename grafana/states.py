@@ -42,6 +42,10 @@ ROLE_NUMBERS: Final[dict[str, int]] = {
 
 NO_DATA_TOLERANCE: Final = -1000
 """Replaces the failure tolerance if no sidecar has a verdict."""
+CRITICAL_TOLERANCE: Final = 0.5
+"""Replaces the failure tolerance 0 while it is a critical problem."""
+ISOLATED: Final = 7
+"""Replaces the state of an isolated node, which is online for its own sidecar."""
 UNKNOWN_WRITES: Final = 0.5
 """No sidecar knows whether writes are accepted. It sorts between blocked and accepted."""
 ALL_ONLINE: Final = 2
@@ -73,12 +77,17 @@ def states() -> list[ValueMapping]:
     ]
 
 
+def own_states() -> list[ValueMapping]:
+    """Show the number of a member state, or ``ISOLATED``, as text."""
+    return [*states(), *_by_number({"isolated": ISOLATED}, {"isolated": palette.BAD})]
+
+
 def roles() -> list[ValueMapping]:
     """Show the number of a role as text."""
     return _by_number(ROLE_NUMBERS | {"no data": NO_DATA}, palette.ROLES)
 
 
-def tolerance() -> list[ValueMapping]:
+def tolerance(enough: str = palette.GOOD) -> list[ValueMapping]:
     """Show a failure tolerance: below 0 the quorum is lost, at 0 it is at risk."""
     no_data = ValueMappingResult(text="no data", color=palette.STATES["no data"], index=0)
     return [
@@ -93,11 +102,16 @@ def tolerance() -> list[ValueMapping]:
         ValueMap(options={"0": ValueMappingResult(text="0, at risk", color=palette.IN_DANGER, index=2)}),
         RangeMap(
             options=DashboardRangeMapOptions(
-                from_val=1, to=_LARGE, result=ValueMappingResult(color=palette.GOOD, index=3)
+                from_val=1, to=_LARGE, result=ValueMappingResult(color=enough, index=3)
             )
         ),
         _unknown(4),
     ]
+
+
+def critical_tolerance() -> list[ValueMapping]:
+    """Show ``CRITICAL_TOLERANCE`` in the colour of its problem."""
+    return _by_number({"0, critical": CRITICAL_TOLERANCE}, {"0, critical": palette.BAD})
 
 
 def reduced_tolerance() -> list[ValueMapping]:
@@ -153,6 +167,12 @@ def isolated() -> list[ValueMapping]:
     return [*_by_number({"no": 0, "yes": 1}, {"no": palette.GOOD, "yes": palette.BAD}), _unknown(2)]
 
 
+def sealed() -> list[ValueMapping]:
+    """Show whether a node is sealed."""
+    colours = {"unsealed": palette.GOOD, "sealed": palette.BAD}
+    return [*_by_number({"unsealed": 0, "sealed": 1}, colours), _unknown(2)]
+
+
 def coloured(colours: dict[str, str]) -> list[ValueMapping]:
     """Show words in colours."""
     return _by_number({word: word for word in colours}, colours)
@@ -193,10 +213,10 @@ def plain(words: dict[str, str]) -> list[ValueMapping]:
 
 
 def always(text: str) -> list[ValueMapping]:
-    """Show the same text for each value."""
+    """Show the same text for each value that is not blank."""
     return [
         RegexMap(
-            options=DashboardRegexMapOptions(pattern=".+", result=ValueMappingResult(text=text, index=0))
+            options=DashboardRegexMapOptions(pattern="[^ ]+", result=ValueMappingResult(text=text, index=0))
         )
     ]
 

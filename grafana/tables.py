@@ -22,6 +22,10 @@ from grafana.states import DASH, nan, plain
 NAME_WIDTH: Final = 215
 """Pixels for a name of 25 characters."""
 
+HEIGHT: Final = 6
+"""Of a table with a row for each member. It has room for four, and scrolls if there are more."""
+DATE: Final = "dateTimeAsIsoNoDateIfToday"
+
 
 class Column(NamedTuple):
     """A column of a table. Without a heading it is hidden, and only adds the labels of its query."""
@@ -36,6 +40,8 @@ class Column(NamedTuple):
     decimals: int | None = None
     width: int | None = None
     """In pixels. Columns without a width share the rest."""
+    optional: bool = False
+    """Whether the column disappears while its query has no result."""
 
 
 def rows(
@@ -45,6 +51,7 @@ def rows(
     labels: dict[str, str],
     sort_by: str,
     then_by: str = "",
+    descending: Collection[str] = (),
     widths: Mapping[str, int] = MappingProxyType({}),
     wrapped: Collection[str] = (),
     keys: str = "",
@@ -83,10 +90,17 @@ def rows(
             heading, [_NOTHING, *_width(widths.get(heading)), *([_WRAP] if heading in wrapped else [])]
         )
     panel.sort_by(
-        [common.TableSortByFieldState().display_name(each).desc(False) for each in (sort_by, then_by) if each]
+        [
+            common.TableSortByFieldState().display_name(each).desc(each in descending)
+            for each in (sort_by, then_by)
+            if each
+        ]
     )
     for place, column in enumerate(columns):
-        filled = f"({column.expression}) or NaN * {keys}" if keys and column.heading else column.expression
+        filled = column.expression
+        if keys and column.heading:
+            rest = f"({keys} and on () {filled})" if column.optional else keys
+            filled = f"({filled}) or NaN * {rest}"
         query = now(filled, letter(place), column.heading or f"labels {letter(place)}")
         panel.with_target(query.format(PromQueryFormat.TABLE))
         if not column.heading:

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 import pytest
 
-from grafana.states import ALL_ONLINE, NO_DATA, STATE_NUMBERS, UNKNOWN_WRITES
+from grafana.states import ALL_ONLINE, CRITICAL_TOLERANCE, ISOLATED, NO_DATA, STATE_NUMBERS, UNKNOWN_WRITES
 from raft_exporter.health.checks import BY_NAME
 from tests.grafana.queries import load, queries
 
@@ -18,6 +18,8 @@ MEMBERS = ("n1", "n2", "n3")
 ALIVE = "5m"
 """How long the sidecars of a simulated cluster answer. Queries run at this time or later."""
 SCRAPES = 60
+NOT_KNOWN = "NaN " * (SCRAPES + 1) + "0"
+"""The values of a series that is NaN until ``ALIVE``."""
 
 Views = Mapping[str, Mapping[str, str]]
 """The state of each member by sidecar. Missing members are online."""
@@ -201,8 +203,12 @@ def sections(problems):
     return sorted(each["runbook"] for each in problems)
 
 
+def of_node(node, metric, labels=""):
+    return f'{metric}{{cluster="orders", job="raft", instance="{node}:19641"{", " * bool(labels)}{labels}}}'
+
+
 def of_n1(metric, labels=""):
-    return f'{metric}{{cluster="orders", job="raft", instance="n1:19641"{", " * bool(labels)}{labels}}}'
+    return of_node("n1", metric, labels)
 
 
 def firing(name, severity, labels=""):
@@ -274,6 +280,7 @@ def test_a_problem_of_an_earlier_release_has_a_severity_and_a_text(ask, labels, 
     assert (found["severity"], found["problem"], found["runbook"]) == (*row, "alerts")
 
 
+NO_LINK = " "
 AT_RISK = (("quorum_at_risk", ""),)
 
 
@@ -281,11 +288,11 @@ AT_RISK = (("quorum_at_risk", ""),)
     ("cluster", "expected"),
     [
         (Cluster("orders", checks=AT_RISK), ["raftquorumatrisk"]),
-        (Cluster("orders", checks=AT_RISK, reporting=("n1",), witness={"n1": 3}), ["alerts"]),
+        (Cluster("orders", checks=AT_RISK, reporting=("n1",), witness={"n1": 3}), [NO_LINK]),
         (Cluster("orders", checks=(("quorum_lost", ""),), isolated=MEMBERS), ["raftquorumlost"]),
-        (Cluster("orders", checks=(("quorum_lost", ""),), reporting=("n1",), isolated=("n1",)), ["alerts"]),
+        (Cluster("orders", checks=(("quorum_lost", ""),), reporting=("n1",), isolated=("n1",)), [NO_LINK]),
         (Cluster("orders", more=(firing("RaftSplitBrain", "critical"),)), ["raftsplitbrain"]),
-        (Cluster("orders", more=(firing("RaftNoLeader", "critical", 'check="no_leader"'),)), ["alerts"]),
+        (Cluster("orders", more=(firing("RaftNoLeader", "critical", 'check="no_leader"'),)), [NO_LINK]),
     ],
     ids=["agreed", "less informed", "all alone", "one alone", "only Prometheus", "solved"],
 )
@@ -415,14 +422,22 @@ def test_the_view_of_an_isolated_node_is_only_in_the_matrix(ask):
     cluster = Cluster("orders", CUT_OFF, isolated=("n1",))
     states = ask(cluster, dashboard="raft-cluster", panel="State of each member")
     assert by("peer", states) == {"n1": STATE_NUMBERS["offline"], "n2": 1, "n3": 1}
-    matrix = ask(cluster, dashboard="raft-cluster", panel="Who reaches whom")
-    assert {(answer.labels["from"], answer.labels["to"]): answer.value for answer in matrix} == {
+    matrix = ask(cluster, dashboard="raft-cluster", panel="What each sidecar sees")
+    cells = {
+        (each.labels["from"].removeprefix("sidecar of "), each.labels["to"]): each.value for each in matrix
+    }
+    assert cells == {
         ("n1", "n1"): 1,
         ("n1", "n2"): STATE_NUMBERS["unknown"],
         ("n1", "n3"): STATE_NUMBERS["unknown"],
         **{(node, "n1"): STATE_NUMBERS["offline"] for node in ("n2", "n3")},
         **{(node, peer): 1 for node in ("n2", "n3") for peer in ("n2", "n3")},
     }
+
+
+def test_an_isolated_node_is_not_online_in_its_own_row(ask):
+    states = ask(Cluster("orders", CUT_OFF, isolated=("n1",)), dashboard="raft-node", panel="Nodes", ref="B")
+    assert by("instance", states) == {"n1:19641": ISOLATED, "n2:19641": 1, "n3:19641": 1}
 
 
 def test_the_worst_known_state_is_shown(ask):
@@ -526,3 +541,98 @@ def test_the_99th_percentile_of_an_operation_is_shown_with_telemetry(ask, title,
     cluster = Cluster("orders", more=(of_n1("raft_node_operation_p99_seconds", f'operation="{operation}"'),))
     found = ask(cluster, dashboard="raft-node", panel=f"{title}, 99th percentile")
     assert by("reporter", found) == {"n1": 1, "n2": -math.inf, "n3": -math.inf}
+
+
+@pytest.mark.parametrize(("views", "shown"), [(KILLED, CRITICAL_TOLERANCE), ({}, 1)], ids=["open", "solved"])
+def test_the_failure_tolerance_is_critical_with_its_problem(ask, views, shown):
+    cluster = Cluster("orders", views, checks=AT_RISK)
+    assert ask(cluster, dashboard="raft-cluster", panel="Failure tolerance") == [Answer({}, shown)]
+
+
+@pytest.mark.parametrize(("at", "text"), [(ALIVE, "2 of 3"), ("8m", "unknown")])
+def test_the_online_voters_are_shown_with_all_voters(ask, at, text):
+    found = ask(Cluster("orders", KILLED), dashboard="raft-cluster", panel="Voters online", at=at)
+    assert list(by("text", found)) == [text]
+
+
+@pytest.mark.parametrize("dashboard", ["raft-node", "raft-fleet"])
+def test_a_failover_counts_once_although_the_sidecars_count_it_at_different_times(ask, dashboard):
+    # n2 wins at 55 s. n3 learns that one scrape later, and n1 when it returns at 155 s.
+    counted = {"n1": "0x30 1", "n2": "0x10 1", "n3": "0x11 1"}
+    leads = {"n1": "1x8 0", "n2": "0x10 1"}
+    values = {of_node(node, "raft_node_leader_changes_total"): each for node, each in counted.items()}
+    values |= {of_node(node, "raft_node_role", 'role="leader"'): each for node, each in leads.items()}
+    cluster = Cluster("orders", values=values)
+    bars = [
+        [each.value for each in ask(cluster, dashboard=dashboard, panel="Leader changes", at=at)]
+        for at in ("55s", "70s", "160s")
+    ]
+    assert bars == [[1], [], []]
+
+
+def test_a_leader_that_is_gone_at_the_end_of_a_step_counts(ask):
+    values = {
+        of_n1("raft_node_leader_changes_total"): "0x10 1",
+        of_n1("raft_node_role", 'role="leader"'): "0x10 1 0",
+    }
+    found = ask(Cluster("orders", values=values), dashboard="raft-node", panel="Leader changes", at="60s")
+    assert by("cluster", found) == {"orders": 1}
+
+
+@pytest.mark.parametrize(
+    ("dashboard", "panel", "counter"),
+    [
+        ("raft-cluster", "Failed heartbeats", of_n1("raft_peer_heartbeat_failures_total", 'peer="n1"')),
+        ("raft-exporter", "Observations", of_n1("raft_exporter_observations_total")),
+        ("raft-exporter", "Dropped observations", of_n1("raft_exporter_observations_dropped_total")),
+    ],
+)
+def test_a_counter_of_the_observer_is_not_drawn_without_it(ask, dashboard, panel, counter):
+    def lines(connected):
+        values = {counter: 0, of_n1("raft_exporter_source_up", 'source="observer"'): connected}
+        return by("reporter", ask(Cluster("orders", values=values), dashboard=dashboard, panel=panel))
+
+    assert lines(1)["n1"] == 0
+    assert lines(0) == lines(NOT_KNOWN) == {}  # the panel shows its hint
+
+
+def test_operations_that_no_source_counts_are_not_drawn(ask):
+    counters = ("raft_node_operations_total", "raft_node_operation_seconds_total")
+    cluster = Cluster("orders", values={of_n1(each, 'operation="commit"'): 0 for each in counters})
+    assert ask(cluster, dashboard="raft-node", panel="Commits, mean") == []
+
+
+@pytest.mark.parametrize(("newest", "shown"), [("2.0.1", []), ("2.0.2", ["2.0.1", "2.0.1", "2.0.2"])])
+def test_versions_are_shown_only_while_they_differ_within_a_cluster(ask, newest, shown):
+    versions = {"n1": "2.0.1", "n2": "2.0.1", "n3": newest}
+    series = [of_node(node, "raft_node_version_info", f'version="{each}"') for node, each in versions.items()]
+    other = 'raft_node_version_info{cluster="stock", job="raft", instance="n1:19641", version="1.0"}'
+    clusters = (Cluster("orders", more=tuple(series)), Cluster("stock", more=(other,)))
+
+    def column(**chosen):
+        return [each.labels["version"] for each in ask(*clusters, ref="J", **chosen)]
+
+    assert column(dashboard="raft-cluster", panel="Members") == shown
+    assert column(dashboard="raft-node", panel="Nodes") == shown
+    assert column(dashboard="raft-node", panel="Nodes", instance="n3:19641") == shown[2:]
+
+
+@pytest.mark.parametrize(
+    ("panel", "ref", "series", "value"),
+    [
+        ("Members", "G", of_n1("raft_node_sealed"), 1),
+        ("Members", "H", of_node("n2", "raft_peer_autopilot_healthy", 'peer="n1"'), 1),
+        (
+            "Details of each member",
+            "G",
+            of_n1("raft_node_certificate_expiry_timestamp_seconds", 'port="api"'),
+            1000,
+        ),
+    ],
+    ids=["seal", "autopilot", "certificate"],
+)
+def test_a_column_appears_only_if_a_member_has_a_value(ask, panel, ref, series, value):
+    column = {"dashboard": "raft-cluster", "panel": panel, "ref": ref}
+    found = by("peer", ask(Cluster("orders", more=(series,)), **column))
+    assert found == pytest.approx({"n1": value, "n2": math.nan, "n3": math.nan}, nan_ok=True)
+    assert ask(Cluster("orders", values={of_n1("raft_node_sealed"): NOT_KNOWN}), **column) == []

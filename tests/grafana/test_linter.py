@@ -22,8 +22,11 @@ UNITS = {
     "dthms",
     "dateTimeAsIsoNoDateIfToday",
     "suffix: min blocked",
+    "suffix: s",
+    "suffix: s ago",
 }
 """Units that the dashboards use."""
+OF_ALL_SIDECARS = {"raft_cluster_witness", "raft_up", "raft_node_version_info"}
 
 
 def variables(dashboard, kind):
@@ -65,7 +68,7 @@ def test_every_selector_has_the_variable(dashboard, label):
         for selector, _ in selectors(query.expr):
             found = [(each.op, each.value) for each in selector.matchers.matchers if each.name == label]
             # Alerts are about clusters. A statement about all sidecars must not depend on the selection.
-            of_all = label == "instance" and selector.name in {"raft_cluster_witness", "raft_up"}
+            of_all = label == "instance" and selector.name in OF_ALL_SIDECARS
             optional = selector.name == "ALERTS" or of_all
             assert found == [(MatchOp.Re, "chosen")] or (optional and not found), query
 

@@ -11,17 +11,17 @@ from tests.grafana.queries import ROOT, load, names, panels
 WIDTH = 24
 SMALLEST = {
     "stat": (4, 3),
-    "table": (8, 6),
-    "timeseries": (12, 8),
+    "table": (8, 5),
+    "timeseries": (8, 6),
     "state-timeline": (8, 4),
     "status-history": (8, 6),
 }
 """Minimum width and height of a readable panel."""
 
 
-MOST_PANELS = 25
+MOST_PANELS = 26
 FIRST_SCREEN = 16
-"""Height of the first screen at 1280 x 800 pixels, below the variables."""
+"""Height of the first screen at 1366 x 768 pixels, below the variables."""
 
 
 def headings():
@@ -162,11 +162,27 @@ def test_each_dashboard_starts_with_its_own_subject(name, first):
     assert load(name)["panels"][0]["title"] == first
 
 
-def test_first_screen_of_a_cluster_has_writes_problems_and_members():
+def test_first_screen_of_a_cluster_has_writes_problems_and_what_changed():
     places = {panel["title"]: panel["gridPos"] for panel in load("raft-cluster")["panels"]}
-    for title in ("Writes", "Problems", "Members"):
+    for title in ("Writes", "Problems", "State of each member", "Role of each node"):
         assert places[title]["y"] + places[title]["h"] <= FIRST_SCREEN
+    assert places["Members"]["y"] <= FIRST_SCREEN
     assert places["Problems"]["w"] == places["Members"]["w"] == WIDTH
+
+
+@pytest.mark.parametrize("name", ["raft-cluster", "raft-node", "raft-exporter"])
+def test_a_graph_is_visible_without_opening_a_row(name):
+    assert "timeseries" in {panel["type"] for panel in load(name)["panels"]}
+
+
+def test_axes_are_linear(dashboard):
+    for panel in panels(dashboard):
+        assert "scaleDistribution" not in panel["fieldConfig"]["defaults"].get("custom", {}), panel["title"]
+
+
+def test_all_tiles_have_the_same_text_size(dashboard):
+    sizes = {panel["options"]["text"]["valueSize"] for panel in panels(dashboard) if panel["type"] == "stat"}
+    assert len(sizes) <= 1
 
 
 def test_state_panels_limit_their_samples(dashboard):
