@@ -65,6 +65,8 @@ class Node:
     """When a source last reported who the leader is, or that there is none."""
     leader_contact_at: float = NEVER
     """The last contact with the known leader. If the node leads: the last time its main loop answered."""
+    led_at: float = NEVER
+    """When it last reported that it leads."""
     leader_heartbeat_at: float = NEVER
     """The last heartbeat from a leader in the telemetry, which does not name the leader."""
     all_follow_since: float | None = None
@@ -108,6 +110,14 @@ class Node:
         if self.closed_since is None:
             return False
         return min(now - self.closed_since, now - self.telemetry_at) >= _MIN_PAUSE
+
+    def add_status(self, status: NodeStatus, at: float) -> None:
+        """Replace the status."""
+        self.status, self.status_at, self.sealed_at, self.closed_since = status, at, NEVER, None
+        if status.role is Role.FOLLOWER:
+            self.unserved_since = None
+        elif status.role is Role.LEADER:
+            self.led_at = at
 
     def add_opinion(self, opinion: ServerOpinion, _: float) -> None:
         """Replace what the server knows besides Raft."""

@@ -69,12 +69,12 @@ def leader_silence(state: ClusterState, now: float) -> float | None:
         return main_loop_silence(own, now) if own and own.evidence.main_loop_at > NEVER else None
     if status is None:
         had_leader_at = heard_at(own) if own and not own.hangs else NEVER
-    elif status.last_contact is not None:
+    elif status.last_contact is not None and node.has_leader:
         had_leader_at = NEVER
     else:
         had_leader_at = now if node.has_leader or status.leader_id is None else node.leader_since
-    is_current = had_leader_at - node.leader_contact_at < _election_time(state)
-    return age(node.leader_contact_at, now) if is_current else None
+    contact_at = max(node.leader_contact_at, node.led_at)
+    return age(contact_at, now) if had_leader_at - contact_at < _election_time(state) else None
 
 
 def server_version(state: ClusterState, peer: str, now: float) -> str:

@@ -447,12 +447,10 @@ class ClusterState:
     def _take_status(self, status: NodeStatus, now: float) -> None:
         at = now - status.age
         node, before = self.node, self.node.status
-        node.status, node.status_at, node.sealed_at, node.closed_since = status, at, NEVER, None
+        node.add_status(status, at)
         if status.leader_id == "" and before is not None and before.leader_id is None:
             node.leader_since = at  # until now, no source could tell
         self._set_role(status.role)
-        if status.role is Role.FOLLOWER:
-            node.unserved_since = None
         if status.leader_id is not None:
             self._set_leader(status.leader_id, status.leader_address, at, status.term)
         elif status.role is Role.LEADER:  # the source does not name the leader

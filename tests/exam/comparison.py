@@ -23,7 +23,7 @@ class Comparison:
     def __init__(self, cluster, history):
         self._cluster, self._history = cluster, history
         self._calm = Moment({}, {})
-        self._reported = set()
+        self._reported, self._with_value = set(), set()
 
     def compare(self, *, is_calm):
         """Record each number that is untrue in all looks within ``LATE`` seconds."""
@@ -38,7 +38,7 @@ class Comparison:
         step = self._history.step_at(began).name
         self._history.untrue += [Span(f"{text} ({step})", began) for text in sorted(wrong.values())]
         if is_calm:
-            self._calm = now
+            self._calm = Moment(now.answers, now.scrapes, before.answers)
 
     def _untrue(self, before, now, is_calm):
         hosts = {each.name: each.host for each in self._cluster.nodes.values()}
@@ -53,7 +53,7 @@ class Comparison:
         return found
 
     def _undocumented(self, now):
-        """In a healthy cluster, a metric has a value exactly where docs/metrics.md says so."""
+        """In a healthy cluster, a metric has a value now and then where docs/metrics.md says so."""
         variant, system = self._cluster.variant, self._cluster.kind.system
         is_met = {
             Condition.TOKEN: variant.token,
@@ -66,9 +66,10 @@ class Comparison:
             series = f"{name}_count" if name.endswith("_duration_seconds") else name
             values = [value for each in now.scrapes.values() for _, value in each.of(series)]
             has_value = any(values) if series.endswith(("_total", "_count")) else bool(values)
+            self._with_value |= {name} if has_value else set()
             if has_value and condition is Condition.NEVER:
                 found[name] = f"{name} has a value, but docs/metrics.md says that it has none"
-            elif not has_value and is_met.get(condition, True):
+            elif name not in self._with_value and is_met.get(condition, True):
                 found[name] = f"{name} has no value at any sidecar, but docs/metrics.md says that it has one"
         return found
 

@@ -68,6 +68,8 @@ class Moment:
 
     answers: dict[str, Answer]
     scrapes: dict[str, Scrape]
+    earlier: dict[str, Answer] = field(default_factory=dict)
+    """The answers some seconds before, which each sidecar must know by now."""
 
 
 @dataclass
@@ -266,7 +268,7 @@ def _last_known(name):
         if host is None or (look.works(host) and look.works(look.host)):
             return host and look.between(name, host)
         highest = max(getattr(each, name) or 0 for each in look.now.answers.values())
-        earlier = getattr(look.calm.answers.get(host), name, None) or 0
+        earlier = getattr(look.calm.earlier.get(host), name, None) or 0
         return (earlier if earlier <= highest else 0, inf) if look.is_dead(host) else None
 
     return compare

@@ -33,7 +33,7 @@ def after_failover(name, value, *, calm, **labels):
         found["b"] = replace(found["b"], candidacies=1, victories=1, version="1.2")
         return Moment(found, {"b": Scrape(at, USUAL | {name: [(labels, value)]})})
 
-    earlier = Moment(answers(0, "a", 3, 100), {"b": Scrape(0, USUAL)})
+    earlier = Moment(answers(0, "a", 3, 100), {"b": Scrape(0, USUAL)}, answers(-3, "a", 3, 90))
     return list(untrue(Look("b", moment(60, 200), moment(90, 220), earlier, {} if calm else {"a": 20}, calm)))
 
 

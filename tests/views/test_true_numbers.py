@@ -87,6 +87,13 @@ def test_a_follower_without_a_leader_counts_from_its_last_heartbeat(story):
     assert number(story, "raft_node_leader_silence_seconds") == 60
 
 
+def test_a_former_leader_counts_from_the_end_of_its_leadership(story):
+    story.run(10.0, status(), *PROCESSES)
+    story.run(100.0, leading(), *PROCESSES, every=1.0)
+    story.run(130.0, status(Role.CANDIDATE, leader="", contact=5.0), *PROCESSES, every=1.0)
+    assert number(story, "raft_node_leader_silence_seconds") == 30
+
+
 def test_a_port_that_refuses_the_probe_says_nothing_about_the_main_loop(story):
     story.run(60.0, status(), probe("n2", Outcome.BAD_ANSWER), report("n2", row("n2", heartbeat=0.1)))
     assert number(story, "raft_peer_silence_seconds", peer="n2", source="raft") is None

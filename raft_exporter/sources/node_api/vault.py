@@ -72,6 +72,7 @@ from raft_exporter.sources.node_api.vault_answers import (
     RaftServer,
     Servers,
     StateEntries,
+    Terms,
     ask_autopilot,
     ask_health,
     ask_leader,
@@ -132,7 +133,6 @@ class VaultAdapter(Adapter):
     exports = Adapter.exports | {
         "raft_node_sealed": Condition.ALWAYS,
         "raft_node_version_info": Condition.ALWAYS,
-        "raft_node_term": Condition.TELEMETRY,
         "raft_node_last_log_index": Condition.ALWAYS,
         "raft_node_commit_index": Condition.ALWAYS,
         "raft_node_applied_index": Condition.ALWAYS,
@@ -142,8 +142,6 @@ class VaultAdapter(Adapter):
         "raft_node_data_bytes": Condition.DATA_DIR,
         "raft_node_main_loop_silence_seconds": Condition.TELEMETRY,
         "raft_node_leader_silence_seconds": Condition.TELEMETRY,
-        "raft_cluster_leader_term": Condition.TELEMETRY,
-        "raft_peer_term": Condition.TELEMETRY,
         "raft_peer_autopilot_healthy": Condition.TOKEN,
     }
     exceptions = Adapter.exceptions | {
@@ -161,7 +159,7 @@ class VaultAdapter(Adapter):
 
     def __init__(self, node: NodeConfig = NO_CONFIG) -> None:
         super().__init__(node)
-        self._entries = StateEntries()
+        self._entries, self._terms = StateEntries(), Terms()
         self._has_raft = False
         self._failed: dict[str, str] = {}
         """The reason why the last request for an endpoint failed."""
@@ -259,7 +257,8 @@ class VaultAdapter(Adapter):
             self._entries = StateEntries()  # the node can have restarted before its next answer
             self._intervals.reset()
             self._servers, self._metrics, self._autopilot, self._is_settled = None, None, None, False
-            self._active_term = self._active_term if error.reason == "timeout" else 0
+            if error.reason != "timeout":
+                self._active_term, self._terms = 0, Terms()
             raise
         own = health, self._active, self._failed.get(CONFIGURATION), self._is_settled
         is_well = self.situation.is_well and self._is_settled
@@ -290,9 +289,10 @@ class VaultAdapter(Adapter):
             or health.ha_connection_healthy is False
         )
         metrics, follows = self._metrics or Metrics(), named is not None and role is Role.FOLLOWER
+        term = max(metrics.term or 0, self._autopilot.terms[0] if self._autopilot else 0)
         return NodeStatus(
             role=role,
-            term=metrics.term,
+            term=self._terms.current(term, named and named.node_id),
             commit_index=None if leader is None else leader.raft_committed_index or None,
             applied_index=None if leader is None else leader.raft_applied_index or None,
             fsm_pending=metrics.fsm_pending,

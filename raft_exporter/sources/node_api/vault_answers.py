@@ -300,6 +300,25 @@ class StateEntries:
         self._last = self._last or role
 
 
+class Terms:
+    """Omits the term of an earlier leader: the gauge of a server follows an election only after a while."""
+
+    def __init__(self) -> None:
+        self._leader = ""
+        self._first = self._past = 0
+        """The first term of this leader, and that of the one before."""
+
+    def current(self, term: int, leader: str | None) -> int | None:
+        """Return the ``term`` that a node with this ``leader`` reports, unless it is 0 or old."""
+        if leader and leader != self._leader:
+            self._leader, self._first, self._past = leader, 0, self._first or self._past
+        if term <= self._past:
+            return None
+        if leader:
+            self._first = self._first or term
+        return term
+
+
 def _is_again_follower(before: Mapping[Role, int], entered: Mapping[Role, int]) -> bool:
     """Return whether a follower became candidate, and follower again each time."""
     candidate, follower = (

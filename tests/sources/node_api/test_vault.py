@@ -21,7 +21,7 @@ from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.node_api.adapter import EVERY
 from raft_exporter.sources.node_api.vault import VaultAdapter
-from raft_exporter.sources.node_api.vault_answers import Metrics, StateEntries, read_metrics
+from raft_exporter.sources.node_api.vault_answers import Metrics, StateEntries, Terms, read_metrics
 from tests.sources.any_json import spoiled
 from tests.sources.node_api.fake import (
     HASTE,
@@ -775,3 +775,15 @@ async def test_only_a_working_active_node_has_the_opinion_of_its_autopilot(then)
 )
 async def test_only_a_text_that_looks_like_a_version_is_one(text, version):
     assert (await turn(standby(health=health(version=text)))).of(ServerOpinion)[0].version == version
+
+
+def test_the_term_of_an_earlier_leader_is_omitted():
+    known = Terms()
+    seen = [(5, "n1"), (6, "n1"), (5, "n2"), (0, "n2"), (5, "n1"), (7, None), (7, "n1"), (7, "n3"), (8, "n3")]
+    assert [known.current(*each) for each in seen] == [5, 6, None, None, None, 7, 7, None, 8]
+
+
+async def test_the_active_node_has_the_term_of_its_autopilot_without_telemetry():
+    assert (await turn(active(autopilot=terms(n1=9, n2=9), metrics=NO_PROMETHEUS))).status.term == 9
+    assert (await turn(active(autopilot=terms(n1=9, n2=9)))).status.term == 9, "the gauge is older"
+    assert (await turn(standby(autopilot=terms(n1=9, n2=9), metrics=NO_PROMETHEUS))).status.term is None
