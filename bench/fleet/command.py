@@ -38,6 +38,7 @@ from raft_exporter.runtime.errors import DemoError
 from raft_exporter.web.app import SERIES
 
 RULES: Final = tuple(sorted((Path(__file__).resolve().parents[2] / "rules").glob("*.yml")))
+_ALERTS: Final = next(each for each in RULES if each.name == "raft.alerts.yml")
 _HOST: Final = "127.0.0.1"
 _SETTLE: Final = 65.0
 """In seconds. The rules ignore a cluster in its first minute."""
@@ -62,6 +63,8 @@ class Cost(Struct, frozen=True):
     rules: dict[str, float]
     load: float
     """Evaluation time per second of all groups, at the shipped intervals."""
+    alerts_load: float
+    """The same for the groups of raft.alerts.yml."""
     cpu: float
     """CPU seconds per second, including scrapes."""
     missed: int
@@ -166,6 +169,7 @@ async def _watched(
         groups=evaluations.groups(),
         rules=evaluations.rules(),
         load=evaluations.load(at),
+        alerts_load=evaluations.load(intervals(_ALERTS.read_text())),
         cpu=used,
         missed=int(await prometheus.own(missed) - missed_before),
         memory=await prometheus.memory(),
@@ -218,16 +222,20 @@ def lay_out(costs: Sequence[Cost]) -> str:
     )
 
 
-def compared(costs: Sequence[Cost], commit: str) -> str:
+def compared(costs: Sequence[Cost], commit: str, options: Sequence[str]) -> str:
     """Run this benchmark of another commit, and return a table with both results."""
-    command = [sys.executable, "-m", "bench.fleet", *(f"--sizes={cost.clusters}" for cost in costs)]
+    command = [sys.executable, "-m", "bench.fleet", *options, *(f"--sizes={each.clusters}" for each in costs)]
     with tempfile.TemporaryDirectory(prefix="raft-fleet-") as home:
         output = subprocess.check_output(command, cwd=baseline_source(commit, Path(home)), text=True)
     other = json.loads(output.splitlines()[-1])["sizes"]
     rows = []
     for cost in costs:
-        for name, field in (("series", "exported"), ("evaluation, s per second", "load")):
-            ours, theirs = getattr(cost, field), other[str(cost.clusters)][field]
+        before = other[str(cost.clusters)]
+        for name, ours, theirs in (
+            ("series", cost.exported, before["exported"]),
+            ("evaluation, s per second", cost.load, before["load"]),
+            ("the same for the alerts alone", cost.alerts_load, before["load"]),
+        ):
             rows.append(
                 [
                     name,
@@ -269,7 +277,8 @@ def main(sizes: tuple[int, ...], series: str, against: str | None, *, panels: bo
             costs.append(run(measure(size, small=series == "small", panels=panels)))
             print(f"{size} clusters: {costs[-1].load:.3f} s of evaluation per second", file=sys.stderr)
         if against:
-            print(compared(costs, against), end="\n\n")
+            options = [*([] if panels else ["--no-panels"]), *([] if series == "small" else ["--series=all"])]
+            print(compared(costs, against, options), end="\n\n")
     except TimeoutError as error:
         raise click.ClickException("Prometheus did not answer within 30 s") from error
     except (DemoError, aiohttp.ClientError) as error:

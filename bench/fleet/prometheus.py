@@ -54,8 +54,8 @@ class Evaluations:
         return {name: statistics.median(times) for name, times in self._rules.items()}
 
     def load(self, intervals: Mapping[str, float]) -> float:
-        """Return the evaluation time per second of all groups at these intervals."""
-        return sum(seconds / intervals[name] for name, seconds in self.groups().items())
+        """Return the evaluation time per second of some groups at these intervals."""
+        return sum(seconds / intervals[name] for name, seconds in self.groups().items() if name in intervals)
 
 
 def intervals(rules: str) -> dict[str, float]:

@@ -58,6 +58,7 @@ _REQUESTS: Final = 1000
 _IDLE: Final = 1.0
 """Seconds in which the CPU time without scrapes is measured."""
 _POLL: Final = 0.1
+_FIRST: Final = "d4fa789"
 
 
 class Figure(Struct, frozen=True):
@@ -182,16 +183,19 @@ async def _compare_scrapes(
 
 async def measure_memory(setup: Setup) -> list[Figure]:
     """Measure the resident memory of new processes after many scrapes."""
-    members = Members(3)
-    async with members.serving():
-        ours = sidecar("memory", current_source(setup.home), members, setup.home)
+    clusters = [Members(3), Members(3)]
+    async with clusters[0].serving(), clusters[1].serving():
         resident = []
-        for program in (ours, blackbox(members.raft.values(), setup.home)):
+        for program in (*setup.sidecars("memory", clusters), blackbox(clusters[0].raft.values(), setup.home)):
             async with program.serving(setup.session):
                 for _ in range(_REQUESTS):
                     await program.scrape(setup.session, "gzip")
                 resident.append(usage(program.pid).resident)
-    return [compare(f"memory after {_REQUESTS:,} scrapes, MB", [(resident[0], resident[1])], BLACKBOX)]
+    name, (ours, baseline, other) = f"memory after {_REQUESTS:,} scrapes, MB", resident
+    return [
+        compare(name, [(ours, baseline)], f"commit {setup.baseline}"),
+        compare(name, [(ours, other)], BLACKBOX),
+    ]
 
 
 async def measure_start(setup: Setup) -> list[Figure]:
@@ -340,7 +344,9 @@ def lay_out(figures: Sequence[Figure]) -> str:
     type=click.FloatRange(min=0, min_open=True),
     help="Seconds of each measurement of an idle sidecar or server.",
 )
-@click.option("--baseline", default="d4fa789", show_default=True, metavar="COMMIT", help="The older commit.")
+@click.option(
+    "--baseline", metavar="COMMIT", help=f"The older commit. Default: {_FIRST}, or none with --server."
+)
 @click.option("--server", type=click.Choice(list(SYSTEMS)), help="Measure the cost for this system.")
 @click.option(
     "--part", "parts", multiple=True, type=click.Choice(server_cost.PARTS), help="With --server, only this."
@@ -354,7 +360,7 @@ def main(
     only: tuple[str, ...],
     n: int,
     seconds: float,
-    baseline: str,
+    baseline: str | None,
     server: str | None,
     parts: tuple[str, ...],
     variant: str,
@@ -372,11 +378,13 @@ def main(
                     seconds=seconds,
                     home=Path(home),
                     spare_core=spare_core,
+                    baseline=baseline,
                 )
             except (RaftExporterError, OSError) as error:
                 raise click.ClickException(str(error)) from error
         finish(server_cost.lay_out(costs), {"n": n, "window": seconds, "variant": variant, "costs": costs})
         return
+    baseline = baseline or _FIRST
     BUILD.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(dir=BUILD) as home:  # on a disk, because /tmp can be in memory
         try:

@@ -26,6 +26,7 @@ from msgspec.structs import replace
 from prometheus_client.parser import text_string_to_metric_families
 
 from bench.footprint.usage import usage
+from bench.shared.checkout import baseline_source
 from bench.shared.summary import table
 from raft_exporter.demo.cluster import until
 from tests.exam.cluster import VARIANTS, SecuredCluster, own_mounts
@@ -63,6 +64,8 @@ class Watcher(StrEnum):
     NONE = "alone"
     SCRAPE = "scrape every 15 s"
     SIDECARS = "sidecars"
+    BASELINE = "sidecars of the baseline"
+    """They are only measured while the cluster is idle."""
 
 
 class Cost(Struct):
@@ -78,6 +81,9 @@ class Cost(Struct):
     log: float | None = None
     audit: float | None = None
     """MB per day. The audit log is the sum of all servers."""
+    sidecar_idle: float | None = None
+    sidecar_memory: float | None = None
+    """The mean of the sidecars, in percent of a core and in MB."""
     writes: list[float] = field(default_factory=list)
     sidecar_cpu: list[float] = field(default_factory=list)
     """That of the busiest sidecar during the writes, in percent of a core."""
@@ -87,8 +93,9 @@ class Cost(Struct):
 class _Lab:
     """A cluster whose watcher can be changed."""
 
-    def __init__(self, cluster: Any) -> None:
+    def __init__(self, cluster: Any, baseline: Sequence[str] = ()) -> None:
         self.cluster = cluster
+        self._baseline = baseline
         self.scrapes = 0
         self._frozen = False
         self._random = random.Random(0)
@@ -104,6 +111,13 @@ class _Lab:
                     sidecar.thaw()
                     stack.callback(sidecar.freeze)
             elif watcher is Watcher.SIDECARS:
+                self._start_sidecars(stack)
+            elif watcher is Watcher.BASELINE:
+                current = self.cluster.sidecars
+                stack.callback(setattr, self.cluster, "sidecars", current)
+                self.cluster.sidecars = {
+                    key: each.with_program(self._baseline) for key, each in current.items()
+                }
                 self._start_sidecars(stack)
             elif watcher is Watcher.SCRAPE:
                 stopped = threading.Event()
@@ -129,11 +143,16 @@ class _Lab:
         before, began = self._totals(), time.monotonic()
         time.sleep(seconds)
         elapsed, servers = time.monotonic() - began, len(self.cluster.servers)
-        api, probes, cpu, log, audit = (
+        api, probes, cpu, log, audit, own_cpu = (
             (b - a) / elapsed for a, b in zip(before, self._totals(), strict=True)
         )
         cost.requests, cost.probes, cost.cpu = api / servers, probes / servers, 100 * cpu / servers
         cost.log, cost.audit = log / servers * _DAY / 1e6, audit * _DAY / 1e6
+        if own_cpu:
+            cost.sidecar_idle = 100 * own_cpu / servers
+            cost.sidecar_memory = statistics.mean(
+                usage(each.pid).resident for each in self.cluster.sidecars.values()
+            )
 
     def writes(self, cost: Cost) -> None:
         """Measure the writes per second of clients that wait only for their answers."""
@@ -223,11 +242,20 @@ class _Lab:
             sum(usage(each.pid).cpu for each in servers),
             sum(each.log.stat().st_size for each in servers),
             sum(each.stat().st_size for each in audit_logs if each.exists()),
+            sum(usage(each.pid).cpu for each in running),
         )
 
 
 def measure(
-    system: str, variant: str, parts: Sequence[str], *, n: int, seconds: float, home: Path, spare_core: bool
+    system: str,
+    variant: str,
+    parts: Sequence[str],
+    *,
+    n: int,
+    seconds: float,
+    home: Path,
+    spare_core: bool,
+    baseline: str | None = None,
 ) -> list[Cost]:
     """Measure one system. It moves this process into a network of its own.
 
@@ -239,8 +267,9 @@ def measure(
         spare, *others = sorted(os.sched_getaffinity(0))
         os.sched_setaffinity(0, others)
         exporter = ["taskset", "--cpu-list", str(spare), *exporter]
-    can_scrape = VARIANTS[variant].telemetry
-    costs = [Cost(system, watcher) for watcher in Watcher if can_scrape or watcher is not Watcher.SCRAPE]
+    older = [] if baseline is None else ["env", f"--chdir={baseline_source(baseline, home)}", *exporter]
+    is_possible = {Watcher.SCRAPE: VARIANTS[variant].telemetry, Watcher.BASELINE: bool(older)}
+    costs = [Cost(system, watcher) for watcher in Watcher if is_possible.get(watcher, True)]
     with ExitStack() as stack:
         network = stack.enter_context(Bridge(shutil.which("ip"), home))
         enter(network.outside)
@@ -252,7 +281,7 @@ def measure(
             exporter=exporter,
             timeline=Timeline(home / "timeline.log"),
         )
-        lab = _Lab(stack.enter_context(cluster))
+        lab = _Lab(stack.enter_context(cluster), older)
         time.sleep(_SETTLE)
         steps: dict[str, tuple[int, Callable[[Cost], None]]] = {
             "idle": (1, lambda cost: lab.idle(cost, seconds)),
@@ -262,9 +291,10 @@ def measure(
         for part in parts:
             print(f"measuring: {system}, {part}", file=sys.stderr)
             rounds, step = steps[part]
+            measured = [each for each in costs if part == "idle" or each.watcher is not Watcher.BASELINE]
             with lab.with_frozen_sidecars() if part == "writes" else nullcontext():
                 # The order changes, so that no watcher always follows the same one.
-                for cost in (each for number in range(rounds) for each in costs[:: (-1) ** number]):
+                for cost in (each for number in range(rounds) for each in measured[:: (-1) ** number]):
                     with lab.watched(cost.watcher):
                         step(cost)
     return costs
@@ -273,7 +303,8 @@ def measure(
 def lay_out(costs: Sequence[Cost]) -> str:
     """Return a Markdown table."""
     header = ["system", "monitored by", "API requests/s", "probes/s", "CPU, % of a core", "log, MB/day"]
-    header += ["audit log, MB/day", "writes/s", "ratio to alone", "sidecar, % of a core", "election, s"]
+    header += ["audit log, MB/day", "idle sidecar, % of a core", "sidecar, MB"]
+    header += ["writes/s", "ratio to alone", "sidecar, % of a core", "election, s"]
     alone = next((each.writes for each in costs if each.watcher is Watcher.NONE), [])
     return table(
         header,
@@ -286,6 +317,10 @@ def lay_out(costs: Sequence[Cost]) -> str:
                     for value in (each.requests, each.probes, each.cpu)
                 ),
                 *("" if value is None else f"{value:.1f}" for value in (each.log, each.audit)),
+                *(
+                    "" if value is None else f"{value:.2f}"
+                    for value in (each.sidecar_idle, each.sidecar_memory)
+                ),
                 _spread(each.writes, 0),
                 "" if each.writes is alone else ratio(each.writes, alone),
                 _spread(each.sidecar_cpu, 1),

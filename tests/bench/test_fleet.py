@@ -60,6 +60,7 @@ def cost(clusters: int, load: float, missed: int = 0) -> fleet.Cost:
         groups={"raft.rules": load / 2, "raft.peers": load / 4},
         rules={f"raft.rules[{n}] r{n}": load / (n + 2) for n in range(8)},
         load=load,
+        alerts_load=load / 2,
         cpu=2 * load,
         missed=missed,
         memory=2**30,
@@ -156,6 +157,7 @@ def test_each_evaluation_counts_once() -> None:
     assert evaluations.groups() == {"fast": 0.2, "slow": 0.6}
     assert evaluations.rules() == {"fast[0] a": 0.1, "slow[0] a": 0.6}
     assert evaluations.load({"fast": 5, "slow": 60}) == pytest.approx(0.2 / 5 + 0.6 / 60)
+    assert evaluations.load({"slow": 60}) == pytest.approx(0.6 / 60)
 
 
 def test_all_rule_groups_get_the_same_interval() -> None:

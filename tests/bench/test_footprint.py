@@ -59,7 +59,7 @@ def test_footprint_ends_with_one_json_object(need: Need) -> None:
 def test_the_cost_for_a_server_shows_the_spread_and_leaves_out_what_was_not_measured() -> None:
     cost = server_cost.Cost("vault", server_cost.Watcher.SIDECARS, cpu=2.184, writes=[250.0, 180.4, 214.0])
     cells = [each.strip() for each in server_cost.lay_out([cost]).splitlines()[2].split("|")[1:-1]]
-    assert cells == ["vault", "sidecars", "", "", "2.18", "", "", "214 (180 to 250)", "", "", ""]
+    assert cells == ["vault", "sidecars", "", "", "2.18", "", "", "", "", "214 (180 to 250)", "", "", ""]
 
 
 def test_the_ratio_of_the_writes_has_only_the_noise_that_the_rounds_do_not_share():
