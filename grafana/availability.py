@@ -73,15 +73,16 @@ def of_cluster() -> tuple[Built, ...]:
         words = Words(figure.title, figure.description, _NOT_KNOWN)
         number = panels.number(words, Size(6, 3), figure.expression, unit=figure.unit)
         numbers.append(number if figure.decimals is None else number.decimals(figure.decimals))
+    writes = f"({_WRITES} or on (cluster) {states.UNKNOWN_WRITES} * {promql.KNOWN})"
     history = panels.timeline(
         Words(
             "Writes over time",
-            "A step is blocked if writes were blocked at any time in it. Point at an outage for its start "
-            "and its duration.",
+            "A step is blocked, or else unknown, if that was so at any time in it. An election is usually "
+            "unknown. Point at an outage for its start and its duration.",
             _NOT_KNOWN,
         ),
         Size(24, 4),
-        (f"min(min_over_time({_WRITES}[$__interval:{_STEP}s])) or vector({states.UNKNOWN_WRITES})", "writes"),
+        (f"min(min_over_time({writes}[$__interval:{_STEP}s])) or vector({states.UNKNOWN_WRITES})", "writes"),
         mappings=states.writes(),
     )
     return *numbers, history.interval(f"{2 * _STEP}s")

@@ -43,7 +43,7 @@ def _writes() -> Built:
     minutes = f"clamp_min(floor((time() - ({promql.BLOCKED_SINCE})) / 60), 0) or 0 * {promql.KNOWN}"
     return panels.number(
         Words("Writes", "Whether the cluster accepts writes, and for how long it has not.", _NO_SIDECAR),
-        Size(5, 3),
+        Size(4, 3),
         f"max((1 - {promql.WRITES}) * (1 + ({minutes})) - 1) or vector(-2)",
         unit="suffix: min blocked",
         mappings=states.minutes_blocked(),
@@ -53,7 +53,7 @@ def _writes() -> Built:
 def _tolerance() -> Built:
     return panels.number(
         Words("Failure tolerance", "How many more voters can fail before the quorum is lost.", _NO_SIDECAR),
-        Size(4, 3),
+        Size(5, 3),
         f"{states.CRITICAL_TOLERANCE} + min({promql.CRITICAL_TOLERANCE}) "
         f"or min({promql.FAILURE_TOLERANCE}) or vector({states.NO_DATA_TOLERANCE})",
         # It is not green, because writes can be blocked with any failure tolerance.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from grafana_foundation_sdk.builders.dashboard import Dashboard
 
-from grafana import palette, panels, promql, states, tables
+from grafana import panels, promql, states, tables
 from grafana.layout import collapsed, dashboard
 from grafana.panels import Built, Size, Words
 from grafana.problems import reported
@@ -19,13 +19,6 @@ _UP = f"{of('up')} and {SIDECAR} {promql.TARGETS}"
 _OF_SIDECAR = (
     "source_down|token_refused|token_expiring|state_unknown|observations_dropped|reload_failed|store_failing"
 )
-_SOURCE_COLOURS = {
-    "node": palette.VERMILION,
-    "observer": palette.ORANGE,
-    "telemetry": palette.PINK,
-    "report": palette.SKY,
-    "http": palette.PURPLE,
-}
 
 
 def build() -> Dashboard:
@@ -115,6 +108,7 @@ def _sources() -> Built:
     by_source = "max by (cluster, job, instance, source)"
     now = f"{by_source} ({up} >= 0)"
     earlier = f"{by_source} (max_over_time({up}[{promql.REMEMBERED}]) >= 0)"
+    connected = reporter(f"({now} or {states.NO_DATA} + 0 * {earlier})")
     return panels.timeline(
         Words(
             "Sources connected",
@@ -123,7 +117,7 @@ def _sources() -> Built:
             "No sidecar with an API, telemetry or an observer answers.",
         ),
         Size(24, 8),
-        (reporter(f"({now} or {states.NO_DATA} + 0 * {earlier})"), f"{_BY_SIDECAR} {{{{source}}}}"),
+        (f"max by (cluster, reporter, source) ({connected})", f"{_BY_SIDECAR} {{{{source}}}}"),
         mappings=states.yes_no(yes="connected", no="not connected"),
     )
 
@@ -137,29 +131,30 @@ def _rate(metric: str) -> str:
     return f"sum by (cluster, job, instance) (rate({of(metric)}[$__rate_interval]))"
 
 
+def _rates(words: Words, rates: str) -> Built:
+    return panels.lines(words, Size(12, 8), (rates, _BY_SIDECAR), unit="ops").axis_soft_max(1)
+
+
 def _of_observer(title: str, metric: str, description: str) -> Built:
-    rates = each_node(observed(_rate(metric)), promql.OBSERVER)
-    return panels.lines(
-        Words(title, description, _NO_OBSERVER), Size(12, 8), (rates, _BY_SIDECAR), unit="ops"
+    return _rates(
+        Words(title, description, _NO_OBSERVER), each_node(observed(_rate(metric)), promql.OBSERVER)
     )
 
 
 def _database_errors() -> Built:
     words = Words("Database errors", "Failed reads and writes of the database.", _NO_SIDECAR)
-    rates = each_node(_rate("raft_exporter_store_errors_total"))
-    return panels.lines(words, Size(12, 8), (rates, _BY_SIDECAR), unit="ops")
+    return _rates(words, each_node(_rate("raft_exporter_store_errors_total")))
 
 
 def _rejected() -> Built:
     rate = f"(rate({of('raft_exporter_rejected_total')}[$__rate_interval]) > 0)"
-    panel = panels.lines(
+    return panels.lines(
         Words(
             "Rejected input",
-            "Invalid input that the sidecar ignores, by reason and source. The color is that of the source.",
+            "Invalid input that the sidecar ignores, by reason and source.",
             "No rejected input was reported.",
         ),
         Size(12, 8),
         (reporter(rate), f"{_BY_SIDECAR} {{{{reason}}}} from {{{{source}}}}"),
         unit="ops",
     )
-    return panels.with_colours(panel, _SOURCE_COLOURS)

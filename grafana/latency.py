@@ -2,17 +2,11 @@
 
 from __future__ import annotations
 
-from grafana import palette, panels
+from grafana import panels
 from grafana.panels import Built, Size, Words
 from grafana.promql import RATE_INTERVAL, each_member, each_node, member, observed, of, where
 
 _BY_NODE = "{{reporter}}"
-_REASON_COLOURS = {
-    "refused": palette.VERMILION,
-    "timeout": palette.ORANGE,
-    "bad_answer": palette.PURPLE,
-    "local_error": palette.SKY,
-}
 
 
 def details() -> tuple[Built, ...]:
@@ -77,7 +71,7 @@ def _failed_heartbeats() -> Built:
         Size(12, 8),
         (each_member(f"sum by (cluster, peer) ({failures})"), _BY_NODE),
         unit="ops",
-    )
+    ).axis_soft_max(1)
 
 
 def _failed_probes() -> Built:
@@ -85,15 +79,14 @@ def _failed_probes() -> Built:
     failures = f"sum by (cluster, peer, probe, reason) (rate({failed}{RATE_INTERVAL}))"
     probes = f"sum by (cluster, peer, probe) (rate({of('raft_peer_probes_total')}{RATE_INTERVAL}))"
     share = f"({failures} / on (cluster, peer, probe) group_left () {probes} > 0)"
-    panel = panels.lines(
+    return panels.lines(
         Words(
             "Failed probes",
             "Share of the probes that fail, by kind and reason. refused: the process does not run. "
-            "timeout: no answer from the process or its host. The color is that of the reason.",
+            "timeout: no answer from the process or its host.",
             "No failed probes were reported.",
         ),
         Size(12, 8),
         (member(share), "{{member}} {{probe}} {{reason}}"),
         unit="percentunit",
     )
-    return panels.with_colours(panel, _REASON_COLOURS)

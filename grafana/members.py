@@ -24,43 +24,42 @@ def overview() -> Built:
     ends = f"max {_BY_MEMBER} ({of('raft_peer_override_expiry_timestamp_seconds')} > 0)"
     roles = states.plain({str(number): word for word, number in states.ROLE_NUMBERS.items()})
     sealed = f"max {_BY_MEMBER} {of_own_member(of('raft_node_sealed'))} >= 0"
-    autopilot = f"min {_BY_MEMBER} ({of('raft_peer_autopilot_healthy')})"
-    healthy = states.yes_no(yes="healthy", no="unhealthy")
     table = tables.rows(
         Words(
             "Members",
             "State: the worst that an informed sidecar detects. Role: what the node reports. Lag: log "
-            "entries that the leader has and the member lacks. Autopilot: what the active Vault or OpenBao "
-            "node reports. Maintenance: an override mutes its alerts. Versions appear while they differ.",
+            "entries that the leader has and the member lacks. Maintenance: an override mutes its alerts. "
+            "Versions appear while they differ.",
             _NO_SIDECAR,
         ),
         Size(24, tables.HEIGHT),
         Column(member(promql.MEMBERS), ""),
         Column(role, "Role", texts=roles, width=85),
         Column(promql.STATE, "State", mappings=states.states(), width=95),
-        Column(promql.LOG_LAG, "Lag", width=80),
-        Column(f"1000 * {ends}", "Maintenance until", unit=tables.DATE, width=155, optional=True),
+        Column(promql.LOG_LAG, "Lag", width=70),
+        Column(f"1000 * {ends}", "Maintenance until", unit=tables.DATE, width=155),
         Column(_problem(), ""),
-        Column(sealed, "Seal", mappings=states.sealed(), width=85, optional=True),
-        Column(autopilot, "Autopilot", mappings=healthy, width=90, optional=True),
+        Column(f'count_values {_BY_MEMBER} ("sealed", {sealed})', ""),
         Column(_label_of_member("address", of("raft_peer_info")), ""),
         Column(_label_of_member("version", of_own_member(promql.DIFFERENT_VERSIONS)), ""),
         labels={
             "member": "Member",
             "raft_check": "Problem",
+            "sealed": "Seal",
             "address": "Address",
             "version": "Version",
             **dict.fromkeys(("peer", "cluster", "namespace"), ""),
         },
-        widths={"Member": tables.NAME_WIDTH, "Version": 100},
+        widths={"Member": tables.NAME_WIDTH, "Seal": 85, "Version": 90},
         keys=promql.MEMBERS,
-        first=("Member", "Role", "State", "Seal", "Autopilot", "Problem"),
+        first=("Member", "Role", "State", "Seal", "Problem"),
         sort_by="State",
         then_by="Member",
         descending=("State",),
     )
     words = {check.name: check.name.removeprefix("peer_").replace("_", " ") for check in CHECKS}
     words |= {"none": states.DASH, "sidecar_down": "its sidecar does not answer"}
+    tables.coloured(table, "Seal", states.sealed())
     return tables.with_texts(table, "Problem", states.plain(words))
 
 
@@ -126,6 +125,8 @@ def details() -> tuple[Built, ...]:
 def _members() -> Built:
     voters = f"group {_BY_MEMBER} ({of('raft_peer_info', where('suffrage', 'voter'))})"
     age = f"min {_BY_MEMBER} {informed(of('raft_peer_judged_state_age_seconds'))}"
+    expiry = of_own_member(of("raft_node_certificate_expiry_timestamp_seconds"))
+    healthy = f"min {_BY_MEMBER} ({of('raft_peer_autopilot_healthy')})"
     columns = (
         Column(member(promql.MEMBERS), ""),
         Column(f"1000 * (time() - {age})", "State since", unit=tables.DATE, width=155),
@@ -140,34 +141,31 @@ def _members() -> Built:
             "Suffrage",
             texts=states.plain({"1": "voter", "0": "nonvoter"}),
         ),
-        Column(f"max {_BY_MEMBER} ({of('raft_peer_term')} >= 0)", "Term"),
+        Column(f"max {_BY_MEMBER} ({of('raft_peer_term')} >= 0)", "Term", width=55),
         Column(
             f"max {_BY_MEMBER} ({of('raft_peer_flapping')})",
             "Flapping",
             texts=states.plain({"1": "yes", "0": "no"}),
         ),
-        _certificate("api", "API certificate until"),
-        _certificate("raft", "Raft certificate until"),
+        Column(f"1000 * min {_BY_MEMBER} {expiry}", "Certificate until", unit=tables.DATE, width=155),
+        Column(f'count_values {_BY_MEMBER} ("autopilot", {healthy})', ""),
     )
-    return tables.rows(
+    table = tables.rows(
         Words(
             "Details of each member",
-            "State since and last contact: the latest of all informed sidecars. A certificate appears if the "
-            "member's sidecar verifies it. That of the Raft port needs probe.tls.",
+            "State since and last contact: the latest of all informed sidecars. Certificate: the first to "
+            "expire of those that the member's sidecar verifies. Autopilot: what the active Vault or OpenBao "
+            "node reports.",
             _NO_SIDECAR,
         ),
         Size(24, tables.HEIGHT),
         *columns,
-        labels={"member": "Member", "peer": "", "cluster": "", "namespace": ""},
-        widths={"Member": tables.NAME_WIDTH},
+        labels={"member": "Member", "autopilot": "Autopilot", "peer": "", "cluster": "", "namespace": ""},
+        widths={"Member": tables.NAME_WIDTH, "Autopilot": 90},
         keys=promql.MEMBERS,
         sort_by="Member",
     )
-
-
-def _certificate(port: str, heading: str) -> Column:
-    expiry = of_own_member(of("raft_node_certificate_expiry_timestamp_seconds", where("port", port)))
-    return Column(f"1000 * min {_BY_MEMBER} {expiry}", heading, unit=tables.DATE, width=165, optional=True)
+    return tables.coloured(table, "Autopilot", states.yes_no(yes="healthy", no="unhealthy"))
 
 
 def _reporters() -> Built:

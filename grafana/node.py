@@ -86,30 +86,23 @@ def build() -> Dashboard:
 def _nodes() -> Built:
     own_state = f"{promql.STATE_BY_SIDECAR} and on (cluster, job, instance, peer) {promql.ITSELF}"
     isolated = f"{states.ISOLATED} * ({of('raft_node_isolated')} == 1)"
-    expiry = named(f"min by (cluster, instance) ({of('raft_node_certificate_expiry_timestamp_seconds')})")
+    sealed = by_sidecar(f"{of('raft_node_sealed')} >= 0")
     yes_no = states.yes_no(yes="yes", no="no")
     table = tables.rows(
         Words(
             "Nodes",
             "Each node as its own sidecar sees it. Isolated: it reaches no majority of the voters. "
-            "Certificate: the one of its API or Raft port that expires first. Versions appear while they "
-            "differ within a cluster.",
+            "Versions appear while they differ within a cluster.",
             _NO_SIDECAR,
         ),
         Size(24, tables.HEIGHT),
         Column(promql.SIDECAR_NAMES, ""),
         Column(by_sidecar(f"{isolated} or {own_state}"), "State", mappings=states.own_states(), width=90),
-        Column(
-            by_sidecar(f"{of('raft_node_sealed')} >= 0"),
-            "Seal",
-            mappings=states.sealed(),
-            width=85,
-            optional=True,
-        ),
+        Column(f'count_values by (cluster, instance) ("sealed", {sealed})', ""),
         Column(
             by_sidecar(of("raft_node_main_loop_silence_seconds")),
             "Main loop seen",
-            unit="suffix: s ago",
+            unit="suffix:s ago",
             decimals=1,
             width=125,
         ),
@@ -119,20 +112,23 @@ def _nodes() -> Built:
             by_sidecar(of("raft_node_voter")), "Voter", texts=states.plain({"1": "yes", "0": "no"}), width=55
         ),
         Column(by_sidecar(of("raft_node_term")), "Term", width=55),
-        Column(f"1000 * {expiry}", "Certificate until", unit=tables.DATE, width=155, optional=True),
         Column(named(f"group by (cluster, instance, version) {promql.DIFFERENT_VERSIONS}"), ""),
         labels={
             "reporter": "Node",
             "instance": "",
             "cluster": "Cluster",
             "namespace": "Namespace",
+            "sealed": "Seal",
             "version": "Version",
         },
-        widths={"Node": tables.NAME_WIDTH, "Version": 100},
+        widths={"Node": tables.NAME_WIDTH, "Seal": 85, "Version": 90},
+        first=("Node", "Cluster", "Namespace", "State", "Seal"),
         keys=by_sidecar(promql.TARGETS),
-        sort_by="Node",
+        sort_by="State",
+        then_by="Node",
+        descending=("State",),
     )
-    return tables.unlabelled(table)
+    return tables.unlabelled(tables.coloured(table, "Seal", states.sealed()))
 
 
 def _roles() -> Built:
@@ -226,13 +222,14 @@ def _fsm_queue() -> Built:
         Words(
             "FSM queue",
             "Committed entries that the FSM of the node has not applied yet.",
-            _FROM_STATUS,
+            "No node reports it. With ACLs, the sidecar needs a token. On Vault and OpenBao, it reads this "
+            "only without telemetry.",
         ),
         Size(8, 8),
         (each_node(of("raft_node_fsm_pending")), _BY_NODE),
         unit="none",
         decimals=0,
-    )
+    ).axis_soft_max(5)
 
 
 def _since_snapshot() -> Built:
@@ -265,7 +262,7 @@ def _sizes() -> list[Built]:
             Size(8, 8),
             (each_node(of("raft_node_data_bytes", where("part", part))), _BY_NODE),
             unit="bytes",
-        )
+        ).axis_soft_max(2**20)
         for part, (title, description) in parts.items()
     ]
 

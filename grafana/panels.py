@@ -48,9 +48,9 @@ from grafana.variables import DATASOURCE
 
 Built: TypeAlias = Builder[Panel]
 _BARS: Final = 30
-_TEXT_SIZE: Final = 24
+_TEXT_SIZE: Final = 22
 """Of all tiles, in pixels. Grafana's own choice differs between tiles, and breaks long names."""
-SECONDS: Final = "suffix: s"
+SECONDS: Final = "suffix:s"
 """The unit of axes that can reach minutes. Grafana's own unit shows 1,000 s as "16.7 mins"."""
 SAMPLES: Final = 90
 """Samples in a panel of states. Grafana 9.4 shows an error if there are too many."""
@@ -199,6 +199,7 @@ def with_thresholds(panel: timeseries.Panel) -> timeseries.Panel:
             [
                 DynamicConfigValue(id_val="custom.lineStyle", value={"fill": style, "dash": dash}),
                 DynamicConfigValue(id_val="custom.lineWidth", value=2),
+                DynamicConfigValue(id_val="custom.showPoints", value="never"),
                 DynamicConfigValue(id_val="color", value={"mode": "fixed", "fixedColor": palette.THRESHOLD}),
             ],
         )

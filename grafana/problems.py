@@ -30,8 +30,8 @@ OF_PROMETHEUS: Final = (
 """The alerts that only Prometheus raises. PromQL can't convert their names to anchors of the runbook."""
 _ALL_ALERTS: Final = "alerts"
 """The anchor of the list of all alerts."""
-_NO_SECTION: Final = " "
-"""A blank cell. Without the label, the column would disappear."""
+_NO_SECTION: Final = "none"
+"""Shown as a blank cell. Without the label, the column would disappear."""
 _WITHOUT_CHECK: Final = alerts('check=""')
 _SEVERITIES: Final = {
     "critical": palette.BAD,
@@ -165,5 +165,5 @@ def reported(description: str, *matchers: str) -> table.Panel:
 
 def _with_severity_and_runbook(panel: table.Panel) -> table.Panel:
     tables.coloured(panel, "Severity", states.coloured(_SEVERITIES))
-    tables.with_texts(panel, "Runbook", states.always("open"))
+    tables.with_texts(panel, "Runbook", [*states.plain({_NO_SECTION: " "}), *states.always("open")])
     return tables.linked(panel, "Runbook", "Open the runbook", f"{RUNBOOK_LINK}#${{__value.raw}}")

@@ -169,8 +169,7 @@ def isolated() -> list[ValueMapping]:
 
 def sealed() -> list[ValueMapping]:
     """Show whether a node is sealed."""
-    colours = {"unsealed": palette.GOOD, "sealed": palette.BAD}
-    return [*_by_number({"unsealed": 0, "sealed": 1}, colours), _unknown(2)]
+    return _by_number({"unsealed": 0, "sealed": 1}, {"unsealed": palette.GOOD, "sealed": palette.BAD})
 
 
 def coloured(colours: dict[str, str]) -> list[ValueMapping]:
@@ -213,10 +212,10 @@ def plain(words: dict[str, str]) -> list[ValueMapping]:
 
 
 def always(text: str) -> list[ValueMapping]:
-    """Show the same text for each value that is not blank."""
+    """Show the same text for each value."""
     return [
         RegexMap(
-            options=DashboardRegexMapOptions(pattern="[^ ]+", result=ValueMappingResult(text=text, index=0))
+            options=DashboardRegexMapOptions(pattern=".+", result=ValueMappingResult(text=text, index=0))
         )
     ]
 

@@ -40,8 +40,6 @@ class Column(NamedTuple):
     decimals: int | None = None
     width: int | None = None
     """In pixels. Columns without a width share the rest."""
-    optional: bool = False
-    """Whether the column disappears while its query has no result."""
 
 
 def rows(
@@ -60,7 +58,8 @@ def rows(
     """Show a table with a column for each label, then one for each query, but the headings ``first`` first.
 
     Labels without a heading are hidden. ``widths`` are in pixels, by the heading of a label.
-    Each series of ``keys`` has a cell in each column. Without it, a column without data disappears.
+    Each series of ``keys`` has a cell in the column of each query. The column of a label disappears while no
+    series has it.
     """
     only = len(columns) == 1
     values = ["Value" if only else f"Value #{letter(place)}" for place in range(len(columns))]
@@ -97,10 +96,7 @@ def rows(
         ]
     )
     for place, column in enumerate(columns):
-        filled = column.expression
-        if keys and column.heading:
-            rest = f"({keys} and on () {filled})" if column.optional else keys
-            filled = f"({filled}) or NaN * {rest}"
+        filled = f"({column.expression}) or NaN * {keys}" if keys and column.heading else column.expression
         query = now(filled, letter(place), column.heading or f"labels {letter(place)}")
         panel.with_target(query.format(PromQueryFormat.TABLE))
         if not column.heading:

@@ -196,14 +196,14 @@ def test_every_query_returns_data_but_not_too_many_series(recording, server):
         if most > _MAX_SERIES:
             large[query] = most
     # No sidecar has a fault of its own, and no other cluster is healthy. tests/grafana has these cases.
-    # The nodes send no telemetry. They have no seal, autopilot, version, TLS or Raft files.
+    # The nodes send no telemetry. They have no seal, autopilot, version or Raft files.
     assert set(empty) <= {
         ("Raft / Node", "Commits, 99th percentile", "A"),
         ("Raft / Node", "Writes to the log, 99th percentile", "A"),
         *(("Raft / Node", f"Size of the {part}", "A") for part in ("log", "snapshots", "state")),
-        *(("Raft / Node", "Nodes", ref) for ref in "CIJ"),
-        *(("Raft / Cluster", "Members", ref) for ref in "GHJ"),
-        *(("Raft / Cluster", "Details of each member", ref) for ref in "GH"),
+        *(("Raft / Node", "Nodes", ref) for ref in "CI"),
+        *(("Raft / Cluster", "Members", ref) for ref in "GI"),
+        ("Raft / Cluster", "Details of each member", "H"),
         ("Raft / Exporter", "Own health checks", "A"),
         # These rows need an alert of Prometheus, or a moment at which the sidecars can't tell.
         *((name, "Problems", ref) for name in ("Raft / Cluster", "Raft / Fleet") for ref in "BD"),

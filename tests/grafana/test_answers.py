@@ -280,7 +280,7 @@ def test_a_problem_of_an_earlier_release_has_a_severity_and_a_text(ask, labels, 
     assert (found["severity"], found["problem"], found["runbook"]) == (*row, "alerts")
 
 
-NO_LINK = " "
+NO_LINK = "none"
 AT_RISK = (("quorum_at_risk", ""),)
 
 
@@ -391,6 +391,11 @@ def test_availability_counts_outages_and_keeps_unknown_time_apart(ask):
         "Time blocked": 60,
         "Time unknown": 20,
     }
+
+
+def test_a_short_unknown_time_is_on_the_timeline_of_writes(ask):
+    cluster = Cluster("orders", past={"raft_cluster_writes_possible": "1x58 NaN"})
+    assert ask(cluster, dashboard="raft-cluster", panel="Writes over time") == [Answer({}, UNKNOWN_WRITES)]
 
 
 def test_time_in_which_prometheus_did_not_scrape_is_unknown(ask):
@@ -610,7 +615,7 @@ def test_versions_are_shown_only_while_they_differ_within_a_cluster(ask, newest,
     clusters = (Cluster("orders", more=tuple(series)), Cluster("stock", more=(other,)))
 
     def column(**chosen):
-        return [each.labels["version"] for each in ask(*clusters, ref="J", **chosen)]
+        return [each.labels["version"] for each in ask(*clusters, ref="I", **chosen)]
 
     assert column(dashboard="raft-cluster", panel="Members") == shown
     assert column(dashboard="raft-node", panel="Nodes") == shown
@@ -618,21 +623,29 @@ def test_versions_are_shown_only_while_they_differ_within_a_cluster(ask, newest,
 
 
 @pytest.mark.parametrize(
-    ("panel", "ref", "series", "value"),
+    ("dashboard", "panel", "ref", "label", "series"),
     [
-        ("Members", "G", of_n1("raft_node_sealed"), 1),
-        ("Members", "H", of_node("n2", "raft_peer_autopilot_healthy", 'peer="n1"'), 1),
+        ("raft-cluster", "Members", "G", "sealed", of_n1("raft_node_sealed")),
+        ("raft-node", "Nodes", "C", "sealed", of_n1("raft_node_sealed")),
         (
+            "raft-cluster",
             "Details of each member",
-            "G",
-            of_n1("raft_node_certificate_expiry_timestamp_seconds", 'port="api"'),
-            1000,
+            "H",
+            "autopilot",
+            of_n1("raft_peer_autopilot_healthy", 'peer="n3"'),
         ),
     ],
-    ids=["seal", "autopilot", "certificate"],
 )
-def test_a_column_appears_only_if_a_member_has_a_value(ask, panel, ref, series, value):
-    column = {"dashboard": "raft-cluster", "panel": panel, "ref": ref}
-    found = by("peer", ask(Cluster("orders", more=(series,)), **column))
-    assert found == pytest.approx({"n1": value, "n2": math.nan, "n3": math.nan}, nan_ok=True)
+def test_seal_and_autopilot_have_a_column_only_on_systems_with_them(
+    ask, *, dashboard, panel, ref, label, series
+):
+    column = {"dashboard": dashboard, "panel": panel, "ref": ref}
+    assert list(by(label, ask(Cluster("orders", more=(series,)), **column))) == ["1"]
     assert ask(Cluster("orders", values={of_n1("raft_node_sealed"): NOT_KNOWN}), **column) == []
+
+
+def test_the_certificate_that_expires_first_is_shown(ask):
+    expiry = "raft_node_certificate_expiry_timestamp_seconds"
+    cluster = Cluster("orders", values={of_n1(expiry, 'port="api"'): 9, of_n1(expiry, 'port="raft"'): 7})
+    found = by("peer", ask(cluster, dashboard="raft-cluster", panel="Details of each member", ref="G"))
+    assert found == pytest.approx({"n1": 7000, "n2": math.nan, "n3": math.nan}, nan_ok=True)

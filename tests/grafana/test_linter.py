@@ -22,8 +22,8 @@ UNITS = {
     "dthms",
     "dateTimeAsIsoNoDateIfToday",
     "suffix: min blocked",
-    "suffix: s",
-    "suffix: s ago",
+    "suffix:s",
+    "suffix:s ago",
 }
 """Units that the dashboards use."""
 OF_ALL_SIDECARS = {"raft_cluster_witness", "raft_up", "raft_node_version_info"}
