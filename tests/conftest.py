@@ -31,6 +31,14 @@ _worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
 cluster.PORTS = cluster.PORTS[_worker :: int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))]
 
 
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption(
+        "--slow-engine",
+        action="store_true",
+        help="run the tests of set-ups with an added label, and those in tests/e2e with all groups at 60 s",
+    )
+
+
 def pytest_collection_finish() -> None:
     """Keep the collected tests out of each full garbage collection, which would pause a running test."""
     gc.freeze()

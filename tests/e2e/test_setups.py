@@ -18,7 +18,7 @@ from raft_exporter.demo.receiver import Receiver
 from tests.e2e.runner import TIMEOUT
 from tests.harness.answers import member_states, metrics_text
 from tests.harness.cluster import Cluster, Settings
-from tests.harness.monitoring import Monitoring
+from tests.harness.monitoring import ADDED_LABEL, Monitoring, with_added_label
 
 pytestmark = pytest.mark.slow
 
@@ -28,6 +28,11 @@ def quicker(rules):
     rules = re.sub(r"interval: (\d+m|\d\ds)", "interval: 3s", rules)
     rules = re.sub(r"keep_firing_for: \w+", "keep_firing_for: 1s", rules)
     return re.sub(r" for: [15]m", " for: 20s", rules)
+
+
+def on_a_slow_engine(rules):
+    """Evaluate each group once a minute, as managed services do, and add a label to each result."""
+    return with_added_label(re.sub(r"interval: \w+", "interval: 60s", quicker(rules)))
 
 
 class Replay(BaseHTTPRequestHandler):
@@ -46,7 +51,7 @@ class Replay(BaseHTTPRequestHandler):
 class Site:
     """A cluster, and a Prometheus with the external label ``cluster`` that reads its targets from a file."""
 
-    def __init__(self, home, stack):
+    def __init__(self, home, stack, change):
         self.cluster = stack.enter_context(Cluster(home, settings=Settings(store="bolt")))
         self.receiver = stack.enter_context(Receiver())
         self.replay = stack.enter_context(ThreadingHTTPServer(("127.0.0.1", 0), Replay))
@@ -60,7 +65,7 @@ class Site:
                 {"name": each, "webhook_configs": [{"url": self.receiver.url}]} for each in ("all", "team")
             ],
         }
-        watch = Watch({}, shipped_rules(home, quicker), alertmanager=yaml.safe_dump(routes))
+        watch = Watch({}, shipped_rules(home, change), alertmanager=yaml.safe_dump(routes))
         self.monitoring, self._file, self.targets = Monitoring(home, watch), home / "targets.json", {}
         config = yaml.safe_load((home / "prometheus.yml").read_text())
         config["global"] |= {
@@ -132,10 +137,11 @@ class Site:
 
 
 @pytest.fixture(scope="module")
-def site(alerting_parts, tmp_path_factory):
+def site(alerting_parts, tmp_path_factory, pytestconfig):
     """Return the site after n2 and then n3 died, and the targets of the cluster ``evicted`` are gone."""
+    is_slow = pytestconfig.getoption("--slow-engine")
     with ExitStack() as stack:
-        site = Site(tmp_path_factory.mktemp("setups"), stack)
+        site = Site(tmp_path_factory.mktemp("setups"), stack, on_a_slow_engine if is_slow else quicker)
         site.scrape(
             "labelled", cluster="labelled", name="host-{node}", role="server", peer="x", id="y", check="z"
         )
@@ -150,7 +156,10 @@ def site(alerting_parts, tmp_path_factory):
         site.until_found("count(group by (cluster, namespace) (raft_cluster_witness == 4)) == 6")
         site.until_found('cluster_peer:raft_leader_term:max{cluster="labelled", peer=~"n."}')
         site.cluster.nodes["n2"].kill()
-        site.until_notified("RaftPeerOffline", "labelled")
+        _, alert = site.until_notified("RaftPeerOffline", "labelled")
+        if is_slow:
+            assert site.monitoring.intervals() == {60}
+            assert alert.labels.items() >= ADDED_LABEL.items()
         site.cluster.nodes["n3"].kill()
         site.until_notified("RaftTooManyReporters", "replaced")
         site.until_notified("RaftQuorumLost", "evicted")

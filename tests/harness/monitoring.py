@@ -6,6 +6,7 @@ import contextlib
 from typing import Final
 
 import requests
+import yaml
 from msgspec import Struct
 
 from raft_exporter.demo.cluster import until
@@ -19,6 +20,16 @@ WHOLE: Final = (
     " and on (cluster) min by (cluster) (raft_cluster_witness) >= 3"
 )
 """Selects the clusters with all voters online for which the shipped rules can fire alerts."""
+
+ADDED_LABEL: Final = {"ruler": "a"}
+
+
+def with_added_label(text: str) -> str:
+    """Return a rule file that adds a label to each recorded series and alert, as vmalert or Thanos can."""
+    document = yaml.safe_load(text)
+    for rule in (rule for group in document["groups"] for rule in group["rules"]):
+        rule["labels"] = rule.get("labels", {}) | ADDED_LABEL
+    return yaml.safe_dump(document)
 
 
 class Sample(Struct, frozen=True):
@@ -56,6 +67,10 @@ class Monitoring(DemoMonitoring):
         span = {"start": f"{start:.3f}", "end": f"{end:.3f}", "step": f"{step:.3f}"}
         rows = self._ask("query_range", query=expression, **span)["result"]
         return [(row["metric"], [float(at) for at, _ in row["values"]]) for row in rows]
+
+    def intervals(self) -> set[float]:
+        """Return the evaluation intervals of the rule groups, in seconds."""
+        return {group["interval"] for group in self._ask("rules")["groups"]}
 
     def failing_rules(self) -> list[str]:
         """Return the rules whose last evaluation failed, with the error."""

@@ -3,13 +3,13 @@ from pathlib import Path
 
 import pytest
 
-from tests.rules.scenario import OLDER, Scenario, with_added_label
+from tests.rules.scenario import OLDER, Scenario
 
 PROMETHEUS_3 = Path(__file__).parents[2] / "build"
 SITES = {
     "5 s": {"step": 5},
     "60 s": {"step": 60},
-    "older sidecars, added label": {"step": 30, "version": OLDER, "change": with_added_label},
+    "older sidecars, added label": {"step": 30, "version": OLDER, "adds_label": True},
 }
 
 

@@ -12,29 +12,22 @@ from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.published import Sight
 from raft_exporter.runtime.packaged_files import ALERT_FILE, rule_texts
+from tests.harness.monitoring import ADDED_LABEL, with_added_label
 
 OLDER = "0.2.0"
 WITHOUT_DETAILS = "No sidecar gives details. Run raft-exporter health on a host of the cluster."
 
 
-def with_added_label(text):
-    """Return a rule file as an engine evaluates it that adds a label to each result."""
-    document = yaml.safe_load(text)
-    for rule in (rule for group in document["groups"] for rule in group["rules"] if "record" in rule):
-        rule["labels"] = {"ruler": "a"}
-    return yaml.safe_dump(document)
-
-
 class Scenario:
     """Clusters that Prometheus scrapes and evaluates every ``step`` seconds, and the expected alerts."""
 
-    def __init__(self, step=5, version=__version__, change=str):
-        """Only older sidecars get the recording rules, after ``change``."""
+    def __init__(self, step=5, version=__version__, adds_label=False):
+        """The recording rules are loaded only for older sidecars, or if the engine adds a label."""
         self.target, self.external = {}, {}
         """The labels that Prometheus adds to each series, and to each alert. A value can contain {node}."""
-        self.step, self.version = step, version
+        self.step, self.version, self._adds_label = step, version, adds_label
         texts = rule_texts()
-        self.rules = [texts[ALERT_FILE]] if version == __version__ else list(map(change, texts.values()))
+        self.rules = list(texts.values()) if adds_label or version != __version__ else [texts[ALERT_FILE]]
         self._series, self._expected, self._queries = {}, [], []
         self._end = 0
 
@@ -64,7 +57,9 @@ class Scenario:
 
     def fires(self, at, name, *alerts):
         """Expect exactly these alerts of one name, ``at`` seconds after the start."""
-        self._expected.append({"eval_time": f"{at}s", "alertname": name, "exp_alerts": list(alerts)})
+        added = ADDED_LABEL if self._adds_label else {}
+        expected = [each | {"exp_labels": each["exp_labels"] | added} for each in alerts]
+        self._expected.append({"eval_time": f"{at}s", "alertname": name, "exp_alerts": expected})
         self._end = max(self._end, at)
 
     def ignore_links(self):
@@ -81,7 +76,7 @@ class Scenario:
         """Run the test. The alerts come first, so they read each recorded series one step late."""
         files = [home / f"rules{number}.yml" for number, _ in enumerate(self.rules)]
         for file, text in zip(files, self.rules, strict=True):
-            file.write_text(text)
+            file.write_text(with_added_label(text) if self._adds_label else text)
         groups = [each["name"] for text in reversed(self.rules) for each in yaml.safe_load(text)["groups"]]
         series = [
             {"series": name, "values": " ".join(self._written(*each))} for name, each in self._series.items()

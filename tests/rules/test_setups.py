@@ -4,6 +4,7 @@ import pytest
 
 from raft_exporter.views.metrics import METRICS
 from tests.cli.commands import printed
+from tests.rules.conftest import SITES
 from tests.rules.scenario import WITHOUT_DETAILS, Scenario, other, sidecar_down
 
 pytestmark = pytest.mark.slow
@@ -15,6 +16,19 @@ TARGETS = {
     "with our values": {"role": "leader", "state": "offline", "peer": "n1", "name": "web-n1", "id": "n1"}
     | {"version": "0.1.0", "check": "quorum_lost", "suffrage": "removed"},
 }
+ALL_SITES = SITES | {"60 s, added label": {"step": 60, "adds_label": True}}
+
+
+@pytest.fixture(params=ALL_SITES)
+def scenario(request):
+    """Return the scenarios of all tests, and one with current sidecars and an added label."""
+    return Scenario(**ALL_SITES[request.param])
+
+
+@pytest.fixture
+def adds_label(pytestconfig):
+    """Return whether the engine adds a label in the tests that choose their own interval."""
+    return pytestconfig.getoption("--slow-engine")
 
 
 @pytest.mark.parametrize("names", ["", "web-"])
@@ -46,8 +60,8 @@ def test_target_labels_with_the_names_of_ours_change_no_alert(target, names, sce
     run(scenario.ignore_links())
 
 
-def test_a_sidecar_that_ends_soon_after_its_node_got_a_new_id_is_missed(run):
-    scenario = Scenario()
+def test_a_sidecar_that_ends_soon_after_its_node_got_a_new_id_is_missed(adds_label, run):
+    scenario = Scenario(adds_label=adds_label)
     cluster = scenario.cluster()
     cluster.set("n2", "raft_cluster_witness", {0: 4, 30: None}, raft_peer="wiped")
     cluster.stop("n2", range(90, 300))
@@ -75,8 +89,8 @@ def test_clusters_with_the_same_name_in_two_namespaces_are_separate(scenario, ru
         ("", "", "Raft", {}),
     ],
 )
-def test_an_alert_names_the_external_label_cluster(external, name, place, labels, run):
-    scenario = Scenario()
+def test_an_alert_names_the_external_label_cluster(external, name, place, labels, *, adds_label, run):
+    scenario = Scenario(adds_label=adds_label)
     scenario.external = {"cluster": external} if external else {}
     cluster = scenario.cluster(name)
     cluster.report("quorum_lost", n1=ON)
@@ -157,8 +171,8 @@ def test_a_cluster_whose_targets_are_gone_pages_and_its_alerts_stay(down_for, sc
     run(scenario)
 
 
-def test_the_alert_of_a_removed_cluster_ends_after_a_day(run):
-    scenario = Scenario(step=240)
+def test_the_alert_of_a_removed_cluster_ends_after_a_day(adds_label, run):
+    scenario = Scenario(step=240, adds_label=adds_label)
     scenario.cluster(size=1).end("n1", 960)
     scenario.firing(86_400, "RaftNoReporters")
     scenario.firing(88_320)
@@ -213,8 +227,8 @@ def test_the_options_change_labels_selectors_and_links(scenario, run):
     run(scenario)
 
 
-def test_the_rules_for_managed_services_hold_a_page_without_keep_firing_for(run):
-    scenario = Scenario(step=60)
+def test_the_rules_for_managed_services_hold_a_page_without_keep_firing_for(adds_label, run):
+    scenario = Scenario(step=60, adds_label=adds_label)
     scenario.rules = [printed("rules", "--for", "managed")]
     cluster = scenario.cluster()
     cluster.report("quorum_lost", n1=ON)
