@@ -41,15 +41,12 @@ def last_log_index(member: Member, at: float) -> int | None:
 def main_loop_silence(member: Member, now: float) -> float | None:
     """Return the seconds since the last sign of its main loop, or since the probes began to ask it."""
     known = member.evidence
-    if known.main_loop_at == NEVER:
-        is_asked = member.probes[ProbeKind.RAFT].total and known.opaque_at == known.vouched_at == NEVER
-        return (
-            now - known.armed_at
-            if is_asked and (member.hangs or heard_at(member) == NEVER or known.unanswered)
-            else None
-        )
-    is_current = member.hangs or known.unanswered or heard_at(member) - known.main_loop_at < _MAIN_LOOP_GAP
-    return age(known.main_loop_at, now) if is_current else None
+    is_silent = member.hangs or known.unanswered > 0
+    if known.main_loop_at > NEVER:
+        is_current = is_silent or heard_at(member) - known.main_loop_at < _MAIN_LOOP_GAP
+        return age(known.main_loop_at, now) if is_current else None
+    is_asked = member.probes[ProbeKind.RAFT].total > 0 and known.opaque_at == known.vouched_at == NEVER
+    return now - known.armed_at if is_asked and (is_silent or heard_at(member) == NEVER) else None
 
 
 def heartbeat_silence(state: ClusterState, member: Member, now: float) -> float | None:

@@ -289,3 +289,20 @@ def test_metrics_of_the_api_do_not_count_as_telemetry_with_heartbeats():
     sources._take_from_api(TelemetryHeard(2.0))
     sources._take_from_api(MainLoopWorked(2.0))
     assert taken == [TelemetryHeard(1.0), MainLoopWorked(2.0)]
+
+
+@pytest.mark.parametrize(
+    ("api_answers", "pause", "is_up"), [(True, 12.0, True), (True, 16.0, False), (False, 4.0, False)]
+)
+async def test_the_telemetry_of_a_server_without_a_leader_may_pause_until_its_next_election(
+    tmp_path, api_answers, pause, is_up
+):
+    state, clock, reads = ClusterState(Thresholds.of(5.0), (), 0.0), [0.0], []
+    sources = NodeSources(state, lambda _: None, lambda: reads.append(clock[0]) or clock[0], lambda: None)
+    await sources.start(listening(tmp_path / "statsd.sock"))
+    sends(tmp_path / "statsd.sock", "vault.raft.state.candidate:1.000000|c")
+    await until(lambda: state.inputs.up["telemetry"])
+    state.inputs.up["node"], clock[0] = api_answers, pause
+    await until(lambda: pause in reads)
+    await sources.close()
+    assert state.inputs.up["telemetry"] is is_up

@@ -292,7 +292,7 @@ class VaultAdapter(Adapter):
         term = max(metrics.term or 0, self._autopilot.terms[0] if self._autopilot else 0)
         return NodeStatus(
             role=role,
-            term=self._terms.current(term, named and named.node_id),
+            term=self._terms.current(term, None if named is None else named.node_id),
             commit_index=None if leader is None else leader.raft_committed_index or None,
             applied_index=None if leader is None else leader.raft_applied_index or None,
             fsm_pending=metrics.fsm_pending,

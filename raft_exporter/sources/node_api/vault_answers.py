@@ -246,7 +246,7 @@ def read_metrics(body: bytes) -> Metrics:
     """Parse a scrape. Invalid numbers are ignored, and so are terms if there is more than one node id.
 
     The label ``cluster`` changes when a node becomes active or standby, so a gauge can occur twice. A term
-    only increases, so the highest is the latest. Of the other gauges, the latest is unknown.
+    only increases, so the highest is the latest. Another gauge counts only if both agree.
     """
     terms: list[int] = []
     pending: list[int] = []
@@ -268,7 +268,7 @@ def read_metrics(body: bytes) -> Metrics:
     return Metrics(
         node_id=ids.pop(),
         term=max(terms, default=None),
-        fsm_pending=pending[0] if len(pending) == 1 else None,
+        fsm_pending=pending[0] if len(set(pending)) == 1 else None,
         entered=entered,
     )
 

@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import re
 
 import pytest
 from hypothesis import given
@@ -556,7 +557,8 @@ def test_the_latest_of_two_terms_is_read():
     both = before + scraped("n2", 5).replace(b'cluster=""', b'cluster="vault-cluster-a2652eb0"')
     for body in (both, both[len(before) :] + before):
         found = read_metrics(body)
-        assert (found.node_id, found.term, found.fsm_pending) == ("n2", 5, None)
+        assert (found.node_id, found.term, found.fsm_pending) == ("n2", 5, 0)
+        assert read_metrics(re.sub(rb"(fsm_pending{.*}) 0", rb"\1 7", body, count=1)).fsm_pending is None
 
 
 INVALID = 'vault_raft_state_follower {0}\nvault_raft_storage_stats_term{{peer_id="n1"}} {0}\n'

@@ -94,6 +94,7 @@ BODY = {
         "cluster_id": "c-1",
         "leader": "n1",
         "commit_seconds": 0.004,
+        "server_version": "1.20.1",
     },
     "members": [
         {
