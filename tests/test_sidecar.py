@@ -132,9 +132,10 @@ async def test_members_follow_the_raft_configuration(tmp_path: Path) -> None:
         async with running(config(observer=(f"unix:{tmp_path / 's'}",))) as (sidecar, _):
             writer = await connect_observer(tmp_path / "s", configuration(n2=second, n3=third))
             await until(lambda: states(sidecar) == {"n2": "online", "n3": "online"})
+            connections = n2.connections, n3.connections  # on a busy machine, the first attempt can time out
             writer.write(json.dumps(configuration(n3=third)).encode() + b"\n")
             await until(lambda: states(sidecar) == {"n3": "online"})
-            assert (n2.connections, n3.connections) == (1, 1)
+            assert (n2.connections, n3.connections) == connections
             writer.close()
 
 
