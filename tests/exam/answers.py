@@ -1,5 +1,6 @@
 """What the servers answer about themselves, read without the code of the sidecar."""
 
+import re
 import shutil
 import socket
 import ssl
@@ -45,13 +46,13 @@ class Answer:
 
 def ask(server, *, serves):
     """Ask a server. ``serves``: it has just accepted a write."""
-    log = server.log.read_bytes()
-    answer = Answer(time.time(), server.running)
-    answer.candidacies, answer.victories = (log.count(b"entering %s state" % each) for each in _STATES)
+    states = re.findall(r"entering (\w+) state", server.log.read_text(errors="replace"))
+    answer = Answer(time.time(), server.running, states.count("candidate"), states.count("leader"))
     if not server.running:
         return answer
     try:
-        _SYSTEMS[server.system](server, answer, serves)
+        # A candidate can still forward writes.
+        _SYSTEMS[server.system](server, answer, serves and states[-1:] != ["candidate"])
         answer.certificate_end = _certificate_end(server)
         answer.members = server.members() or None if answer.leader else None
         answer.free_bytes, answer.data_bytes = shutil.disk_usage(server.data).free, _data_bytes(server)
@@ -124,5 +125,4 @@ def _data_bytes(server):
     return sum(each.stat().st_size for each in server.data.rglob("*") if each.is_file())
 
 
-_STATES = (b"candidate", b"leader")
 _SYSTEMS = {"consul": _consul, "nomad": _nomad, "rqlite": _rqlite, "vault": _vault, "openbao": _vault}
