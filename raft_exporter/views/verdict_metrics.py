@@ -38,13 +38,13 @@ class VerdictMetrics:
     def collect(self, verdict: Verdict, term: int | None, url: str, now: float) -> Iterator[Family]:
         """Yield the metrics. ``term`` is that of the node, ``url`` the address that the scraper has used."""
         state, sight = self._state, self._health.sight(self._state, verdict)
-        own = state.node.id or ""
-        node = own, self._name(own)
+        own, names = state.node.id or "", state.names()
+        node = own, short(names.get(own, own))
         members = {} if sight is Sight.NO_MEMBER else state.members
         present = [peer for peer, each in members.items() if not each.removed]
         muted = state.muted(now)
         peers: list[Sample] = [
-            ((peer, self._name(peer), self._override(peer)), peer not in muted) for peer in present
+            ((peer, short(names[peer]), self._override(peer)), peer not in muted) for peer in present
         ]
         terms = [(node, term)] if own and term and state.role(now) is Role.LEADER else []
         if sight <= Sight.ALONE:  # a 0 would say that the problem is solved
