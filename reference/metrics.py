@@ -40,6 +40,7 @@ def markdown() -> str:
         "- Prometheus adds the labels `cluster`, `instance` and `job`.",
         "- The last column names the systems on which a metric has a value, with what it needs in brackets.",
         "  See [Systems](systems.md). A Go service has the observer. Certificates need TLS.",
+        "  For a described program, it depends on the fields of its description.",
         "- On the other systems, a gauge is NaN or has no series. **A counter or histogram stays 0 there**,",
         "  because earlier releases promise its series. The same holds without what it needs.",
         "",

@@ -124,7 +124,7 @@ def _reasons_of_voter(
 ) -> Iterator[str]:
     voter = verdict.voters[peer]
     is_lost = voter.standing is Standing.LOST
-    # While it is open whether writes work, a voter that only refuses connections may just have been elected.
+    # Until it is known whether writes work, a voter that only refuses connections may just have been elected.
     is_settled = verdict.writes is not None or verdict.vote.is_down(peer)
     is_unused = is_settled and verdict.vote.is_proven_lost(peer)
     if is_lost and voter.absence is Absence.CATCHING_UP:
