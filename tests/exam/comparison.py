@@ -58,6 +58,7 @@ class Comparison:
         is_met = {
             Condition.TOKEN: variant.token,
             Condition.TELEMETRY: variant.telemetry,
+            Condition.BOTH: variant.token and variant.telemetry,
             Condition.PROBE_TLS: variant.probe_tls,
             Condition.NEVER: False,
         }

@@ -64,6 +64,7 @@ class Condition(StrEnum):
     TOKEN = "token"  # noqa: S105 - no password
     """If the server requires a token. Without such a rule, always."""
     TELEMETRY = "telemetry"
+    BOTH = "token and telemetry"
     DATA_DIR = "`--data-dir`"
     EXPECTED_VOTERS = "`cluster.expected_voters`"
     PROBE_TLS = "`probe.tls`"
@@ -143,6 +144,9 @@ class Adapter(ABC):
     exports: ClassVar[dict[str, Condition]] = {
         **dict.fromkeys(_OF_STATISTICS, Condition.TOKEN),
         **dict.fromkeys(OF_TELEMETRY, Condition.TELEMETRY),
+        # The telemetry names the members by their ids.
+        "raft_peer_heartbeats_total": Condition.BOTH,
+        "raft_peer_heartbeat_duration_seconds": Condition.BOTH,
         "raft_node_certificate_expiry_timestamp_seconds": Condition.ALWAYS,
         "raft_node_main_loop_silence_seconds": Condition.TOKEN,
         "raft_node_sealed": Condition.NEVER,
