@@ -77,7 +77,7 @@ def leader_silence(state: ClusterState, now: float) -> float | None:
 def server_version(state: ClusterState, peer: str, now: float) -> str:
     """Return the version that a member reports to its sidecar, or an empty text."""
     if peer == state.node.id:
-        return state.node.opinion.version if state.node_up(now) else ""
+        return state.recent_opinion(now).version
     received = state.reports.own_report(peer, state.thresholds, now)
     return received.report.server_version if received else ""
 

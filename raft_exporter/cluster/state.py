@@ -192,9 +192,9 @@ class ClusterState:
             sealed=self.is_sealed(self.node.id, now),
             api_down=self.is_api_down,
             address=self.node.address,
-            cluster_id=self.node.opinion.cluster_id if self.node_up(now) else "",
+            cluster_id=self.recent_opinion(now).cluster_id,
             leader=self.node.leader_id if self._has_leader(now) else "",
-            server_version=self.node.opinion.version if self.node_up(now) else "",
+            server_version=self.recent_opinion(now).version,
         )
 
     def remember(self, now: float) -> Memory:
@@ -286,6 +286,10 @@ class ClusterState:
     def recent_status(self, now: float) -> NodeStatus | None:
         """Return the status of the node, or None if it has not sent one lately."""
         return self.node.status if self.node_up(now) else None
+
+    def recent_opinion(self, now: float) -> ServerOpinion:
+        """Return what the server knows besides Raft. It is empty without a recent status."""
+        return self.node.opinion if self.node_up(now) else ServerOpinion()
 
     def role(self, now: float) -> Role:
         """Return the role of the node, or unknown without a recent status."""

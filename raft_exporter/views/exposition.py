@@ -183,7 +183,7 @@ class Exposition:
     def _server(self, now: float) -> Iterator[Family]:
         state, sidecar = self._state, self._health.sidecar
         is_up, own = state.node_up(now), state.own
-        version = state.node.opinion.version if is_up else ""
+        version = state.recent_opinion(now).version
         yield metrics.NODE_VERSION, [((version,), 1)] if version else []
         is_known = sidecar.has_seal and (is_up or sidecar.is_sealed)
         yield metrics.NODE_SEALED, _one(sidecar.is_sealed if is_known else None)
@@ -232,7 +232,7 @@ class Exposition:
     def _peers(self, now: float, small: bool) -> Iterator[Family]:
         rows: dict[Metric, list[Sample]] = {metric: [] for metric in _OF_PEERS}
         wall, led_lately = self._wall(), self._led_lately(now)
-        autopilot = dict(self._state.node.opinion.autopilot if self._state.node_up(now) else ())
+        autopilot = dict(self._state.recent_opinion(now).autopilot)
         named = {peer for _, peer in self._health.history.active} | {
             each.peer for each in self._health.active
         }

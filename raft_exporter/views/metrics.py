@@ -65,8 +65,8 @@ NODE_SEALED: Final = Metric("raft_node_sealed", _G, f"Whether the server runs, b
 NODE_CERTIFICATE_EXPIRY: Final = Metric(
     "raft_node_certificate_expiry_timestamp_seconds",
     _G,
-    "Unix time at which the server's certificate expires, up to 30 s after a reload. api: the certificate of "
-    "its API. raft: that of its Raft port, with probe.tls. The sidecar must verify the certificate.",
+    "Unix time at which the server's certificate expires. api: the API's certificate, read every 30 s. "
+    "raft: the Raft port's certificate, with probe.tls. Only verified certificates have a series.",
     ("port",),
 )
 NODE_ROLE: Final = Metric("raft_node_role", _G, "1 for the node's current role, else 0.", ("role",))

@@ -88,7 +88,7 @@ def test_leader_silence_uses_the_main_loop_of_a_leader_and_the_leader_contact_of
     risen = Story()
     risen.take(status(), at=1.0)
     risen.take(status(contact=0.3), leading(), at=2.0)
-    assert leader_silence(risen.table, 60.0) is None, "nobody probes it"
+    assert leader_silence(risen.table, 60.0) is None, "no probe has asked its main loop"
     leader.take(probe("n1", age=0.5), at=10.0)
     assert leader_silence(leader.table, 10.0) == 0.5
 

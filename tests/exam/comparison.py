@@ -53,7 +53,7 @@ class Comparison:
         return found
 
     def _undocumented(self, now):
-        """In a healthy cluster, a metric has a value now and then where docs/metrics.md says so."""
+        """Return the metrics that contradict the column "systems" of docs/metrics.md."""
         variant, system = self._cluster.variant, self._cluster.kind.system
         is_met = {
             Condition.TOKEN: variant.token,

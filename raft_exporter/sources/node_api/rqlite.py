@@ -88,11 +88,7 @@ class RqliteAdapter(Adapter):
         needs.COMMIT_TIMES: Condition.NEVER,
         needs.REQUESTS: Condition.TOKEN,
     }
-    exports = (
-        Adapter.exports
-        | dict.fromkeys(OF_TELEMETRY, Condition.NEVER)
-        | dict.fromkeys(("raft_node_main_loop_silence_seconds", "raft_peer_term"), Condition.TOKEN)
-    )
+    exports = Adapter.exports | dict.fromkeys(OF_TELEMETRY, Condition.NEVER)
     # Its API hangs together with its state machine.
     exceptions = Adapter.exceptions | {
         FOLLOWER_LAGGING.name: Condition.TOKEN,
