@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import socket
 import time
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -53,7 +54,7 @@ _log = logging.getLogger(__name__)
 _HTTP: Final = "http"
 """The ``source`` label of rejected HTTP requests in ``raft_exporter_rejected_total``."""
 
-_FOREIGN: Final = "the stored state is of another node"
+_FOREIGN: Final = "the stored state belongs to another node"
 
 _PATIENCE: Final = 10.0
 """Seconds after which the sidecar is ready without evidence: its node can be down."""
@@ -99,7 +100,7 @@ class Sidecar:
         )
         self._environment_token = token
         self._server = self._make_server()
-        self._namespace = pod_namespace()
+        self._namespace, self._host = pod_namespace(), socket.gethostname()
         self._alertmanager = Alertmanager(config.alertmanager, self._alerts)
         self._data = DataDirectory(config.node.data_dir, lambda: self._node.data_dir)
         self._reloader = Reloader(config, load or (lambda: config), self._apply, self._wall)
@@ -277,8 +278,9 @@ class Sidecar:
             token_ends_in=self._node.token_ends_in,
             advice=self._node.advice,
             server_dir=self._node.server_dir,
-            system=self._node.system or "",
-            has_seal=self._node.has_seal,
+            profile=self._node.profile,
+            auto_unseal=self._node.auto_unseal,
+            host=self._host,
             api_may_wait=self._node.may_wait,
             node_failure=self._node.failure,
             clocks=dict(self._others.clocks),

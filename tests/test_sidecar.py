@@ -215,7 +215,7 @@ async def test_the_stored_state_of_another_node_is_not_restored(caplog: pytest.L
         override = Override(wall - 60, "n9", "offline", wall, "eve", "elsewhere", "n1")
         sidecar._restore(Stored(Memory("n9", (member,)), wall, (override,)))
         assert not sidecar.overrides.active()
-        assert "the stored state is of another node" in caplog.text
+        assert "the stored state belongs to another node" in caplog.text
         sidecar._restore(Stored(Memory("n1", (member,)), wall, (override,)))
         assert [each.set_at for each in sidecar.overrides.active()] == [override.set_at]
 

@@ -12,8 +12,12 @@ from typing import Final
 
 from msgspec import Struct
 
-EXPIRES_SOON: Final = 14 * 86400.0
-"""Seconds before the end of a certificate from which on it should be renewed."""
+_DAY: Final = 86_400.0
+
+
+def expires_soon(left: float, lifetime: float | None) -> bool:
+    """Return whether a certificate should have been renewed. Programs renew short-lived ones, and late."""
+    return left < (14 * _DAY if lifetime is None or lifetime >= 60 * _DAY else lifetime / 20)
 
 
 class Role(StrEnum):
@@ -152,6 +156,13 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     version: str = ""
     autopilot: tuple[tuple[str, bool], ...] = ()
     """Whether its autopilot regards each server as healthy, by id."""
+    name: str = ""
+    moved: tuple[tuple[str, str], ...] = ()
+    """The id and the new address of each server that runs elsewhere than its Raft configuration says."""
+    snapshot_threshold: int | None = None
+    trailing_logs: int | None = None
+    seal_fails: bool = False
+    """It is the active server, and its last use of the seal for auto-unseal has failed."""
 
 
 class Configuration(Struct, frozen=True, tag=True):
@@ -305,6 +316,7 @@ class ProbeResult(Struct, frozen=True, tag=True):
     other_id: str = ""
     answered_id: str = ""
     sealed: bool = False
+    certificate_lifetime: float | None = None
 
 
 class ReportedMember(Struct, frozen=True):

@@ -111,6 +111,7 @@ class Member:
         """When this index was first reported."""
         self.log_grew_after = NEVER
         """The last time at which its log is known to have been shorter."""
+        self.certificate_lifetime: float | None = None
         self.certificate_end: float | None = None
         """When its certificate expires. None if it has none, or if it is unknown."""
         self.evidence = MemberEvidence(armed_at=now, grace_until=self.grace_until, contact_at=contact_at)
@@ -461,6 +462,7 @@ class Member:
                 self.add_log(result.last_log_index, at)
                 self._probed_log_at = at
             self.certificate_end = None if result.certificate_left is None else at + result.certificate_left
+            self.certificate_lifetime = result.certificate_lifetime
         self._add_contact(at, thresholds)
 
     def _add_failure(self, result: ProbeResult, at: float, thresholds: Thresholds) -> None:

@@ -149,6 +149,11 @@ class Node:
         """Whether its last status or observation named a leader."""
         return bool(self.leader_id or self.leader_address)
 
+    @property
+    def leader_term(self) -> int | None:
+        """The term of the last known leader."""
+        return self._last_leader_term
+
     def leader_before(self, at: float) -> str:
         """Return the id of the last known leader, or that of the one before if it is newer than ``at``."""
         return self._former_leader_id if self.leader_id and self.leader_since > at else self._last_leader_id

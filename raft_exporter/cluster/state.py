@@ -43,6 +43,7 @@ from raft_exporter.cluster.identity import Identities
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.cluster.member import HeartbeatSource, Member, Transition
 from raft_exporter.cluster.membership import Members
+from raft_exporter.cluster.names import listed, readable
 from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.cluster.quorum import majority
@@ -251,10 +252,15 @@ class ClusterState:
             for peer, member in self.members.items()
         }
 
+    def name_of(self, peer: str) -> str:
+        """Return how a text names a member, or this node. A UUID is the last choice, after the address."""
+        if peer in self.members:
+            return readable(self.names()[peer], self.members[peer].server.address)
+        return readable(peer, self.node.opinion.name, self.node.opinion.address, self.node.address)
+
     def names_of(self, peers: Iterable[str]) -> str:
         """Return the names of some members, as a list for a sentence."""
-        names = self.names()
-        return ", ".join(sorted(names[peer] for peer in peers))
+        return listed(sorted(map(self.name_of, peers)))
 
     @property
     def knows_members(self) -> bool:

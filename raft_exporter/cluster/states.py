@@ -49,18 +49,18 @@ DOWN: Final = {State.OFFLINE, State.STALLED, State.RECOVERING}
 
 REASONS: Final = {
     Reason.NO_EVIDENCE: "no data yet",
-    Reason.JOINED: "joined the cluster a short time ago",
+    Reason.JOINED: "joined the cluster recently",
     Reason.RESTORED: "state from before this sidecar restarted",
-    Reason.ISOLATED: "this node does not reach a majority of the voters",
+    Reason.ISOLATED: "this node can't reach a majority of the voters",
     Reason.FRESH: "recent contact",
     Reason.INSTALLING_SNAPSHOT: "installing a snapshot",
     Reason.REFUSED: "the Raft port refuses connections",
     Reason.PROCESS_GONE: "its own sidecar reports that the Raft port is closed",
-    Reason.RECOVERING: "answers again, but not yet for long enough",
+    Reason.RECOVERING: "responding again, but not yet for long enough",
     Reason.MAIN_LOOP_SILENT: "the process answers, but its Raft main loop does not",
     Reason.PROCESS_SILENT: "the host answers, but the process does not",
     Reason.BAD_ANSWER: "another service answers at its address",
-    Reason.HEARD_BY_OTHERS: "unreachable from this node, reachable from others",
+    Reason.HEARD_BY_OTHERS: "running, but unreachable from this node",
     Reason.SILENT: "no recent contact",
     Reason.SILENT_FOR_ALL: "unreachable from all nodes",
 }

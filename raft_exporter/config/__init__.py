@@ -200,8 +200,9 @@ def _check(config: Config, faults: Faults) -> None:
 def _check_system(node: NodeConfig, faults: Faults) -> None:
     if node.system is not None and node.system not in SYSTEM_NAMES:
         faults.add("node.system", f"expected one of {', '.join(SYSTEM_NAMES)}, got {shown(node.system)}")
-    if node.api.kind == "prometheus" and not (node.api.leader_gauge or node.system):
-        faults.add("node.api.leader_gauge", "expected this key with 'kind: prometheus', got nothing")
+    gauge = "node.api.leader_gauge"
+    if node.api.kind == "prometheus" and not (node.api.leader_gauge or node.system or faults.has(gauge)):
+        faults.add(gauge, "expected this key with 'kind: prometheus', got nothing")
 
 
 def _check_once(seen: dict[_K, str], key: _K, path: str, text: str, faults: Faults) -> None:

@@ -12,7 +12,7 @@ from raft_exporter.runtime.text import unexpected
 ADDRESS = "an address 'host:port', with IPv6 in brackets as in '[::1]:7000'"
 LISTEN_ADDRESS = "an address to listen on: 'host:port', '[v6]:port', or ':port' for all addresses"
 OBSERVER_LISTEN = "'unix:/path/of/socket' or 'tcp:host:port' on a loopback host"
-SOCKET_PATH = "the path of a Unix socket such as '/run/x.sock', or an empty text"
+SOCKET_PATH = "the path of a Unix socket such as '/run/x.sock', or an empty string"
 TELEMETRY_LISTEN = "'udp:host:port' or 'unixgram:/path/of/socket'"
 HOST_NAME = "the name of a host"
 _ADDRESS = re.compile(r"(?:\[(?P<v6>[^\[\]]+)\]|(?P<name>[^\[\]:]*)):(?P<port>0|[1-9][0-9]{0,4})")

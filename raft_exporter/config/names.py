@@ -9,7 +9,7 @@ from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.text import is_text, unexpected
 
 SERVER_ID = "a server id of 1 to 256 characters without control characters"
-NAME = "a text of 1 to 256 characters without control characters"
+NAME = "a string of 1 to 256 characters without control characters"
 FILE_PATH = "the path of a file"
 DIRECTORY_PATH = "the path of a directory"
 FIELD_PATH = "keys and list positions separated by dots, such as 'raft.peers.0'"
@@ -51,7 +51,7 @@ def parse_directory_path(text: str) -> str:
 def _parse_path(text: str, expected: str) -> str:
     if not is_text(text, 4096) or "-----BEGIN" in text:
         # The message does not show the text, because it may be a secret instead of the path of its file.
-        raise ConfigError([f"expected {expected}, got a text of {len(text)} characters"])
+        raise ConfigError([f"expected {expected}, got a string of {len(text)} characters"])
     return os.path.expanduser(text)
 
 

@@ -9,7 +9,7 @@ from urllib.parse import urlsplit
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raft_exporter.config.schema import Name, NodeConfig, System
+from raft_exporter.config.schema import ApiConfig, ApiKind, JsonFieldsConfig, Name, NodeConfig, System
 from raft_exporter.config.strict_yaml import Faults, read_tree, to_struct
 
 _S = TypeVar("_S", bound=Struct)
@@ -55,11 +55,18 @@ def with_defaults(node: NodeConfig) -> NodeConfig:
     if node.system in _ADAPTERS:
         return replace(node, system=None, api=replace(node.api, kind=node.api.kind or _ADAPTERS[node.system]))
     if node.system not in PROGRAMS:
-        return node
+        return replace(node, api=replace(node.api, kind=node.api.kind or _described_kind(node.api)))
     described, url = PROGRAMS[node.system].node, node.api.url
     if url is not None and not urlsplit(url).path:
         node = replace(node, api=replace(node.api, url=url + urlsplit(described.api.url or "").path))
     return _merged(node, described)
+
+
+def _described_kind(api: ApiConfig) -> ApiKind | None:
+    """Return the kind that the keys of a description imply."""
+    if api.url is None:
+        return None
+    return "json" if api.fields != JsonFieldsConfig() else "prometheus" if api.leader_gauge else None
 
 
 def _merged(given: _S, defaults: _S) -> _S:

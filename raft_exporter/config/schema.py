@@ -151,7 +151,7 @@ class JsonFieldsConfig(Struct, frozen=True):
     applied_index: Annotated[FieldPath | None, Meta(description="The applied index.")] = None
     snapshot_index: Annotated[FieldPath | None, Meta(description="The index of the last snapshot.")] = None
     fsm_pending: Annotated[
-        FieldPath | None, Meta(description="The number of batches that wait for the state machine.")
+        FieldPath | None, Meta(description="The number of batches waiting for the state machine.")
     ] = None
     leader_id: Annotated[
         FieldPath | None, Meta(description="The leader's server id; empty or null without a leader.")
@@ -164,7 +164,7 @@ class JsonFieldsConfig(Struct, frozen=True):
     servers: Annotated[
         FieldPath | None,
         Meta(
-            description="The members: a list of objects, a list of Raft addresses, or the text "
+            description="The members: a list of objects or Raft addresses, a map of them by id, or the text "
             "'latest_configuration' of raft.Stats()."
         ),
     ] = None
@@ -179,17 +179,15 @@ class JsonFieldsConfig(Struct, frozen=True):
 class LoginConfig(Struct, frozen=True):
     """The login to Vault or OpenBao with a signed token, such as that of a Kubernetes service account."""
 
-    role: Annotated[
-        Name | None, Meta(description="The role of the sidecar in this authentication method.")
-    ] = None
-    mount: Annotated[Name, Meta(description="The path of the authentication method.")] = "kubernetes"
+    role: Annotated[Name | None, Meta(description="The sidecar's role in this auth method.")] = None
+    mount: Annotated[Name, Meta(description="The mount path of the auth method.")] = "kubernetes"
     jwt_file: Annotated[
-        FilePath, Meta(description="File with the signed token. Default: that of the pod's service account.")
+        FilePath, Meta(description="File with the signed token. Default: the pod's service account token.")
     ] = "/var/run/secrets/kubernetes.io/serviceaccount/token"
 
 
 class ApiConfig(Struct, frozen=True):
-    """The HTTP API of the node."""
+    """The node's HTTP API."""
 
     url: Annotated[
         ApiUrl | None,
@@ -198,7 +196,10 @@ class ApiConfig(Struct, frozen=True):
     kind: Annotated[
         ApiKind | None,
         _system(get_args(ApiKind)),
-        Meta(description="The system that the node runs. Default: detected."),
+        Meta(
+            description="The system that the node runs. Default: 'json' with 'fields', 'prometheus' with "
+            "'leader_gauge', else detected."
+        ),
     ] = None
     token_file: Annotated[
         FilePath | None,
@@ -253,7 +254,7 @@ class NodeConfig(Struct, frozen=True):
         HostAndPort | None,
         Meta(
             description="The node's Raft address, as the other members know it. The sidecar also probes it, "
-            "to detect a main loop that hangs. Default: reported by the node."
+            "to detect a hung main loop. Default: reported by the node."
         ),
     ] = None
     heartbeat_timeout: Annotated[
@@ -270,7 +271,7 @@ class NodeConfig(Struct, frozen=True):
             "Nomad and rqlite report it."
         ),
     ] = None
-    api: Annotated[ApiConfig, Meta(description="The HTTP API of the node.")] = ApiConfig()
+    api: Annotated[ApiConfig, Meta(description="The node's HTTP API.")] = ApiConfig()
 
 
 class WebConfig(Struct, frozen=True):
@@ -289,7 +290,7 @@ class WebConfig(Struct, frozen=True):
         SocketPath | None,
         Meta(
             description="Unix socket for commands on the same host. Users who can open it can set overrides. "
-            f"An empty text disables it. Default: '{SOCKET}', if possible."
+            f"An empty string disables it. Default: '{SOCKET}', if possible."
         ),
     ] = None
     token_file: Annotated[
@@ -333,7 +334,7 @@ class ProbeConfig(Struct, frozen=True):
         _system(get_args(ProbePort)),
         Meta(
             description="Protocol of the Raft ports. With 'tcp', any process that accepts and closes a "
-            "connection counts as the member, also a proxy. Default: that of the node's system."
+            "connection counts as the member, even a proxy. Default: that of the node's system."
         ),
     ] = None
     tls: Annotated[
@@ -356,7 +357,7 @@ class ProbeConfig(Struct, frozen=True):
 
 
 class PrometheusConfig(Struct, frozen=True):
-    """The Prometheus endpoint of the node (go-metrics)."""
+    """The node's Prometheus endpoint (go-metrics)."""
 
     url: Annotated[
         NodeUrl | None,
@@ -369,7 +370,7 @@ class PrometheusConfig(Struct, frozen=True):
 
 
 class TelemetryConfig(Struct, frozen=True):
-    """The telemetry of the node (go-metrics). It shows heartbeats without a change to the node's code."""
+    """The node's telemetry (go-metrics). It shows heartbeats without a change to the node's code."""
 
     listen: Annotated[
         tuple[TelemetryListen, ...],
@@ -383,7 +384,7 @@ class TelemetryConfig(Struct, frozen=True):
         Meta(description="Address of a statsd server that gets a copy of every packet."),
     ] = None
     prometheus: Annotated[
-        PrometheusConfig, Meta(description="The Prometheus endpoint of the node, instead of packets.")
+        PrometheusConfig, Meta(description="The node's Prometheus endpoint, instead of packets.")
     ] = PrometheusConfig()
 
 
@@ -413,7 +414,7 @@ class ReportsConfig(Struct, frozen=True):
     ] = "http://{host}:19641"
     sidecars: Annotated[
         tuple[SidecarConfig, ...],
-        Meta(description="Sidecars with another address."),
+        Meta(description="Sidecars with a different address."),
     ] = ()
     token_file: Annotated[
         FilePath | None,
@@ -470,11 +471,11 @@ class LogConfig(Struct, frozen=True):
     level: Annotated[
         Literal["debug", "info", "warning", "error"], Meta(description="Minimum level of the messages.")
     ] = "info"
-    format: Annotated[Literal["logfmt", "json"], Meta(description="Format of the lines.")] = "logfmt"
+    format: Annotated[Literal["logfmt", "json"], Meta(description="Format of log lines.")] = "logfmt"
 
 
 class AlertmanagerConfig(Struct, frozen=True):
-    """Alertmanagers that get the alerts of the health checks directly, also while Prometheus is down."""
+    """Alertmanagers that get the alerts of the health checks directly, even while Prometheus is down."""
 
     urls: Annotated[
         tuple[NodeUrl, ...],
@@ -484,17 +485,17 @@ class AlertmanagerConfig(Struct, frozen=True):
         FilePath | None, Meta(description="File with a bearer token, or with 'user:password'.")
     ] = None
     tls: Annotated[TlsConfig, Meta(description="TLS settings for https URLs.")] = TlsConfig()
-    cluster_label: Annotated[TargetLabel, Meta(description="The label that has 'cluster.name'.")] = "cluster"
+    cluster_label: Annotated[TargetLabel, Meta(description="The label for 'cluster.name'.")] = "cluster"
     labels: Annotated[
         tuple[AlertLabel, ...],
         Meta(
-            description="More labels for each alert. In a Kubernetes pod, alerts have its 'namespace', "
+            description="Extra labels for each alert. In a Kubernetes pod, alerts have its 'namespace', "
             "unless 'namespace=' removes it."
         ),
     ] = ()
     runbook_url: Annotated[
         Link | None,
-        Meta(description="Address of your copy of the runbook. Default: the one of this sidecar."),
+        Meta(description="Address of your copy of the runbook. Default: this sidecar's copy."),
     ] = None
     grafana_url: Annotated[
         Link | None,

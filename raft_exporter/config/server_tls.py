@@ -158,7 +158,7 @@ def _pem(inline: str | None, file: str | None, folder: Path, path: str, faults: 
         with (folder / file).open("rb") as opened:
             return _Pem(opened.read(MAX_BYTES), f"{path}_file")
     except OSError as error:
-        reason = f"expected a file that can be read: {folder / file}: {system_reason(error)}"
+        reason = f"expected a readable file: {folder / file}: {system_reason(error)}"
         faults.add(f"{path}_file", reason)
         return None
 
@@ -167,15 +167,15 @@ def _check_clients(tls: TlsServerConfig, path: str, faults: Faults) -> None:
     authority = bool(tls.client_ca or tls.client_ca_file)
     if authority and tls.client_auth_type == "NoClientCert":
         faults.add(
-            f"{path}.client_auth_type", "expected a type that asks for certificates beside a client CA"
+            f"{path}.client_auth_type",
+            "expected a type that requests certificates, because a client CA is set",
         )
     if not authority and tls.requires_certificate:
-        faults.add(
-            f"{path}.client_ca_file", "expected client_ca_file or client_ca, as clients are to be verified"
-        )
+        faults.add(f"{path}.client_ca_file", "expected client_ca_file or client_ca to verify clients")
     if tls.client_allowed_sans is not None and not tls.requires_certificate:
         faults.add(
-            f"{path}.client_allowed_sans", "expected client_auth_type RequireAndVerifyClientCert beside it"
+            f"{path}.client_allowed_sans",
+            "expected client_auth_type RequireAndVerifyClientCert with this key",
         )
 
 
@@ -211,7 +211,7 @@ def _load_certificate(context: ssl.SSLContext, certificate: _Pem, key: _Pem, fau
         faults.add(key.path, "expected a key without a passphrase")
     except OSError as error:
         if getattr(error, "reason", None) == "KEY_VALUES_MISMATCH":
-            faults.add(key.path, "expected the key of the certificate, got that of another one")
+            faults.add(key.path, "expected the key of the certificate, got the key of a different one")
         else:
             faults.add(certificate.path, f"expected a certificate and its key as PEM: {_words(error)}")
 

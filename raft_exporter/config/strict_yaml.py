@@ -55,7 +55,7 @@ _CAUSES = (
     (re.compile(r"^ *\t"), "a tab (indent with spaces)"),
     (
         re.compile(r"^[^\"']*(?:\[[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*\]|\{host\})"),
-        "a text with brackets (put it in quotes, as in '[::1]:7000')",
+        "a string with brackets (put it in quotes, as in '[::1]:7000')",
     ),
     (re.compile(r"^\s*```"), "a line of a Markdown document"),
 )
@@ -79,13 +79,19 @@ class Faults:
         self._source = one_line(source)
         self._lines: list[str] = []
         self._more = 0
+        self._paths: set[str] = set()
 
     def add(self, path: str, text: str) -> None:
         """Add an error of the key ``path``. An empty path stands for the whole source."""
         if self.full:
             self._more += 1
         else:
+            self._paths.add(path)
             self._lines.append(": ".join(part for part in (self._source, path, text) if part))
+
+    def has(self, path: str) -> bool:
+        """Return whether the key ``path`` has an error already."""
+        return path in self._paths
 
     @property
     def full(self) -> bool:
@@ -120,7 +126,7 @@ def read_text(path: Path, faults: Faults) -> str:
         raise faults.fatal("", f"expected UTF-8, got {byte}") from None
     except (OSError, ValueError) as error:
         reason = system_reason(error) if isinstance(error, OSError) else error
-        raise faults.fatal("", f"expected a file that can be read: {reason}") from None
+        raise faults.fatal("", f"expected a readable file: {reason}") from None
 
 
 def read_tree(text: str, faults: Faults) -> Tree:
@@ -271,7 +277,7 @@ class _Builder:
         while not isinstance(event := next(self._events), yaml.MappingEndEvent):
             if not isinstance(event, yaml.ScalarEvent):
                 wrong = self._value(event, path, depth + 1)
-                self._faults.add(path, f"expected a text as key, got {shown(wrong)}")
+                self._faults.add(path, f"expected a string as key, got {shown(wrong)}")
                 self._value(next(self._events), path, depth + 1)
                 continue
             key, mark = self._text(event, path), event.start_mark
@@ -354,7 +360,7 @@ def _word(value: Tree) -> str:
 
 
 def _kind(value: Tree) -> str:
-    return f"a text of {len(value)} characters" if isinstance(value, str) else shown(value)
+    return f"a string of {len(value)} characters" if isinstance(value, str) else shown(value)
 
 
 def _problem(text: str | None) -> str:

@@ -226,4 +226,4 @@ def _check(file: WebFile, faults: Faults) -> None:
     if not tls.wanted and tls != defaults:
         faults.add("tls_server_config", "expected cert_file and key_file: the other keys need them")
     if file.rate_limit.interval and not file.rate_limit.burst:
-        faults.add("rate_limit.burst", "expected at least 1 where there is an interval")
+        faults.add("rate_limit.burst", "expected at least 1 if an interval is set")

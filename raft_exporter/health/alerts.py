@@ -39,7 +39,7 @@ class Alert(NamedTuple):
     name: str
     cause: Cause | None
     title: str
-    """What is wrong, and the effect on writes."""
+    """The members, the cause and the effect: all that a locked phone shows."""
     summary: str
     """What is wrong, with the details that this sidecar knows."""
     step: str
@@ -53,6 +53,8 @@ class Alert(NamedTuple):
     muted: bool = False
     part_of: Key | None = None
     """The problem that notifies in its place."""
+    text: str = ""
+    """What a notification says between title and step: the details, and whether writes work."""
 
     @property
     def key(self) -> Key:

@@ -19,7 +19,7 @@ from raft_exporter.health.checks.needs import WORKING_CODE
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED, NODE_REMOVED
 from raft_exporter.health.checks.quorum import NO_LEADER, QUORUM_LOST, TWO_CLUSTERS
 from raft_exporter.health.logs import LogHistory
-from raft_exporter.health.published import Published, Sight, sight_of
+from raft_exporter.health.published import Published, Sight, sight_of, suspected_loss
 from raft_exporter.health.reservation import Reservation, own_overrides
 from raft_exporter.health.trends import SidecarStatus, Trends
 from raft_exporter.health.verdict import OwnView, Verdict, judge
@@ -91,9 +91,7 @@ class HealthChecks:
         """Return what the sidecars together know about the cluster at the observed time ``now``."""
         voters = self.voters(state, now)
         report, found = self._report(state, voters, now), self._confirming | self._active
-        own = OwnView(
-            report, voters, found, self.sidecar.node_error, self.errors.keys() - self.sidecar.disabled
-        )
+        own = OwnView(report, voters, found, self.sidecar, self.errors.keys() - self.sidecar.disabled)
         return judge(state, own, self.history.since, now)
 
     def sight(self, state: ClusterState, verdict: Verdict) -> Sight:
@@ -151,12 +149,17 @@ class HealthChecks:
         is_quiet = not any(
             each.checks or (each.assessment and each.assessment.confirming) for each in reports
         )
-        if is_quiet and self.history.is_empty and not (self._true or self.published.problems):
+        is_quiet = is_quiet and self.history.is_empty and not (self._true or self.published.problems)
+        silent = state.members.keys() - {state.node.id, *state.reports.credible(state.thresholds, now)}
+        if silent or not is_quiet or state.has_just_woken(now):
+            self.published.troubled_at = now
+        if is_quiet:
             return [], []  # the usual case costs no verdict
         verdict, self._compared_at = self.verdict(state, now), now
         isolated = self._active.get((NODE_ISOLATED.name, state.node.id or ""))
         since = isolated.since if isolated and QUORUM_LOST.name not in self.sidecar.disabled else None
-        self.published.update(verdict, self.sight(state, verdict), since, now)
+        lost = None if since is None else suspected_loss(state, self.sidecar, since)
+        self.published.update(verdict, self.sight(state, verdict), lost, now)
         blinded_by = _blinded_by(state, verdict)
         return self.history.update(verdict.alerts, verdict.suspected, verdict.confirming, blinded_by, now)
 

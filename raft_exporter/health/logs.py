@@ -21,7 +21,7 @@ _SAMPLES: Final = 60
 """Seconds over which a follower has to catch up with the leader."""
 
 _REPORTED: Final = 12.0
-"""Seconds. On Vault, the followers report their logs to the leader every 5 s, and the sidecar asks it."""
+"""Seconds. Some followers report their logs only to the leader, every 5 s, and the sidecar asks it."""
 
 _STARTED: Final = 15.0
 """Seconds after its return within which a member gets entries or a snapshot: the leader waits up to 10 s."""

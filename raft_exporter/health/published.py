@@ -12,10 +12,14 @@ from typing import Final, NamedTuple
 
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.health.about import About
 from raft_exporter.health.alerts import Alert, held_until
+from raft_exporter.health.checks.causes import HOST_SILENT
 from raft_exporter.health.checks.check import Key, Subject
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.parts import is_part
+from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.health.verdict import Verdict
 from raft_exporter.health.vote import ABOUT_ALL
 
@@ -23,7 +27,9 @@ _DELIVERED: Final = 30.0
 """Seconds after which a problem has probably notified. If it becomes a part then, it is not resolved."""
 _UNMUTED: Final = 10.0
 """Seconds after an override in which a problem is not new: its member may be back already."""
-_ISOLATED: Final = "No sidecar that answers Prometheus reaches a majority of the voters."
+WATCH: Final = 3900.0
+"""Seconds after any trouble in which a sidecar exports its veto. The rules hold an alert for an hour."""
+_ISOLATED: Final = "No sidecar that Prometheus scrapes can reach a majority of the voters."
 
 
 class Sight(IntEnum):
@@ -62,10 +68,16 @@ class Published:
 
     def __init__(self) -> None:
         self.problems: dict[Key, Weighted] = {}
+        self.troubled_at = NEVER
+        """When any sidecar last had a problem, a report was missing, or this sidecar started."""
         self._muted_at: dict[Key, float] = {}
 
-    def update(self, verdict: Verdict, sight: Sight, isolated_since: float | None, now: float) -> None:
-        """Take the problems of a verdict. ``isolated_since`` is set while ``node_isolated`` is active."""
+    def is_watchful(self, sight: Sight, now: float) -> bool:
+        """Return whether any sidecar of the cluster may export a problem, or the rules may hold one."""
+        return sight < Sight.MOST_REPORTS or now - self.troubled_at < WATCH
+
+    def update(self, verdict: Verdict, sight: Sight, lost: Alert | None, now: float) -> None:
+        """Take the problems of a verdict. ``lost`` is the lost quorum that an isolated node suspects."""
         self._muted_at = {key: at for key, at in self._muted_at.items() if now - at < _UNMUTED}
         kept = {
             key: each
@@ -73,7 +85,7 @@ class Published:
             if now < held_until(each.alert.check, each.since, each.at)
             and (sight > Sight.ALONE or each.alert.check.subject is Subject.NODE)
         }
-        for alert, level in _present(verdict, sight, isolated_since):
+        for alert, level in _present(verdict, sight, lost):
             known = self.problems.get(alert.key)
             if alert.muted:
                 kept.pop(alert.key, None)
@@ -95,7 +107,7 @@ def _is_new_part(part: Weighted, others: Iterable[Weighted]) -> bool:
     )
 
 
-def _present(verdict: Verdict, sight: Sight, isolated_since: float | None) -> Iterator[tuple[Alert, Sight]]:
+def _present(verdict: Verdict, sight: Sight, lost: Alert | None) -> Iterator[tuple[Alert, Sight]]:
     """Yield each problem with the sight that it rests on. Some need no votes, or are already proven."""
     for each in verdict.alerts:
         if each.check.needs_one_sidecar or each.check.name in ABOUT_ALL:
@@ -103,11 +115,16 @@ def _present(verdict: Verdict, sight: Sight, isolated_since: float | None) -> It
         elif sight is not Sight.NO_MEMBER:
             yield each, sight
     if sight is Sight.ALONE:
-        if isolated_since is not None:
-            yield _lost_quorum(isolated_since), sight
+        if lost is not None:
+            yield lost, sight
         yield from ((each, sight) for each in verdict.suspected if each.check.name in ABOUT_ALL)
 
 
-def _lost_quorum(since: float) -> Alert:
-    step = QUORUM_LOST.step(None, "")
-    return Alert(QUORUM_LOST, "", "", None, QUORUM_LOST.headline, _ISOLATED, step, since, 0.0, own=True)
+def suspected_loss(state: ClusterState, sidecar: SidecarStatus, since: float) -> Alert:
+    """Return the lost quorum that an isolation means, unless another sidecar knows better."""
+    missing = [each.server.id for each in state.members.voters if each.detected.state is not State.ONLINE]
+    about = About.of(state, sidecar, missing)
+    (cause,) = (each for each in QUORUM_LOST.causes if each.name == HOST_SILENT.name)
+    summary, step = QUORUM_LOST.text(cause, about), QUORUM_LOST.step_for(cause, about)
+    title = f"{summary} {QUORUM_LOST.effect}"
+    return Alert(QUORUM_LOST, "", "", None, title, summary, step, since, 0.0, own=True, text=_ISOLATED)

@@ -14,6 +14,7 @@ from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.causes import EXPIRED
 from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.needs import LOGS
+from raft_exporter.health.checks.node import SEAL_FAILING
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.verdict import ALONE, REMOVED, Verdict
 from raft_exporter.health.voters import UNSEEN_LOG, Absence, Standing
@@ -51,14 +52,14 @@ def restart_advice(
     waiting = () if not not_reserved else tuple(_overrides(state, health, peer, now))
     is_early = state.has_just_woken(now)
     reasons = (_PAUSED,) if is_early else tuple(_reasons(state, health, verdict, peer, waiting))
-    first = _with(Restart.FIRST, verdict.alerts)
+    first, kept = _with(Restart.FIRST, verdict.alerts), state.node.opinion.trailing_logs or _TRAILING_LOGS
     return RestartAdvice(
         id=peer,
         name=state.names()[peer],
         safe=not reasons,
         reasons=reasons,
         leader=peer == verdict.leader,
-        away_seconds=_TRAILING_LOGS / health.log.growth if health.log.growth else None,
+        away_seconds=kept / health.log.growth if health.log.growth else None,
         urgent=first.step if first is not None and first.peer == peer else "",
         reserved=not not_reserved,
         not_reserved=not_reserved,
@@ -83,12 +84,11 @@ def _why_not_reserved(state: ClusterState, health: HealthChecks, peer: str, now:
 
 def _overrides(state: ClusterState, health: HealthChecks, peer: str, now: float) -> Iterator[str]:
     """Yield the other members that may be stopped at any moment."""
-    names = state.names()
     for other in health.reservation.waiting(state, now):
         if other != peer:
             override = state.overrides.get(other)
             what = f"({override.state}): {override.reason}" if override else "at another sidecar"
-            yield f"{names[other]} has an override {what}."
+            yield f"{state.name_of(other)} has an override {what}."
 
 
 def _reasons(
@@ -113,6 +113,9 @@ def _reasons(
     if first is None or first.peer != peer:
         yield from () if first is None else (f"{first.summary} Restart it first.",)
         yield from waiting
+    seals = [each for each in (*verdict.alerts, *verdict.confirming) if each.check is SEAL_FAILING]
+    if seals and not verdict.vote.is_down(peer):
+        yield f"{seals[0].summary} A server that restarts can't unseal."
     if state.members[peer].is_voter:
         yield from _reasons_of_voter(
             state, health, verdict, peer, is_first=first is not None and first.peer == peer
@@ -128,11 +131,11 @@ def _reasons_of_voter(
     is_settled = verdict.writes is not None or verdict.vote.is_down(peer)
     is_unused = is_settled and verdict.vote.is_proven_lost(peer)
     if is_lost and voter.absence is Absence.CATCHING_UP:
-        yield f"{state.names()[peer]} probably installs a snapshot. A restart would begin that again."
+        yield f"{state.name_of(peer)} is probably installing a snapshot. A restart would make it start over."
     elif is_lost and voter.absence is not Absence.RECOVERING and is_unused:
         return  # the quorum does not depend on it
     elif expired := [each for each in verdict.alerts if each.cause is EXPIRED]:
-        yield f"{expired[0].summary} A server that restarts can't connect again."
+        yield f"{expired[0].summary} A server that restarts can't reconnect."
     elif verdict.has_leader is False:
         yield "The cluster has no leader."
     elif risk := list(_risk(state, health, verdict, peer, keeps_reserve=not (is_lost or is_first))):
@@ -148,7 +151,7 @@ def _risk(
     state: ClusterState, health: HealthChecks, verdict: Verdict, peer: str, *, keeps_reserve: bool
 ) -> Iterator[str]:
     """Yield why the other voters can't do without this one."""
-    quorum, names = verdict.quorum, state.names()
+    quorum = verdict.quorum
     if quorum is None:
         yield verdict.unknown
         return
@@ -163,9 +166,9 @@ def _risk(
     reserve = 1 if quorum.voters >= 5 and keeps_reserve else 0
     spare = len(counting) - quorum.quorum
     if spare < reserve:
-        yield from (f"{names[each]} {text}." for each, text in doubts.items())
-        lost = "the cluster has no quorum" if spare < 0 else "the next failure loses the quorum"
-        yield f"While {names[peer]} restarts, {lost}."
+        yield from (f"{state.name_of(each)} {text}." for each, text in doubts.items())
+        lost = "the cluster has no quorum" if spare < 0 else "one more failure stops writes"
+        yield f"While {state.name_of(peer)} restarts, {lost}."
     elif spare - len(unseen) < reserve:
         how = " Run raft-exporter doctor: it names the missing setting." if LOGS in health.blind else ""
         yield f"The sidecar can't see the log of {state.names_of(unseen)}, so it may be behind.{how}"
@@ -180,7 +183,7 @@ def _doubt(state: ClusterState, verdict: Verdict, peer: str, restarted: str) -> 
     """Return why a voter can't replace the ``restarted`` one now, or an empty text."""
     voter, member = verdict.voters[peer], state.members[peer]
     if voter.standing is not Standing.COUNTS and voter != UNSEEN_LOG:
-        return voter.cause
+        return voter.why
     if member.evidence.unanswered or member.evidence.refusals:
         return "has not answered the last probe"
     cut_off = {each for each in verdict.vote.cannot_connect(peer) if verdict.voters[each].confirms} - {

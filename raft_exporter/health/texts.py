@@ -6,19 +6,22 @@ A report has only the names of checks and causes. So no text of another host rea
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Final
 
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Report
 from raft_exporter.cluster.state import ClusterState
+from raft_exporter.health.about import About
 from raft_exporter.health.alerts import Alert
 from raft_exporter.health.checks import BY_NAME
-from raft_exporter.health.checks.check import HealthCheck, Key, Problem, Subject, summary_of
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
+from raft_exporter.health.checks.check import NO_WRITES, HealthCheck, Key, Problem, Subject
+from raft_exporter.health.checks.node import TEST_ALERT
+from raft_exporter.health.checks.quorum import LEADER_DEPOSED, QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
+from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.health.vote import ABOUT_ALL, Agreed, Vote, is_most
-from raft_exporter.health.voters import Voter
+from raft_exporter.health.voters import Quorum, Voter
 
 _UNCONFIRMED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
 
@@ -27,6 +30,7 @@ class Texts(Struct, frozen=True):
     """What the texts depend on. ``own`` and ``report`` have the problems of this sidecar."""
 
     state: ClusterState
+    sidecar: SidecarStatus
     vote: Vote
     voters: Mapping[str, Voter]
     own: Mapping[Key, Problem]
@@ -51,9 +55,10 @@ class Texts(Struct, frozen=True):
             peer=problem.peer,
             name=name,
             cause=cause,
-            title=check.headline.format(member=name or "a node without id"),
-            summary=problem.summary,
-            step=check.step(cause, name or "this node", abandoned=problem.abandoned),
+            title=f"{problem.summary} {check.effect}".strip(),
+            summary=f"{problem.summary} {problem.detail}".strip(),
+            step=check.step_for(cause, self._about(problem.members), abandoned=problem.abandoned),
+            text=problem.detail,
             since=problem.since,
             raise_after=problem.raise_after,
             own=own is not None,
@@ -82,16 +87,25 @@ class Texts(Struct, frozen=True):
             key=lambda each: named[each.name],
             default=None,
         )
-        about = members.values() if check.subject is Subject.CLUSTER else [members[peer]]
+        about = [] if check.subject is Subject.CLUSTER else [peer]
+        if check in {QUORUM_LOST, QUORUM_AT_RISK}:
+            about = [each for each, voter in self.voters.items() if voter.absence]
+        summary = check.text(cause, self._about(about))
+        if about and not (peer or cause):
+            summary = f"{self._about(about).text('{member} {is} unavailable.')} {summary}"
         return Problem(
             check,
             self.since.get((check.name, peer), self.now),
             0.0 if agreed.is_active else check.raise_after(self.state.thresholds),
-            summary_of(check, cause, self.state.names().get(peer, "")),
+            summary,
             peer,
-            abandoned=bool(check.abandoned_action) and any(each.abandoned for each in about),
+            abandoned=bool(check.abandoned_step) and any(members[each].abandoned for each in about),
             cause=cause,
+            members=about,
         )
+
+    def _about(self, members: Collection[str]) -> About:
+        return About.of(self.state, self.sidecar, members)
 
     def _is_muted(self, check: HealthCheck, peer: str) -> bool:
         """Return whether an override at any sidecar covers the member, or all voters that are missing."""
@@ -102,10 +116,22 @@ class Texts(Struct, frozen=True):
         return peer in muted
 
 
+def with_writes(alert: Alert, quorum: Quorum | None, *, writes: bool | None) -> Alert:
+    """Return a problem whose text says whether writes work, unless its title is about that."""
+    if alert.check.stops_writes or alert.check in {TEST_ALERT, LEADER_DEPOSED, TWO_CLUSTERS}:
+        return alert
+    sentence = "It is unknown whether writes work." if writes is None else NO_WRITES
+    if writes and quorum:
+        fewer = f", with {quorum.voters_online} of {quorum.voters} voters"
+        sentence = f"Writes still work{fewer if quorum.voters_online < quorum.voters else ''}."
+    return alert._replace(text=f"{alert.text} {sentence}".strip())
+
+
 def _has_disabled(report: Report, check: HealthCheck) -> bool:
     return report.assessment is not None and check.name in report.assessment.disabled
 
 
 def _unconfirmed(alert: Alert) -> Alert:
-    title, summary = (f"{each} {_UNCONFIRMED}" for each in (alert.title, alert.summary))
-    return alert._replace(title=title, summary=summary, blocks_writes=None)
+    summary, text = (f"{each} {_UNCONFIRMED}".strip() for each in (alert.summary, alert.text))
+    title = f"{alert.title.removesuffix(NO_WRITES)}Writes may be blocked."
+    return alert._replace(title=title, summary=summary, text=text, blocks_writes=None)

@@ -11,6 +11,10 @@ from msgspec import Struct
 from raft_exporter.cluster.evidence import Timer
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.logs import LogHistory
+from raft_exporter.health.profile import GO_SERVICE, Profile
+
+SEALED_FAILURES: Final = frozenset({"sealed", "not_initialized", "removed"})
+"""The reasons for a failed request to a sealed server. A new or removed server is sealed, too."""
 
 _SLOW_COMMIT: Final = 0.1
 """Seconds. A commit that takes less is never slow."""
@@ -68,10 +72,11 @@ class SidecarStatus(Struct, frozen=True):
     """How to meet a need on the system of the node, by its name, if that is not the usual way."""
     server_dir: str = ""
     """The directory with the folder ``raft`` of the node, if its API reports it."""
-    system: str = ""
-    """The program that the node runs, such as ``consul``, or the kind of its API."""
-    has_seal: bool = False
-    """The servers are sealed after each start."""
+    profile: Profile = GO_SERVICE
+    auto_unseal: bool | None = None
+    """Whether the server unseals itself when it starts. None if that is unknown."""
+    host: str = ""
+    """The name of this host."""
     api_may_wait: bool = False
     """The endpoint of the node can wait for other members before it answers."""
     node_failure: str = ""
@@ -79,14 +84,14 @@ class SidecarStatus(Struct, frozen=True):
     clocks: Mapping[str, float] = {}
     """By how many seconds the clock of each member's sidecar is ahead."""
     test_alert: bool = False
-    """An operator tests the way of the alerts."""
+    """An operator tests alert delivery."""
     disabled: frozenset[str] = frozenset()
     """The names of the checks that the configuration turns off."""
 
     @property
     def is_sealed(self) -> bool:
-        """Whether the server answers that it is sealed. It is so until it is initialized."""
-        return self.node_failure in {"sealed", "not_initialized"}
+        """Whether the server answers that it is sealed."""
+        return self.node_failure in SEALED_FAILURES
 
     @property
     def api_expired(self) -> bool:
@@ -191,12 +196,14 @@ class DiskHistory:
         if not self._samples or now - self._samples[-1][0] >= 60:
             self._samples.append((now, free))
         if free < _LITTLE_DISK:
-            return f"The disk has only {free // 2**20} MiB left."
+            return f"Only {free // 2**20} MiB are left."
         start, before = self._samples[0]
         if now - start < _MIN_SPAN or free >= before:
             return ""
         hours = free / (before - free) * (now - start) / 3600
-        return f"At the present rate, the disk is full in {hours:.1f} hours." if hours < _DISK_HOURS else ""
+        return (
+            f"At the current rate, the disk will be full in {hours:.1f} hours." if hours < _DISK_HOURS else ""
+        )
 
 
 class ApplyProgress:

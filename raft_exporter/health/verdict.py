@@ -17,7 +17,8 @@ from raft_exporter.health.checks.causes import MAY_LEAD
 from raft_exporter.health.checks.check import Key, Problem, Severity
 from raft_exporter.health.checks.node import STATE_UNKNOWN, TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_LOST
-from raft_exporter.health.texts import Texts
+from raft_exporter.health.texts import Texts, with_writes
+from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.health.vote import ABOUT_ALL, Vote
 from raft_exporter.health.voters import Quorum, Standing, Voter, quorum_of
 
@@ -41,8 +42,7 @@ class OwnView(Struct, frozen=True):
     voters: Mapping[str, Voter]
     problems: Mapping[Key, Problem]
     """The active checks, and those that are being confirmed."""
-    node_error: str = ""
-    """Why the API of the node fails."""
+    sidecar: SidecarStatus
     failed_checks: Collection[str] = ()
     """The checks that have raised an exception."""
 
@@ -108,7 +108,7 @@ def judge(state: ClusterState, own: OwnView, since: Mapping[Key, float], now: fl
         voters |= {peer: _UNPROVEN for peer in doubtful if not vote.is_down(peer)}
         quorum, alone = quorum_of(state, voters, now), True
 
-    texts = Texts(state, vote, voters, own.problems, own.report, since, now)
+    texts = Texts(state, own.sidecar, vote, voters, own.problems, own.report, since, now)
     is_lost = quorum is not None and quorum.lost
     agreed = [each for each in agreed if each not in unproven and (is_lost or each.check is not QUORUM_LOST)]
     certain = [each for each in agreed if each.check.needs_one_sidecar or not alone]
@@ -124,6 +124,8 @@ def judge(state: ClusterState, own: OwnView, since: Mapping[Key, float], now: fl
         writes = False
     elif quorum is not None and has_leader and not (stopping or pending):
         writes = _confirm_writes(vote, voters, quorum) or None
+
+    alerts = tuple(with_writes(each, quorum, writes=writes) for each in alerts)
 
     unconfirmed = next(iter(pending), None) or next(
         (each for each in confirming if each.cause is MAY_LEAD), None
@@ -190,9 +192,8 @@ def _unknown(
     if unclear is not None:
         return unclear.summary + ("" if unclear.muted else " This is not confirmed yet.")
     if quorum is None:
-        return (
-            f"The sidecar does not know the members of the cluster{own.node_error and ': '}{own.node_error}."
-        )
+        error = own.sidecar.node_error
+        return f"The sidecar does not know the members of the cluster{error and ': '}{error}."
     if alone:
         return (
             f"This sidecar can't tell whether the cluster works: its node {ALONE}. Run raft-exporter health "

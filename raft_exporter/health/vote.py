@@ -13,6 +13,7 @@ from typing import Final, NamedTuple
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Report, ReportedVoter
+from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.reports import MAX_REPORTERS, ReceivedReport
 from raft_exporter.cluster.state import ClusterState
@@ -215,9 +216,12 @@ class Vote:
             each for each, voter in working.items() if voter.standing in {Standing.AT_RISK, Standing.LOST}
         ]
         if peer in lost:
-            standing, cause = Standing.LOST, "is lost for most sidecars"
+            standing, cause = Standing.LOST, "is unavailable, according to most sidecars"
         elif doubting:
-            standing, cause = Standing.AT_RISK, f"does not count for the sidecar of {self._names(doubting)}"
+            standing, cause = (
+                Standing.AT_RISK,
+                f"is not healthy, according to the sidecar on {self._names(doubting)}",
+            )
         elif any(each.standing is Standing.COUNTS for each in working.values()):
             standing, cause = Standing.COUNTS, ""
         else:
@@ -231,8 +235,7 @@ class Vote:
         )
 
     def _names(self, sidecars: Iterable[str]) -> str:
-        names = self._state.names()
-        return ", ".join(sorted(names.get(each, "this node") for each in sidecars))
+        return listed(sorted(self._state.name_of(each) or "this node" for each in sidecars))
 
 
 def _leader_of(report: Report) -> str:

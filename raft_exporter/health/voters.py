@@ -44,7 +44,7 @@ class Voter(Struct, frozen=True):
     """The standing of one voter, whatever its override is."""
 
     standing: Standing
-    cause: str = ""
+    why: str = ""
     """Why it does not count. It completes a sentence that begins with its name."""
     absence: Absence | None = None
     """None: it is not missing, or that is not certain."""
@@ -88,7 +88,7 @@ class Troubles(Struct, frozen=True):
 _COUNTS: Final = Voter(Standing.COUNTS, confirms=True)
 UNSEEN_LOG: Final = Voter(Standing.UNKNOWN, "has a log that the sidecar can't see", confirms=True)
 _UNREACHABLE: Final = Voter(Standing.AT_RISK, "works, but this node can't connect to it", confirms=True)
-_PROBABLY_SNAPSHOT: Final = "is back, but its log has not caught up: it probably installs a snapshot"
+_PROBABLY_SNAPSHOT: Final = "is back, but is probably still installing a snapshot"
 
 
 def voters_of(state: ClusterState, log: LogHistory, troubles: Troubles, now: float) -> dict[str, Voter]:
@@ -124,7 +124,7 @@ def quorum_of(state: ClusterState, voters: Mapping[str, Voter], now: float) -> Q
 
 def _removed(state: ClusterState, peer: str) -> Voter:
     if state.members.successor(peer):
-        return Voter(Standing.LOST, "is replaced by a server that has no vote yet", Absence.CATCHING_UP)
+        return Voter(Standing.LOST, "has a replacement that is not a voter yet", Absence.CATCHING_UP)
     return Voter(Standing.LOST, "was removed from the cluster", Absence.FAILED)
 
 
@@ -137,11 +137,11 @@ def _voter(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
         voter = _unless_refuted(failure, state, member, log, now)
     if _fails_repeatedly(state, member, now):
         if voter in {_COUNTS, UNSEEN_LOG}:
-            return Voter(Standing.AT_RISK, "goes offline again and again", Absence.REPEATED, confirms=True)
-        return Voter(voter.standing, voter.cause, Absence.REPEATED, voter.confirms)
+            return Voter(Standing.AT_RISK, "keeps going offline", Absence.REPEATED, confirms=True)
+        return Voter(voter.standing, voter.why, Absence.REPEATED, voter.confirms)
     if voter.absence is None and log.is_catching_up(peer):
         standing = Standing.AT_RISK if voter in {_COUNTS, UNSEEN_LOG} else voter.standing
-        return Voter(standing, "is back, but its log has not caught up", Absence.CATCHING_UP)
+        return Voter(standing, "is back, but has not caught up yet", Absence.CATCHING_UP)
     return voter
 
 
@@ -150,27 +150,27 @@ def _failure(
 ) -> Voter | None:
     """Return why a voter seems to be missing, or None if it does not."""
     peer, detected = member.server.id, member.detected
-    cause, absence = f"is {detected.state}", Absence.FAILED
+    why, absence = f"is {detected.state}", Absence.FAILED
     behind = log.behind.get(peer)
     # The check stays active for a HeartbeatTimeout after the member has caught up.
     without_entries = peer in troubles.without_entries and (behind is None or behind > CAUGHT_UP)
     if detected.state is State.OFFLINE:
-        cause = "is sealed" if state.is_sealed(peer, now) else cause
+        why = "is sealed" if state.is_sealed(peer, now) else why
     elif detected.state is State.RECOVERING:
         absence = Absence.RECOVERING
     elif peer in troubles.full_disk:
-        cause = "has a full disk"
+        why = "has a full disk"
         if detected.state is State.ONLINE and behind is not None and behind <= CAUGHT_UP:
-            return Voter(Standing.AT_RISK, cause, absence)  # root can still use the reserved blocks
+            return Voter(Standing.AT_RISK, why, absence)  # root can still use the reserved blocks
     elif detected.reason is Reason.INSTALLING_SNAPSHOT:
-        cause, absence = "installs a snapshot", Absence.CATCHING_UP
+        why, absence = "is installing a snapshot", Absence.CATCHING_UP
     elif peer in log.returning and (detected.reason is Reason.MAIN_LOOP_SILENT or without_entries):
-        cause, absence = _PROBABLY_SNAPSHOT, Absence.CATCHING_UP
+        why, absence = _PROBABLY_SNAPSHOT, Absence.CATCHING_UP
     elif detected.state is not State.STALLED:
         if not without_entries:
             return None
-        cause = "receives no log entries"
-    return Voter(Standing.LOST, cause, absence)
+        why = "is not receiving log entries"
+    return Voter(Standing.LOST, why, absence)
 
 
 def _unless_refuted(
@@ -191,18 +191,22 @@ def _doubt(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
     """Return the standing of a voter that is not lost."""
     peer, detected = member.server.id, member.detected.state
     if detected is State.UNKNOWN:
-        return Voter(Standing.UNKNOWN, "is unknown")
+        return Voter(Standing.UNKNOWN, "is in an unknown state")
     if detected is State.SUSPECT:
         return Voter(Standing.AT_RISK, "is suspect")
     if detected is State.ASYMMETRIC:
         # If the leader fails, the two ends of the broken connection can't vote for each other.
-        return Voter(Standing.AT_RISK, "is asymmetric", confirms=progress.leader_reaches(state, peer, now))
+        return Voter(
+            Standing.AT_RISK,
+            "is reachable from only some nodes",
+            confirms=progress.leader_reaches(state, peer, now),
+        )
     if peer in troubles.without_leader:
         return Voter(Standing.AT_RISK, "has no contact with the leader")
     if peer in troubles.partitioned:
         return Voter(Standing.AT_RISK, "is unreachable from another node", confirms=True)
     if (behind := log.behind.get(peer) or 0.0) > CAUGHT_UP:
-        return Voter(Standing.AT_RISK, f"is {behind:.0f} s behind the log of the leader", confirms=True)
+        return Voter(Standing.AT_RISK, f"is {behind:.0f} s behind the leader", confirms=True)
     return _COUNTS if has_recent_log(member, now) else UNSEEN_LOG
 
 

@@ -67,7 +67,7 @@ class SealedError(NodeError):
     """The node runs, but its Raft does not until it is unsealed."""
 
     def __init__(self) -> None:
-        super().__init__("sealed", "the node is sealed: its Raft does not run until it is unsealed")
+        super().__init__("sealed", "the node is sealed: Raft does not run until you unseal it")
 
 
 class StartError(RaftExporterError):

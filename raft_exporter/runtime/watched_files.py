@@ -67,7 +67,7 @@ class WatchedFiles(Generic[T]):
                 event(
                     _log,
                     logging.WARNING,
-                    "reading changed files failed, keeping previous version",
+                    "reading changed files failed, keeping the previous version",
                     key=self._key,
                     error=error,
                 )

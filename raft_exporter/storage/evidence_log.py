@@ -204,13 +204,17 @@ def read_records(content: bytes, source: str) -> Iterator[Record]:
     number = 1
     try:
         if file.readline(len(_HEADER)) != _HEADER:
-            raise StoreError(f"{source}: expected a file of evidence written by raft-exporter, got another")
+            raise StoreError(
+                f"{source}: expected an evidence file written by raft-exporter, got something else"
+            )
         while line := file.readline(MAX_LINE):
             number += 1
             if not line.endswith(b"\n"):
-                raise StoreError(f"{source}: line {number}: expected a whole line, got the end or too much")
+                raise StoreError(
+                    f"{source}: line {number}: expected a complete line, got a truncated or oversized one"
+                )
             yield _decode(line)
     except (EOFError, zlib.error, gzip.BadGzipFile) as error:
-        raise StoreError(f"{source}: line {number}: expected a whole gzip file: {error}") from error
+        raise StoreError(f"{source}: line {number}: expected a complete gzip file: {error}") from error
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
-        raise StoreError(f"{source}: line {number}: expected a record of evidence: {error}") from error
+        raise StoreError(f"{source}: line {number}: expected an evidence record: {error}") from error

@@ -19,6 +19,7 @@ from raft_exporter.cluster.histogram import BOUNDS
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
+from raft_exporter.health.about import About
 from raft_exporter.health.alerts import Alert
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.trends import SidecarStatus
@@ -35,6 +36,11 @@ BUCKETS = (1,) + (0,) * len(BOUNDS)
 def examples(names, rows):
     """Run a test for each row of a table. The keys of ``rows`` name the examples."""
     return pytest.mark.parametrize(names, list(rows.values()), ids=list(rows))
+
+
+def names_all(text, *facts):
+    """Return whether a text has all of these words. The wording around them is in notifications.txt."""
+    return all(fact in text for fact in facts)
 
 
 class Story:
@@ -103,7 +109,7 @@ class Story:
         return set(map(name_of, self.health.active))
 
     def summaries(self):
-        return [problem.summary for problem in self.health.active]
+        return [f"{each.summary} {each.detail}".strip() for each in self.health.active]
 
     def agreed(self):
         """Return the problems of the verdict."""
@@ -224,5 +230,5 @@ def unreachable(peer):
 
 def agreed(check, peer="", name="", summary=""):
     """A problem of a verdict, with the usual texts of its check."""
-    title, step = check.headline.format(member=name), check.step(None, name)
+    title, step = check.headline.format(member=name), check.step_for(None, About([name]))
     return Alert(check, peer, name, None, title, summary or check.summary, step, 0.0, 0.0, own=True)

@@ -33,6 +33,7 @@ from tests.cluster.story import (
     answered,
     gone,
     leading,
+    names_all,
     probe,
     reaches,
     refused,
@@ -74,7 +75,7 @@ def check_conclusions(story):
         assert not needs_nothing
         assert all(not each.if_it_fails for each in found.members)
     if health.writes is not True:
-        assert all(each.effect != "Writes continue." for each in (*health.checks, *health.confirming))
+        assert all(each.effect != "Writes still work." for each in (*health.checks, *health.confirming))
     if quorum.failure_tolerance is not None:
         assert (quorum.failure_tolerance < 0) == quorum.lost
         assert quorum.failure_tolerance <= max(len(counting) - quorum.quorum, 0)
@@ -194,7 +195,7 @@ def test_a_leader_that_blocks_the_writes_comes_before_its_followers(check):
     story = healthy(own=status())
     story.run(10.0, status(), *ANSWERS, report("n2", checks=((check, "n2"),)))
     assert advice(story, "n2").safe
-    assert "estart n2" in advice(story, "n2").urgent
+    assert names_all(advice(story, "n2").urgent.lower(), "n2", "restart")
     assert advice(story, "n3").reasons[0].endswith("Restart it first.")
 
 
@@ -215,7 +216,7 @@ def test_a_voter_that_keeps_crashing_is_no_reserve():
     for _ in range(4):
         restart(story, "n3")
     assert story.verdict().quorum.failure_tolerance == 0
-    assert advice(story, "n1").reasons[0] == "n3 goes offline again and again."
+    assert names_all(advice(story, "n1").reasons[0], "n3", "offline")
     assert advice(story, "n3").safe
 
 
@@ -236,7 +237,7 @@ def test_no_voter_restarts_while_an_alert_forbids_it():
     story.run(30.0, leading(), probe("n1"), probe("n2"), refused("n3"))
     story.run(35.0, leading(), *ANSWERS)
     assert story.state("n3") is State.ONLINE
-    assert advice(story, "n2").reasons[0].startswith("The next failure loses the quorum.")
+    assert names_all(advice(story, "n2").reasons[0], "n3", "failure")
     story.run(40.0, leading(), *ANSWERS)
     assert advice(story, "n2").safe
 
@@ -307,7 +308,7 @@ def test_after_a_recovery_nothing_advises_to_start_the_lost_voters():
     assert plan_of(view(story)).remedy is Remedy.RECOVER
     story.run(60.0, leading(), Configuration((N1,)), probe("n1"), refused("n2"), refused("n3"))
     assert story.names() == {"quorum_at_risk", "peer_offline n2", "peer_offline n3"}
-    assert all("must never run with" in each.action for each in view(story).health.checks)
+    assert all(names_all(each.action, "never", "old data") for each in view(story).health.checks)
     assert plan_of(view(story)).remedy is Remedy.NOTHING
 
 
@@ -332,14 +333,14 @@ def test_a_wiped_server_with_a_new_id_is_neither_offline_nor_cut_off():
     assert story.run(90.0, *joins) == []
     assert story.verdict().quorum.failure_tolerance == 0
     story.run(100.0, *joins)
-    assert story.summaries()[0].endswith("n3 is replaced by a server that has no vote yet.")
+    assert names_all(story.summaries()[0], "n3", "replacement", "not a voter")
 
 
 def test_a_sealed_voter_is_named_and_is_not_lost():
     story = healthy()
     sealed = report("n2", sealed=True), refused("n2"), refused("n3"), gone("n3")
     story.run(30.0, status(leader=""), probe("n1"), *sealed)
-    assert story.summaries()[0].endswith("Lost: n2, n3. n2 is sealed.")
+    assert names_all(story.summaries()[0], "n2 is sealed", "n3 is down")
     plan = plan_of(view(story))
     assert (plan.remedy, [each.id for each in plan.lost]) == (Remedy.UNSEAL, ["n3"])
     assert [runs(each) for each in view(story).members] == [True, True, False]
@@ -413,18 +414,20 @@ def test_a_node_whose_id_is_its_address_is_one_member():
     assert set(story.table.members) == {N1.address, "n2", "n3"}
 
 
-@pytest.mark.parametrize(("left", "text"), [(-3 * 86400, "has expired"), (7200, "expires in 2 hours")])
+@pytest.mark.parametrize(("left", "text"), [(-3 * 86400, "expired"), (7200, "expires in 2 hours")])
 def test_the_end_of_a_certificate_is_named_in_words(left, text):
     story = healthy()
     story.run(70.0, status(), probe("n1"), probe("n2"), probe("n3", certificate_left=left))
-    assert story.summaries() == [f"The certificate of n3 {text}."]
+    (summary,) = story.summaries()
+    assert names_all(summary, "n3", "certificate", text)
 
 
 def test_a_token_that_has_ended_is_not_about_to_end():
     story = healthy()
     story.sidecar = SidecarStatus(token_ends_in=-3 * 86400)
     story.run(70.0, status(), *ANSWERS)
-    assert story.summaries() == ["The token of the sidecar has ended, and can't be renewed."]
+    (summary,) = story.summaries()
+    assert names_all(summary, "token", "has expired")
 
 
 @pytest.mark.parametrize(("listed_for", "stays"), [(0.0, False), (5.0, True)])

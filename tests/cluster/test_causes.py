@@ -16,6 +16,8 @@ from raft_exporter.cluster.evidence import (
     Timed,
     Timer,
 )
+from raft_exporter.config.profiles import profile_of
+from raft_exporter.health.about import About
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.restart import restart_advice
 from raft_exporter.health.trends import SidecarStatus
@@ -27,6 +29,7 @@ from tests.cluster.story import (
     Story,
     examples,
     greeted,
+    names_all,
     probe,
     reaches,
     refused,
@@ -49,7 +52,7 @@ def leading(**more):
 
 def healthy(system="", servers=(), node=None):
     story = Story(*servers)
-    story.sidecar = SidecarStatus(system=system, has_seal=system == "vault")
+    story.sidecar = SidecarStatus(profile=profile_of(system))
     story.run(10.0, node or leading(), *(probe(each.id) for each in servers or (N1, N2, N3)))
     return story
 
@@ -68,28 +71,27 @@ def advice(story, peer):
 
 
 def test_the_causes_of_a_check_have_different_names_and_complete_texts():
+    about = About(["n3"], profile=profile_of("vault"))
     for check in CHECKS:
         assert len({each.name for each in check.causes}) == len(check.causes)
         for each in check.causes:
-            assert check.step(each, "n3").endswith(".")
-            assert "{" not in check.step(each, "n3") + each.summary.format(member="n3")
+            assert check.step_for(each, about).endswith(".")
+            assert "{" not in check.step_for(each, about) + check.text(each, about)
 
 
-def test_only_vault_is_unsealed():
-    texts = [(each.name, each.action) for check in CHECKS for each in (check, *check.causes)]
-    assert {name for name, text in texts if "unseal" in text.lower()} == {
-        "sealed",
-        "refused_with_seal",
-        "with_seal",
-        "not_active",
-    }
+@pytest.mark.parametrize("system", ["consul", "nomad", "rqlite", ""])
+def test_a_system_without_a_seal_is_never_unsealed(system):
+    about = About(["n3"], profile=profile_of(system))
+    steps = [(each.name, about.step(each.step)) for check in CHECKS for each in (check, *check.causes)]
+    causes_with_a_seal = {"sealed", "not_active"}
+    assert {name for name, step in steps if "unseal" in step.lower()} == causes_with_a_seal
 
 
 @examples(
     "system, evidence, cause",
     {
         "refused": ("consul", [refused("n3")], "refused"),
-        "refused on Vault": ("vault", [refused("n3")], "refused_with_seal"),
+        "refused on Vault": ("vault", [refused("n3")], "refused"),
         "sealed": ("vault", [refused("n3"), report("n3", sealed=True)], "sealed"),
         "perhaps sealed": ("vault", [greeted("n3", Outcome.BAD_ANSWER)], None),
         "silent host": ("", [unreachable("n3")], "host_silent"),
@@ -111,14 +113,16 @@ def test_an_offline_voter_has_a_cause(system, evidence, cause):
     [
         ("", refused("n3"), "refused"),
         ("", unanswered("n3"), None),
-        ("vault", unanswered("n3"), "with_seal"),
+        ("vault", unanswered("n3"), None),
     ],
 )
 def test_a_lost_quorum_has_the_cause_that_all_lost_voters_share(system, evidence, cause):
     story = healthy(system)
     story.run(50.0, leading(), probe("n1"), refused("n2"), evidence)
     assert causes(story)["quorum_lost"] == cause
-    assert story.verdict().suspected[0].step.endswith("do not delete any data.")
+    step = story.verdict().suspected[0].step
+    assert step.endswith("delete data.")
+    assert ("Unseal" in step) is (system == "vault")
 
 
 def test_a_lost_quorum_is_not_solved_when_the_lost_hosts_vanish():
@@ -156,9 +160,8 @@ def test_no_member_may_restart_while_a_certificate_has_expired():
     story = healthy()
     story.run(21.0, leading(), *TWO, probe("n3", certificate_left=-1.0))
     assert causes(story) == {"certificate_expiring n3": "expired"}
-    assert advice(story, "n2").reasons == (
-        "The certificate of n3 has expired. A server that restarts can't connect again.",
-    )
+    (reason,) = advice(story, "n2").reasons
+    assert names_all(reason, "n3", "expired", "certificate")
 
 
 def test_a_voter_without_contact_to_the_leader_does_not_count():
@@ -241,7 +244,7 @@ def test_another_sidecar_reports_the_cause_that_only_it_can_see():
     story.run(12.0, status(), *ALL, report("n2", row("n2", raft=0.1), checks=checks, causes=why))
     (alert,) = story.verdict().alerts
     assert (alert.key, alert.cause.name) == (checks[0], "gossip")
-    assert alert.summary.startswith("The gossip of the other servers")
+    assert names_all(alert.summary.lower(), "gossip", "n2")
     assert story.health.report(story.table, story.now).causes == ()
 
 
@@ -249,26 +252,27 @@ NONVOTER = Members((N1, N2, replace(N3, suffrage=Suffrage.NONVOTER)))
 
 
 @examples(
-    "opinion, members, summary",
+    "opinion, members, facts",
     {
         "not promoted": (
             ServerOpinion(future_voters=("n3",)),
             NONVOTER,
-            "The cluster has 2 voters. Not promoted: n3.",
+            ("n3", "not promot"),
         ),
         "fewer than the servers expect": (
             ServerOpinion(expected_voters=3),
             Members((N1,)),
-            "The cluster has 1 voters, but bootstrap_expect is 3.",
+            ("1 voter,", "bootstrap_expect is 3"),
         ),
-        "fewer than it had": (ServerOpinion(), Members((N1, N2)), "The cluster has 2 voters, but it had 3."),
+        "fewer than it had": (ServerOpinion(), Members((N1, N2)), ("2 voters", "3")),
     },
 )
-def test_missing_voters_need_no_setting(opinion, members, summary):
+def test_missing_voters_need_no_setting(opinion, members, facts):
     story = healthy()
     assert story.run(69.0, opinion, members, leading(), *ALL) == []
     story.run(71.0, leading(), *ALL)
-    assert story.summaries() == [summary]
+    (summary,) = story.summaries()
+    assert names_all(summary, *facts)
     story.sidecar = SidecarStatus(expected_voters=1)
     story.run(75.0, leading(), *ALL)
     assert story.summaries() == []
@@ -293,47 +297,42 @@ def test_more_voters_for_a_while_are_a_replacement_of_hosts(had_five_for, found)
 
 
 @pytest.mark.parametrize(
-    ("opinion", "summary"),
+    ("opinion", "fact"),
     [
-        (ServerOpinion(), "This server has no leader: it has not formed or joined a cluster yet."),
-        (
-            ServerOpinion(address="a:1", expected_voters=3),
-            "The server at a:1 has no leader: it has not formed or joined a cluster yet. Its "
-            "bootstrap_expect is 3.",
-        ),
+        (ServerOpinion(), "joined a cluster"),
+        (ServerOpinion(address="a:1", expected_voters=3), "bootstrap_expect is 3"),
     ],
 )
-def test_a_server_that_never_forms_a_cluster_is_no_missing_setting_of_its_sidecar(opinion, summary):
+def test_a_server_that_never_forms_a_cluster_is_no_missing_setting_of_its_sidecar(opinion, fact):
     story = Story.without_node()
     story.take(NodeIdentity("n1", ""))
     story.run(130.0, replace(opinion, has_no_members=True), status(leader="", contact=None))
-    assert story.summaries() == [summary]
+    (summary,) = story.summaries()
+    assert names_all(summary, "n1", fact)
 
 
 @examples(
-    "clocks, summaries",
+    "clocks, facts",
     {
-        "ahead": (
-            {"n2": -7200.0, "n3": -7200.0},
-            ["The clock of n1 is 7200 s ahead of those of the other hosts."],
-        ),
-        "behind": ({"n2": 12.0, "n3": 11.0}, ["The clock of n1 is 11 s behind those of the other hosts."]),
+        "ahead": ({"n2": -7200.0, "n3": -7200.0}, ["n1 is 7200 s ahead"]),
+        "behind": ({"n2": 12.0, "n3": 11.0}, ["n1 is 11 s behind"]),
         "another host": ({"n2": 7200.0, "n3": 0.4}, []),
         "a sidecar that is gone": ({"n2": 0.0, "n3": 0.0, "n4": 99.0, "n5": 99.0, "n6": 99.0}, []),
     },
 )
-def test_the_host_with_the_wrong_clock_is_named(clocks, summaries):
+def test_the_host_with_the_wrong_clock_is_named(clocks, facts):
     story = healthy()
     story.sidecar = SidecarStatus(clocks=clocks)
     story.run(71.0, leading(), *ALL, reaches("n2", "n1"), reaches("n3", "n1"))
-    assert story.summaries() == summaries
+    assert all(fact in summary for fact, summary in zip(facts, story.summaries(), strict=True))
 
 
 def test_a_new_leader_is_compared_with_the_slowest_of_its_predecessors():
     story = healthy()
     earlier = report("n2", commit_seconds=0.002), report("n3", commit_seconds=0.01)
     story.run(80.0, leading(), *ALL, *earlier, Timed(Timer.COMMIT, 1, 0.2))
-    assert story.summaries() == ["A commit takes 200 ms, with an earlier leader 10 ms."]
+    (summary,) = story.summaries()
+    assert names_all(summary, "200 ms", "earlier leader", "10 ms")
     assert story.health.report(story.table, story.now).commit_seconds == pytest.approx(0.2)
 
 

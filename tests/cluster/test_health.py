@@ -48,6 +48,7 @@ from tests.cluster.story import (
     greeted,
     leading,
     name_of,
+    names_all,
     probe,
     reaches,
     refused,
@@ -82,10 +83,9 @@ def test_an_offline_member_is_a_problem_after_longer_than_a_restart_takes(story)
     raised = story.run(40.0, leading(), *N3_DOWN)
     assert set(checks(raised)) == {"peer_offline n3", "quorum_at_risk"}
     assert all(19 < at < 22 for at, _ in raised)
-    assert story.summaries() == [
-        "The next failure loses the quorum. 2 of 3 voters are online. Lost: n3.",
-        "n3 is offline: the Raft port refuses connections.",
-    ]
+    risk, offline = story.summaries()
+    assert names_all(risk, "n3 is down", "failure")
+    assert "n3 is down" in offline
     own = story.health.report(story.table, story.now)
     assert own.checks == (("quorum_at_risk", ""), ("peer_offline", "n3"))
     story.run(50.0, leading(), *ANSWERS)
@@ -104,45 +104,45 @@ def test_a_restart_is_no_problem(story):
 
 
 @pytest.mark.parametrize(
-    ("evidence", "first", "summary"),
+    ("evidence", "first", "facts"),
     [
         (
             [leading(), refused("n2"), refused("n3")],
             (7.75, "quorum_lost"),
-            "The cluster has lost its quorum. 1 of 3 voters are online, 2 are needed. Lost: n2, n3.",
+            ("n2 and n3", "quorum is lost", "2 of its 3", "has 1"),
         ),
         (
             [status(leader=""), probe("n2"), probe("n3")],
             (10.75, "no_leader"),
-            "This node has no contact with a leader.",
+            ("no leader",),
         ),
         (
             [status(leader="n2", contact=0.1), unanswered("n2"), probe("n3")],
             (10.5, "leader_stalled n2"),
-            "The leader n2 is stalled.",
+            ("leader n2", "stalled"),
         ),
         (
             [leading(), probe("n2"), answered("n3"), unanswered("n3")],
             (17.0, "peer_stalled n3"),
-            "n3 is stalled: the process answers, but its Raft main loop does not.",
+            ("n3 is running", "stalled"),
         ),
         (
             [leading(), probe("n2"), unreachable("n3"), reaches("n2", "n3")],
             (16.0, "peer_unreachable n3"),
-            "n3 is asymmetric: unreachable from this node, reachable from others.",
+            ("n3 is running", "reach"),
         ),
         (
             [leading(), unreachable("n2"), unreachable("n3")],
             (17.5, "node_isolated n1"),
-            "n1 does not reach a majority of the voters.",
+            ("n1", "majority"),
         ),
     ],
 )
-def test_each_fault_raises_its_check_first(story, evidence, first, summary):
+def test_each_fault_raises_its_check_first(story, evidence, first, facts):
     """The fault starts at 5 s."""
     raised = story.run(30.0, probe("n1"), *evidence)
     assert raised[0] == first
-    assert summary in story.summaries()
+    assert any(names_all(each, *facts) for each in story.summaries())
     story.run(45.0, leading(), *ANSWERS)
     assert story.names() == set()
 
@@ -153,11 +153,9 @@ def test_a_member_that_goes_offline_again_and_again_is_flapping(story):
         raised += story.run(story.now + 3, leading(), *N3_DOWN)
         raised += story.run(story.now + 6, leading(), *ANSWERS)
     assert checks(raised) == ["quorum_at_risk", "peer_flapping n3"]
-    assert story.summaries() == [
-        "The next failure loses the quorum. 3 of 3 voters are online. Lost: n3. "
-        "n3 goes offline again and again.",
-        "n3 went offline four times in 15 minutes.",
-    ]
+    risk, flapping = story.summaries()
+    assert names_all(risk, "n3", "offline", "failure")
+    assert names_all(flapping, "n3", "offline", "15 minutes")
 
 
 def test_a_leader_that_commits_nothing_for_a_minute_is_a_problem(story):
@@ -166,7 +164,7 @@ def test_a_leader_that_commits_nothing_for_a_minute_is_a_problem(story):
     [(at, raised), (_, page)] = story.run(70.0, status, *others)
     assert (raised, page) == ("commit_stalled", "leader_unresponsive n1")
     assert 65 <= at < 66
-    assert story.summaries()[1] == "The leader commits no entries: 10 are waiting."
+    assert names_all(story.summaries()[1], "commit", "10")
 
 
 def test_a_log_that_grows_is_no_problem(story):
@@ -179,7 +177,7 @@ def test_a_log_that_grows_is_no_problem(story):
 def test_a_node_that_was_removed_is_a_problem(story):
     story.take(Configuration(servers=(N2, N3), index=2))
     assert checks(story.run(70.0, status(leader="n2"), probe("n2"), probe("n3"))) == ["node_removed n1"]
-    assert story.summaries()[0] == "n1 runs, but it is not a member of the cluster."
+    assert names_all(story.summaries()[0], "n1", "not a member")
 
 
 def test_a_node_that_is_down_is_no_missing_leader_and_no_source_that_is_down(story):
@@ -213,7 +211,7 @@ def test_a_follower_without_log_entries_does_not_count_towards_the_failure_toler
     assert story.verdict().quorum == Quorum(3, 2, 3, 0, failure_tolerance=1)
     raised = story.run(40.0, *evidence, probe("n3", last_log_index=15))
     assert raised == [(14.75, "replication_stalled n3"), (30.0, "quorum_at_risk")]
-    assert story.summaries()[1] == "n3 answers, but receives no log entries."
+    assert names_all(story.summaries()[1], "n3", "log entries")
     assert story.verdict().quorum == Quorum(3, 2, 2, 0, failure_tolerance=0)
     story.run(45.0, *evidence, probe("n3", last_log_index=20))
     assert story.names() == set()
@@ -246,7 +244,7 @@ def test_a_follower_without_log_entries_detects_this_itself(story):
     stalled = status(leader="n2", last_log_index=10, commit_index=10)
     others = probe("n2", last_log_index=20), probe("n3", last_log_index=20)
     assert checks(story.run(25.0, stalled, *others)) == ["replication_stalled n1"]
-    assert story.summaries()[0] == "n1 answers, but receives no log entries."
+    assert names_all(story.summaries()[0], "n1", "log entries")
 
 
 def test_an_old_log_index_does_not_mean_that_a_follower_receives_no_entries(story):
@@ -263,13 +261,13 @@ def test_a_follower_that_stays_behind_is_lagging():
         probes = probe("n1"), probe("n2", term=None), probe("n3", last_log_index=index - 20)
         raised += story.run(story.now + 1, leading(last_log_index=index, commit_index=index), *probes)
     assert raised == [(74.25, "follower_lagging n3")]
-    assert story.summaries()[0] == "n3 is 20 s behind the log of the leader."
+    assert names_all(story.summaries()[0], "n3", "20 s behind")
 
 
 def test_a_term_above_that_of_the_leader_is_a_problem(story):
     raised = story.run(40.0, IDLE, probe("n1"), probe("n2"), probe("n3", term=7))
     assert checks(raised) == ["term_too_high n3"]
-    assert story.summaries()[0] == "n3 has the term 7, the leader has 3."
+    assert names_all(story.summaries()[0], "n3", "term is 7", "is 3")
 
 
 def test_more_leader_changes_than_voters_are_a_problem(story):
@@ -278,27 +276,24 @@ def test_more_leader_changes_than_voters_are_a_problem(story):
         leads = leading(term=term) if term % 2 else status(leader="n2", term=term)
         raised += [story.run(story.now + 5, leads, *(probe(peer, term=term) for peer in ("n1", "n2", "n3")))]
     assert [checks(each) for each in raised] == [[], [], [], ["leader_unstable"], []]
-    assert story.summaries()[0] == "The leader changed 5 times in the last 15 minutes."
+    assert names_all(story.summaries()[0], "leader", "5 times", "15 minutes")
     story.run(950.0, leads, *(probe(peer, term=term) for peer in ("n1", "n2", "n3")), every=1.0)
     assert story.names() == set()
 
 
 @examples(
-    "check, sidecar, summary",
+    "check, sidecar, facts",
     {
-        "voters": ("voters_missing", {"expected_voters": 5}, "The cluster has 3 voters, 5 are expected."),
-        "reload": (
-            "reload_failed n1",
-            {"reload_failed": True},
-            "The sidecar of n1 could not load its new configuration.",
-        ),
-        "disk": ("disk_full_soon n1", {"free_disk": 2**27}, "The disk has only 128 MiB left."),
+        "voters": ("voters_missing", {"expected_voters": 5}, ("3 voters", "5")),
+        "reload": ("reload_failed n1", {"reload_failed": True}, ("n1", "configuration")),
+        "disk": ("disk_full_soon n1", {"free_disk": 2**27}, ("n1", "128 MiB")),
     },
 )
-def test_the_sidecar_reports_problems_of_its_own_node(story, check, sidecar, summary):
+def test_the_sidecar_reports_problems_of_its_own_node(story, check, sidecar, facts):
     story.sidecar = SidecarStatus(**sidecar)
     assert checks(story.run(620.0, IDLE, *ANSWERS, every=1.0)) == [check]
-    assert story.summaries() == [summary]
+    (summary,) = story.summaries()
+    assert names_all(summary, *facts)
 
 
 def test_an_error_of_the_store_is_a_problem_for_ten_minutes(story):
@@ -311,7 +306,8 @@ def test_a_log_that_grows_without_a_snapshot_is_a_problem(story):
     status = leading(last_log_index=200_000, commit_index=200_000, snapshot_index=10)
     others = [probe(peer, last_log_index=200_000) for peer in ("n1", "n2", "n3")]
     assert checks(story.run(620.0, status, *others, every=1.0)) == ["log_growing n1"]
-    assert story.summaries() == ["The log has grown by 199990 entries since the last snapshot."]
+    (summary,) = story.summaries()
+    assert names_all(summary, "n1", "snapshot", "199990 entries")
 
 
 def test_a_problem_names_the_node():
@@ -319,7 +315,7 @@ def test_a_problem_names_the_node():
     story = Story(replace(N1, name="db-1"), N2, N3)
     story.sidecar = SidecarStatus(reload_failed=True)
     story.run(5.0, IDLE, *ANSWERS)
-    assert story.summaries()[0] == "The sidecar of db-1 could not load its new configuration."
+    assert names_all(story.summaries()[0], "db-1", "configuration")
 
 
 def test_slow_commits_are_a_problem_until_they_end(story):
@@ -328,7 +324,7 @@ def test_slow_commits_are_a_problem_until_they_end(story):
         story.take(Timed(Timer.COMMIT, 10, 10 * seconds))
         raised += story.run(story.now + 10, IDLE, *ANSWERS, every=1.0)
     assert checks(raised) == ["commit_slow"]
-    assert story.summaries()[0] == "A commit takes 500 ms, usually 10 ms."
+    assert names_all(story.summaries()[0], "500 ms", "usually 10 ms")
     story.run(story.now + 2, status(Role.CANDIDATE, leader=""), *ANSWERS)
     assert story.names() == set(), "expected that only a leader has slow commits"
     story.run(story.now + 130, IDLE, *ANSWERS)
@@ -347,9 +343,9 @@ def test_a_node_with_a_new_address_that_the_others_do_not_reach_is_a_problem(sto
     story.table.node.address = address
     assert story.run(40.0, status(commit_index=10), *ANSWERS) == []
     raised = story.run(60.0, status(Role.CANDIDATE, leader="", commit_index=10), *ANSWERS)
-    summary = f"The node has the address {address}, the others use 10.0.0.1:7000."
-    expected = [summary] if address.startswith("10") else []  # it can be unknown, or a name of the same host
-    assert [each.summary for each in story.health.active if each.peer] == expected
+    expected = [True] if address.startswith("10") else []  # it can be unknown, or a name of the same host
+    details = [each.detail for each in story.health.active if each.peer]
+    assert [names_all(each, address, "10.0.0.1:7000") for each in details] == expected
     assert raised == [(45.5, "no_leader"), (55.25, "address_changed n1")][: 1 + len(expected)]
 
 
@@ -364,7 +360,7 @@ def test_a_member_that_is_no_voter_is_named_while_voters_are_missing(story):
     story.take(Configuration(servers=(N1, N2, *others), index=2))
     story.sidecar = SidecarStatus(expected_voters=3)
     assert checks(story.run(80.0, IDLE, *ANSWERS)) == ["voters_missing"]
-    assert story.summaries()[0] == "The cluster has 2 voters, 3 are expected. Not a voter: n3, n4."
+    assert names_all(story.summaries()[0], "2 voters", "of 3", "n3 and n4")
 
 
 @pytest.mark.parametrize(("override", "raised"), [(IGNORE, True), ("offline", True), ("online", False)])
@@ -387,7 +383,7 @@ def test_a_certificate_that_expires_soon_is_a_problem(story):
         story.now + 80, IDLE, probe("n1"), probe("n2"), replace(certificate, certificate_left=5 * 86400.0)
     )
     assert checks(raised) == ["certificate_expiring n3"]
-    assert story.summaries()[0] == "The certificate of n3 expires in 5 days."
+    assert names_all(story.summaries()[0], "n3", "certificate", "5 days")
     assert story.run(story.now + 10, IDLE, *ANSWERS) == []
     assert story.names() == set()
 
@@ -395,7 +391,7 @@ def test_a_certificate_that_expires_soon_is_a_problem(story):
 def test_a_source_that_is_not_connected_is_a_problem(story):
     story.table.inputs.up = {"observer": None, "node": False, "probe": True, "telemetry": False}
     assert checks(story.run(80.0, IDLE, *ANSWERS)) == ["source_down n1"]
-    assert story.summaries()[0] == "The sidecar is not connected to its source node, telemetry."
+    assert names_all(story.summaries()[0], "API", "telemetry")
 
 
 @pytest.mark.parametrize(("leader", "expected"), [("", ["no_leader"]), (None, [])])
@@ -449,7 +445,7 @@ def test_a_refused_token_is_a_problem(story):
     text = "Vault refuses the token of the sidecar."
     story.sidecar = SidecarStatus(refused_token=text)
     assert checks(story.run(80.0, IDLE, *ANSWERS)) == ["token_refused n1"]
-    assert story.summaries()[0] == text
+    assert text in story.summaries()[0]
     story.sidecar = SidecarStatus()
     story.run(story.now + 2, IDLE, *ANSWERS)
     assert story.names() == set()
@@ -457,7 +453,7 @@ def test_a_refused_token_is_a_problem(story):
 
 @pytest.mark.parametrize(
     ("left", "words"),
-    [(2.4 * 86400, "ends in 2 days"), (7300.0, "in 2 hours"), (150.0, "in 2 minutes"), (9.0, "in a minute")],
+    [(2.4 * 86400, "in 2 days"), (7300.0, "in 2 hours"), (150.0, "in 2 minutes"), (9.0, "in a minute")],
 )
 def test_a_token_that_ends_soon_is_a_problem(story, left, words):
     story.sidecar = SidecarStatus(token_ends_in=left)
@@ -473,9 +469,8 @@ def test_a_member_that_answers_with_another_id_is_a_problem():
         for peer in ("n2", "n3")
     ]
     assert checks(story.run(90.0, probe("n1"), *wrong)) == ["state_unknown n1"]
-    text = "The state of n2, n3 is unknown"
-    assert story.summaries()[0] == f"{text}: n2 answers as xn2, n3 answers as xn3."
-    assert story.verdict().unknown == f"{text}."
+    assert names_all(story.summaries()[0], "unknown", "n2 answers as xn2", "n3 answers as xn3")
+    assert names_all(story.verdict().unknown, "n2 and n3", "unknown")
     story.run(100.0, *ANSWERS)
     assert (story.names(), story.verdict().unknown) == (set(), "")
 
@@ -489,11 +484,11 @@ def test_members_that_are_not_probed_on_purpose_are_no_problem():
 @pytest.mark.parametrize(
     ("until", "evidence", "text"),
     [
-        (50.0, [refused("n2"), refused("n3"), gone("n2", ("quorum_lost", ""))], "The cluster has lost its"),
+        (50.0, [refused("n2"), refused("n3"), gone("n2", ("quorum_lost", ""))], "quorum is lost"),
         (
             5.0,
             [status(leader=""), probe("n2"), probe("n3"), report("n2", checks=(("no_leader", ""),))],
-            "This node has no contact with a leader.",
+            "no leader",
         ),
     ],
 )
@@ -502,7 +497,7 @@ def test_a_new_sidecar_does_not_know_that_all_is_well(until, evidence, text):
     story = Story()
     assert story.run(until, probe("n1"), *evidence) == []
     unknown = story.verdict().unknown
-    assert unknown.startswith(text)
+    assert text in unknown
     assert unknown.endswith("This is not confirmed yet.")
     view = cluster_view(story.table, story.now, 0.0, story.health)
     assert (view.health.status, view.health.unknown) == ("unknown", unknown)
@@ -560,18 +555,14 @@ def test_problems_that_only_another_sidecar_can_detect_are_shown_but_not_passed_
     active = ("store_failing", "n2"), ("store_failing", "n3"), ("commit_stalled", ""), ("peer_offline", "n3")
     report = vote("n2", *active, ("follower_lagging", "n9"), ("unheard_of", ""))
     assert story.run(6.0, leading(), *ANSWERS, report) == []
-    assert [each.summary for each in story.verdict().alerts] == [
-        "The leader appends entries but commits none.",
-        "The sidecar of n2 can't read or write its database.",
-    ]
+    assert [name_of(each) for each in story.verdict().alerts] == ["commit_stalled", "store_failing n2"]
     assert story.verdict().notifications == ()
     assert story.health.report(story.table, story.now).checks == ()
 
 
 def test_every_text_can_name_the_member():
     for check in CHECKS:
-        of_cluster = check.subject is Subject.CLUSTER
-        assert ("{member}" in check.summary + check.action) is not of_cluster
+        assert "{member}" in check.summary + check.step or check.subject is Subject.CLUSTER
 
 
 def test_a_sidecar_without_members_has_no_problem():
@@ -587,7 +578,7 @@ def test_a_sidecar_without_members_has_no_problem():
         "does not know the members of the cluster: the node is sealed."
     )
     ((problem,), _) = HealthChecks().update(state, 120.0, SidecarStatus(store_errors=1))
-    assert problem.summary == "The sidecar of this node can't read or write its database."
+    assert names_all(problem.summary, "this node", "database")
 
 
 def test_a_sidecar_without_the_status_of_its_node_checks_the_other_members():
@@ -774,7 +765,7 @@ def test_a_solved_problem_is_shown_until_its_alert_ends(story, repaired):
     story.run(repaired + 10, *alive, probe("n3"))
     view = cluster_view(story.table, story.now, 0.0, story.health).health
     assert [each.check for each in view.ending] == ["quorum_at_risk", "peer_offline"]
-    assert view.ending[0].effect == "Writes continue."
+    assert view.ending[0].effect == "Writes still work."
     last_sample = round(story.now + view.ending[0].ends_in_seconds) - keep_firing(QUORUM_AT_RISK)
     for at, published in ((last_sample - 2, True), (last_sample + 2, False)):
         story.run(at, *alive, probe("n3"))
@@ -820,7 +811,7 @@ def test_a_frozen_leader_is_a_problem_only_if_its_followers_elect_no_other(story
 
 def test_the_summary_of_an_alert_has_the_effect_on_writes():
     headlines = {check.name: check.headline for check in CHECKS}
-    assert headlines["quorum_lost"] == "The cluster has lost its quorum. No writes are possible."
+    assert names_all(headlines["quorum_lost"], "quorum", "No writes")
     assert headlines["peer_offline"] == "{member} is offline."
 
 

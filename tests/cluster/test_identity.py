@@ -21,6 +21,7 @@ from tests.cluster.story import (
     answered,
     examples,
     greeted,
+    names_all,
     probe,
     report,
     row,
@@ -79,7 +80,7 @@ def test_heartbeats_that_another_node_answers_are_no_sign_of_life():
     story = Story()
     story.run(80.0, leading(), *TWO, probe("n3", Outcome.BAD_ANSWER, other_id="x"), answered("n3"))
     assert story.state("n3") == "offline"
-    assert "another node (x) answers at its address" in story.summaries()[1]
+    assert names_all(story.summaries()[1], "n3", "id x")
 
 
 @examples(

@@ -136,11 +136,11 @@ def test_a_new_leader_is_compared_with_its_predecessors_until_it_commits_nothing
 @examples(
     "free, problem",
     {
-        "soon": (range(7800, 7199, -60), "At the present rate, the disk is full in 2.0 hours."),
+        "soon": (range(7800, 7199, -60), "2.0 hours"),
         "the rate is not known yet": (range(7800, 7200, -60), ""),
         "in twelve hours": (range(43800, 43199, -60), ""),
         "not any more": ([*range(7800, 4200, -60), *[4200] * 60], ""),
-        "almost full": ([255], "The disk has only 255 MiB left."),
+        "almost full": ([255], "255 MiB"),
         "little space that is enough": ([256], ""),
     },
 )
@@ -149,7 +149,7 @@ def test_a_disk_that_will_be_full_within_hours_is_a_problem(free, problem):
     disk = DiskHistory()
     for minute, mib in enumerate(free, 20):
         found = disk.problem(mib * 2**20, 60.0 * minute)
-    assert found == problem
+    assert problem in found if problem else not found
 
 
 @examples(

@@ -42,7 +42,7 @@ def test_sidecars_that_each_chose_their_own_member_find_one():
     for node in sidecars.stories:
         sidecars.maintain(node)
     assert all_reserved(sidecars, 6) == set()
-    assert "no report from the sidecar of n2, n3" in sidecars.advice("n1", "n1").not_reserved
+    assert "n2 and n3" in sidecars.advice("n1", "n1").not_reserved
     sidecars.deaf = set()
     assert len(all_reserved(sidecars, 6)) == 1
 

@@ -14,6 +14,7 @@ from tests.cluster.story import (
     N4,
     Story,
     leading,
+    names_all,
     probe,
     refused,
     report,
@@ -56,7 +57,7 @@ def test_a_cluster_of_one_or_two_has_no_quorum_without_a_member(servers):
     ("servers", "reasons"),
     [
         ((N1, N2, N3), ("n3 is offline.", "While n2 restarts, the cluster has no quorum.")),
-        (FIVE, ("n3 is offline.", "While n2 restarts, the next failure loses the quorum.")),
+        (FIVE, ("n3 is offline.", "While n2 restarts, one more failure stops writes.")),
         ((*FIVE, N6, N7), ()),
     ],
     ids=["three voters", "five voters", "seven voters"],
@@ -71,7 +72,7 @@ def test_a_stalled_leader_is_restarted_first_and_at_once():
     story = story_of(N1, N2, N3)
     story.run(100.0, status(leader="n2", contact=0.1), probe("n1"), unanswered("n2"), probe("n3"))
     assert advice(story, "n2").safe
-    assert "kill -9 on the process of n2" in advice(story, "n2").urgent
+    assert names_all(advice(story, "n2").urgent, "kill -9", "n2")
     assert advice(story, "n3").reasons[0] == "The leader n2 is stalled. Restart it first."
     assert not advice(story, "n3").urgent
 
@@ -107,9 +108,7 @@ def test_a_member_that_still_catches_up_is_not_ready(story):
     growing(story, 70.0, delay=0.2)
     assert advice(story, "n2").safe
     growing(story, 80.0, delay=8.0)
-    assert advice(story, "n2").reasons[0] in {
-        f"n3 is {seconds} s behind the log of the leader." for seconds in (7, 8, 9)
-    }
+    assert any(f"n3 is {seconds} s behind" in advice(story, "n2").reasons[0] for seconds in (7, 8, 9))
     assert advice(story, "n3").safe
     growing(story, 90.0, delay=0.2)
     assert advice(story, "n2").safe
@@ -130,7 +129,7 @@ def test_without_a_source_for_the_leader_the_longest_log_counts(story):
         story.take(report("n2"))
         if second == 70:
             assert advice(story, "n1").safe
-    assert advice(story, "n1").reasons[0] == "n3 is 8 s behind the log of the leader."
+    assert "n3 is 8 s behind" in advice(story, "n1").reasons[0]
 
 
 def test_the_time_to_catch_up_without_a_snapshot_depends_on_the_writes():
@@ -176,7 +175,7 @@ def test_a_cluster_without_a_leader_is_left_alone():
 def test_a_member_that_receives_no_entries_can_not_replace_another(story):
     evidence = [leading(last_log_index=20, commit_index=20), probe("n1")]
     story.run(90.0, *evidence, probe("n2", last_log_index=20), probe("n3", last_log_index=15))
-    assert advice(story, "n2").reasons[0] == "n3 receives no log entries."
+    assert names_all(advice(story, "n2").reasons[0], "n3", "log entries")
 
 
 def test_a_new_sidecar_does_not_know_how_fast_the_log_grows():

@@ -15,7 +15,8 @@ from tests.cluster.sidecars import Sidecars
 
 RISKY = re.compile(r"\b(restart|kill|stop|remove|move|empty|wipe|delete|replace)\b", re.IGNORECASE)
 WARNINGS = re.compile(
-    r"(do not|never) [^.:]*|restart no server|\b(a|the next) restart|a normal stop", re.IGNORECASE
+    r"(do not|never) [^.:]*|restart no server|\b(a|the next|if you) restart|a normal stop|OOM kill",
+    re.IGNORECASE,
 )
 
 ALLOWED = "if raft-exporter safe-to-restart allows it"
@@ -30,19 +31,21 @@ STEPS = {
     "leader_stalled": ("most sidecars find its main loop silent, and it stores no entries", "Run kill -9"),
     "may_lead": ("the operator has seen a write hang", "Try a write. If it hangs"),
     "stranger": ("the operator knows the other server", "If it is a replacement"),
-    "quorum_at_risk": ("the operator can't start the voter", "Bring the lost voters back, or"),
-    "node_removed": ("the operator has read the members", "Check the list of members on another server. If"),
-    "id_twice": ("the operator has compared the ids", "If they are the same"),
-    "bootstrapped": ("the operator knows which side has the data", "the one with your data"),
-    "loopback": ("the Raft configuration has the address", "While the other voters work"),
+    "quorum_at_risk": ("the operator can't start the voter", "back, or"),
+    "node_removed": ("the operator has read the members", "If {member} should be a member"),
+    "id_twice": ("the operator has compared the ids", "If they match"),
+    "bootstrapped": ("the operator knows which side has the data", "the cluster with your data"),
+    "loopback": ("the Raft configuration has the address", "While all other voters are healthy"),
+    "moved": ("the operator can't restore the address", "If you can't"),
+    "removed": ("the server itself reports its removal", "If it should be a member"),
     "abandoned": ("a recovery has removed the member", "The cluster was recovered without"),
 }
 
 
 def risky_steps():
     for check in CHECKS:
-        named = [(check.name, check.action), ("abandoned", check.abandoned_action)]
-        for name, step in (*named, *((each.name, each.action) for each in check.causes)):
+        named = [(check.name, check.step), ("abandoned", check.abandoned_step)]
+        for name, step in (*named, *((each.name, each.step) for each in check.causes)):
             if RISKY.search(WARNINGS.sub("", step)):
                 yield name, step
 
@@ -60,7 +63,7 @@ def test_a_risky_step_depends_on_its_evidence_and_deletes_no_data(name, step):
 
 
 def test_two_clusters_name_no_side_as_the_one_without_the_data():
-    (step,) = {check.action for check in CHECKS if check.name == "two_clusters"}
+    (step,) = {check.step for check in CHECKS if check.name == "two_clusters"}
     assert step.startswith("Keep all data directories")
 
 

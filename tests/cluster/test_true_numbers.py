@@ -17,6 +17,7 @@ from raft_exporter.cluster.evidence import (
     Timed,
     Timer,
 )
+from raft_exporter.health.profile import Profile
 from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.exposition import Exposition
@@ -158,7 +159,7 @@ def test_each_election_counts_once_whichever_roles_the_polls_see(story, roles, e
     ],
 )
 def test_a_server_is_sealed_only_if_it_says_so(story, has_seal, failure, sealed):
-    story.sidecar = SidecarStatus(has_seal=has_seal, node_failure=failure)
+    story.sidecar = SidecarStatus(profile=Profile(has_seal=has_seal), node_failure=failure)
     story.run(5.0, StatusLost() if failure else vault("n2"))
     assert number(story, "raft_node_sealed") == sealed
 

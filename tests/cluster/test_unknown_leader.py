@@ -4,7 +4,19 @@ from raft_exporter.cluster.evidence import LeaderHeard, NodeIdentity, NodeStatus
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.health.checks.causes import FROZEN, MAY_LEAD
 from raft_exporter.health.trends import SidecarStatus
-from tests.cluster.story import N1, N2, N3, Story, examples, leading, probe, refused, report, unanswered
+from tests.cluster.story import (
+    N1,
+    N2,
+    N3,
+    Story,
+    examples,
+    leading,
+    names_all,
+    probe,
+    refused,
+    report,
+    unanswered,
+)
 
 FOLLOWS = NodeStatus(Role.FOLLOWER, heartbeats=False)
 ALL = [probe(each) for each in ("n1", "n2", "n3")]
@@ -25,11 +37,11 @@ def test_a_voter_that_hangs_may_be_the_leader():
     story = started()
     story.run(8, *N3_HANGS)
     assert story.verdict().status == "unknown"
-    assert "If n3 leads, no writes are possible." in story.verdict().unknown
+    assert names_all(story.verdict().unknown, "n3", "may be the leader", "no writes")
     story.run(40, *N3_HANGS)
     assert causes(story)["peer_offline"] is MAY_LEAD
     assert causes(story)["quorum_at_risk"].name == MAY_LEAD.name
-    assert all("If n3 leads, no writes are possible." in each for each in story.summaries())
+    assert all(names_all(each, "n3", "may be the leader") for each in story.summaries())
     assert story.verdict().writes is None
 
 

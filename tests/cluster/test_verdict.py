@@ -101,7 +101,8 @@ def test_the_only_sidecar_still_notifies_but_says_that_it_is_not_confirmed(story
     story.run(30.0, status(leader=""), probe("n1"), refused("n2"), refused("n3"))
     (sent,) = story.verdict().notifications
     assert (sent.check.alert, sent.blocks_writes) == ("RaftQuorumLost", None)
-    assert "No other sidecar confirms" in sent.title
+    assert "may be blocked" in sent.title
+    assert "No other sidecar confirms" in sent.text
 
 
 def test_a_lost_quorum_is_one_problem_for_all_sidecars():
@@ -139,7 +140,7 @@ def test_frozen_voters_get_no_file():
 def test_a_server_that_is_sealed_since_its_sidecar_started_is_named_and_not_lost(story):
     sealed = [ProbeResult(peer, ProbeKind.SIDECAR, Outcome.BAD_ANSWER, sealed=True) for peer in ("n2", "n3")]
     story.run(70.0, status(leader=""), probe("n1"), refused("n2"), refused("n3"), *sealed)
-    assert "n2 is offline: it is sealed." in story.summaries()
+    assert "n2 is sealed." in story.summaries()
     assert story.plan().remedy is Remedy.UNSEAL
     (notified,) = story.verdict().notifications
     assert (notified.check.name, story.verdict().writes) == ("quorum_lost", False)
@@ -457,7 +458,7 @@ def test_the_leader_is_not_released_while_the_other_sidecars_know_nothing_about_
 
     sidecars = Sidecars()
     sidecars.rewrite = just_started
-    assert "whether n2, n3 reach each other" in sidecars.run(3).advice("n1", "n1").reasons[0]
+    assert "whether n2 and n3 reach each other" in sidecars.run(3).advice("n1", "n1").reasons[0]
     assert sidecars.advice("n1", "n2").safe
 
 

@@ -1,7 +1,5 @@
 """A Raft port that answers only members: the sidecar of each member reports its state and its log."""
 
-import re
-
 import pytest
 
 from raft_exporter.cluster.evidence import (
@@ -24,6 +22,7 @@ from tests.cluster.story import (
     Story,
     answered,
     leading,
+    names_all,
     probe,
     refused,
     report,
@@ -206,8 +205,7 @@ def test_a_voter_that_installs_a_snapshot_is_missing_and_has_time_for_it(evidenc
         assert "quorum_at_risk" not in story.names()
     busy(story, 125.0, lambda _: evidence)
     risk, warning = story.summaries()
-    assert "installs a snapshot" in risk
-    assert re.search("installs (a|one) snapshot", warning)
+    assert all(names_all(each, "n3", "snapshot") for each in (risk, warning))
     assert {each.cause.name for each in story.health.active} == {"snapshot_loop"}
     busy(story, 130.0, level)
     assert (story.names(), advice(story, "n2").safe) == (set(), True)

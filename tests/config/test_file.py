@@ -116,7 +116,7 @@ def test_a_value_is_read_as_it_is_meant(text, key, value):
 DURATION = "a duration such as '500ms', '1m30s' or '30d'"
 ADDRESS = "an address 'host:port', with IPv6 in brackets as in '[::1]:7000'"
 LISTEN = "an address to listen on: 'host:port', '[v6]:port', or ':port' for all addresses"
-SOCKET = "the path of a Unix socket such as '/run/x.sock', or an empty text"
+SOCKET = "the path of a Unix socket such as '/run/x.sock', or an empty string"
 OBSERVER = "'unix:/path/of/socket' or 'tcp:host:port' on a loopback host"
 URL = "a sidecar's base URL such as 'http://10.0.0.2:19641', without a path"
 TEMPLATE = "a sidecar's base URL with {host} for the member's host, such as 'http://{host}:19641'"
@@ -131,7 +131,7 @@ SPACE = "expected an ordinary space instead of the invisible character"
 @pytest.mark.parametrize(
     ("key", "value", "expected"),
     [
-        ("node", "1", "a mapping of keys, got a text of 1 characters"),
+        ("node", "1", "a mapping of keys, got a string of 1 characters"),
         ("node", "&a {}", "the value itself, got an anchor 'a'"),
         ("node", "!x {}", "a value without a tag, got the tag '!x'"),
         ("node.api.url", "'http://user@a:1'", f"{NODE_URL}, got 'http:***@a:1'"),
@@ -175,14 +175,14 @@ SPACE = "expected an ordinary space instead of the invisible character"
         ("policy.stall_after", "0", "a number above 0, up to 1000, got 0"),
         ("policy.gone_after", "2", "more than suspect_after (2), got 2"),
         ("policy.alone_after", "5", "at least gone_after (5.5), got 5"),
-        ("node.data_dir", "''", "the path of a directory, got a text of 0 characters"),
-        ("store.path", "''", "the path of a file, got a text of 0 characters"),
+        ("node.data_dir", "''", "the path of a directory, got a string of 0 characters"),
+        ("store.path", "''", "the path of a file, got a string of 0 characters"),
         ("store.journal_rows", "9", "a number from 100 to 100000000, got 9"),
         ("store.journal_age", "1s", "a duration from 1m to 366d, got 1s"),
         ("log.level", "loud", "one of debug, info, warning, error, got 'loud'"),
         ("log.format", "3", "one of logfmt, json, got '3'"),
         ("peers", "{}", "a list, got a mapping"),
-        ("peers[0]", "[7]", "a mapping of keys, got a text of 1 characters"),
+        ("peers[0]", "[7]", "a mapping of keys, got a string of 1 characters"),
         ("peers[0].address", "[{id: a}]", f"{ADDRESS}, got nothing"),
         ("peers[0].id", "[{address: 'a:1'}]", f"{SERVER_ID}, got nothing"),
     ],
@@ -197,7 +197,7 @@ def test_an_invalid_value_is_one_error_with_its_key(key, value, expected, any_lo
     ("text", "expected"),
     [
         ("[]", "expected a mapping of keys, got a list"),
-        ("hello", "expected a mapping of keys, got a text of 5 characters"),
+        ("hello", "expected a mapping of keys, got a string of 5 characters"),
         ("prob: {}", "prob: expected a known key, got 'prob' (did you mean 'probe'?)"),
         ("'log ': {}", "'log ': expected a known key, got 'log ' (did you mean 'log'?)"),
         (
@@ -243,7 +243,7 @@ def test_an_invalid_value_is_one_error_with_its_key(key, value, expected, any_lo
         ),
         ("node: {id: a}\nnode: {id: b}", "node: expected each key once, got it again in line 2"),
         ("node:\n  id: a\n  id: b", "node.id: expected each key once, got it again in line 3"),
-        ("? [a]\n: 1", "expected a text as key, got a list"),
+        ("? [a]\n: 1", "expected a string as key, got a list"),
         ("--- {}\n--- {}", "expected one YAML document, got 2"),
     ],
 )
@@ -322,9 +322,9 @@ def test_a_syntax_error_has_its_line_and_column(text, where, any_loader):
     ("text", "cause"),
     [
         ("node:\n\tid: n1", "a tab (indent with spaces)"),
-        ("node:\n  raft: [::1]:7000 # the loopback address", "a text with brackets (put it in quotes"),
-        ("web:\n  listen:\n    - [::]:19641", "a text with brackets (put it in quotes"),
-        ("reports: {url: http://{host}:1}", "a text with brackets (put it in quotes"),
+        ("node:\n  raft: [::1]:7000 # the loopback address", "a string with brackets (put it in quotes"),
+        ("web:\n  listen:\n    - [::]:19641", "a string with brackets (put it in quotes"),
+        ("reports: {url: http://{host}:1}", "a string with brackets (put it in quotes"),
         ("```yaml\nnode: {}\n```", "a line of a Markdown document"),
     ],
 )
@@ -386,9 +386,9 @@ def test_load_names_the_file(tmp_path, content, expected):
 
 def test_load_reports_a_missing_file_and_a_directory(tmp_path):
     for path, expected in [
-        (tmp_path, "expected a file that can be read: Is a directory"),
-        (tmp_path / "none\n.yaml", "expected a file that can be read: No such file or directory"),
-        (Path("a\0b"), "expected a file that can be read: embedded null byte"),
+        (tmp_path, "expected a readable file: Is a directory"),
+        (tmp_path / "none\n.yaml", "expected a readable file: No such file or directory"),
+        (Path("a\0b"), "expected a readable file: embedded null byte"),
     ]:
         with pytest.raises(ConfigError) as caught:
             config.load(path)

@@ -73,3 +73,23 @@ def test_a_program_that_does_not_report_its_members_needs_all_of_them(flags):
 def test_a_wrong_description_names_its_key(text, fault):
     with pytest.raises(ConfigError, match=fault):
         parse(text, "file")
+
+
+def test_a_wrong_gauge_is_one_error():
+    with pytest.raises(ConfigError) as error:
+        parse("node: {api: {kind: prometheus, leader_gauge: 'a{b=c}'}}", "file")
+    assert len(error.value.faults) == 1
+
+
+@pytest.mark.parametrize(
+    ("keys", "kind"),
+    [
+        ("fields: {role: state}", "json"),
+        ("leader_gauge: leads", "prometheus"),
+        ("leader_gauge: leads, kind: consul", "consul"),
+        ("interval: 1s", None),
+    ],
+)
+def test_a_description_implies_its_kind(keys, kind):
+    config = parse(f"node: {{api: {{url: 'http://a/status', {keys}}}}}", "file")
+    assert with_flags(config, {}).node.api.kind == kind

@@ -258,14 +258,14 @@ TLS_FAULTS = {
     tls("cert: x", "client_ca: x", "client_ca_file: none"): [
         "cert: expected this or cert_file, not both",
         "client_ca: expected this or client_ca_file, not both",
-        "client_ca_file: expected a file that can be read: {folder}/none: No",
-        "client_auth_type: expected a type that asks for certificates",
+        "client_ca_file: expected a readable file: {folder}/none: No",
+        "client_auth_type: expected a type that requests certificates",
     ],
     tls(cert="none", key="."): [
-        "cert_file: expected a file that can be read: {folder}/none: No such file",
-        "key_file: expected a file that can be read: {folder}: Is a directory",
+        "cert_file: expected a readable file: {folder}/none: No such file",
+        "key_file: expected a readable file: {folder}: Is a directory",
     ],
-    tls(key="other.key"): ["key_file: expected the key of the certificate, got that of another one"],
+    tls(key="other.key"): ["key_file: expected the key of the certificate, got the key of a different one"],
     tls(cert="web.yml"): ["cert_file: expected a certificate and its key as PEM"],
     tls(key="cert.pem"): ["cert_file: expected a certificate and its key as PEM"],
     tls(key="locked.key"): ["key_file: expected a key without a passphrase"],
@@ -305,7 +305,7 @@ def test_each_error_of_the_tls_section_has_its_own_line(write, folder, text):
 
 
 def test_an_unreadable_file_is_an_error(tmp_path):
-    assert faults_of(tmp_path / "none") == ["expected a file that can be read: No such file or directory"]
+    assert faults_of(tmp_path / "none") == ["expected a readable file: No such file or directory"]
     path = tmp_path / "web.yml"
     path.write_bytes(b"\xff")
     assert faults_of(path) == ["expected UTF-8"]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Final
 
+from raft_exporter.cluster.addresses import differ
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health import progress
 from raft_exporter.health.checks.check import Cause, Seen
@@ -13,127 +14,132 @@ from raft_exporter.health.voters import Absence
 
 IF_SAFE: Final = "if raft-exporter safe-to-restart allows it"
 """A first step restarts a voter that still runs only with this condition."""
+_HANG: Final = "for a paused process, memory pressure or a hung disk"
 
-REFUSED: Final = Cause("refused", "Start {member}. If it does not stay up, read the end of its log.")
-REFUSED_WITH_SEAL: Final = Cause(
-    "refused_with_seal", "Start {member}, and unseal it. If it does not stay up, read the end of its log."
-)
+REFUSED: Final = Cause("refused", "{start}", "{member} {is} down.")
 FIREWALL: Final = Cause(
     "firewall",
-    "Check the firewalls between the servers, and the address on which {member} listens. It runs, so it "
-    "needs no start.",
+    "Check the firewalls between the servers, and the listen address of {member}.",
+    "{member} {is} running, but {its} Raft port refuses connections.",
 )
-SEALED: Final = Cause("sealed", "Unseal {member}. A restart does not help.")
+SEALED: Final = Cause("sealed", "{unseal}", "{member} {is} sealed.")
 HOST_SILENT: Final = Cause(
     "host_silent",
-    "Check power and network of the host of {member}, for example with ping from another server. Start the "
-    "host if it is off.",
+    "Ping {member} from another server, and check power and network. Start the host if it is off.",
+    "{member} {is} unreachable.",
+)
+OLD_ADDRESS: Final = "Give {member} {its} old address back."
+MOVED: Final = Cause(
+    "moved",
+    f"{OLD_ADDRESS} If you can't, remove {{it}} from the cluster, move {{its}} data directory to a safe "
+    "place, and let {it} rejoin.",
+    "{member} {is} running at a new address.",
 )
 FROZEN: Final = Cause(
-    "frozen",
-    "Look on the host of {member} for a paused process, a lack of memory, or a disk that hangs. Then restart "
-    f"{{member}}, {IF_SAFE}.",
+    "frozen", f"Check {{member}} {_HANG}. Then restart {{it}} {IF_SAFE}.", "{member} {is} hung."
 )
-IF_IT_LEADS: Final = "If {member} leads, no writes are possible."
 MAY_LEAD: Final = Cause(
     "may_lead",
-    "Try a write. If it hangs, and the log of {member} shows that it leads, run kill -9 on its process. "
-    "Otherwise, look on its host for a paused process, a lack of memory, or a disk that hangs.",
-    f"{{member}} does not answer, and the leader is unknown. {IF_IT_LEADS}",
+    "Try a write. If it hangs and the log on {member} shows that it is the leader, run kill -9 on that "
+    f"process. Otherwise, check the host {_HANG}.",
+    "{member} {is} hung, and may be the leader. If so, no writes are possible.",
 )
 PROXY: Final = Cause(
     "proxy",
-    "Check on the host of {member} whether it runs, and start it if not. A proxy or another program accepts "
-    "the connections to its Raft port.",
+    "Check whether {member} {is} running, and start {it} if not.",
+    "A proxy or another program answers in place of {member}.",
 )
 STRANGER: Final = Cause(
     "stranger",
     "Find out which server has the address of {member}. If it is a replacement, let it join, and remove the "
-    "old member. Otherwise, give it another address, and start the member.",
+    "old member. Otherwise, give it a different address, and start the member.",
+    "Another node answers in place of {member}.",
 )
 OTHER_CLUSTER: Final = Cause(
     "other_cluster",
-    "Keep all data directories: either side can have your data. Compare raft-exporter status on the host of "
-    "{member} and on another server. Take the side without your data out of the load balancer.",
+    "Keep all data directories: either side may have your data. Compare raft-exporter status on {member} and "
+    "on another server. Take the side without your data out of the load balancer.",
+    "A server of another cluster answers in place of {member}.",
 )
 EXPIRED: Final = Cause(
     "expired",
-    "Renew the certificates of all servers, and reload them. Restart no server before that: it could not "
-    "connect again.",
+    "Renew and reload the certificates of all servers. A server that restarts before that can't reconnect.",
+    "{member} {has} an expired certificate.",
 )
 RETURNING: Final = Cause(
-    "returning", "Wait a minute: {member} answers again. If that does not last, read its log."
+    "returning",
+    "Wait a minute. If the problem returns, read the log on {member}.",
+    "{member} {is} recovering.",
 )
-FULL_DISK: Final = Cause("full_disk", "Free disk space on the host of {member}.")
-
-_TRAILING_LOGS: Final = {
-    "consul": "raft_trailing_logs on the leader, and run consul reload",
-    "nomad": "server.raft_trailing_logs on the leader, and send it SIGHUP",
-    "vault": "trailing_logs in the Raft storage of the leader, and send it SIGHUP",
-    "rqlite": "-raft-snap for all nodes, and write less until the next restart of the leader",
-    "": "TrailingLogs on the leader (raft.ReloadConfig)",
-}
-"""How each system keeps more log entries after a snapshot."""
-
+FULL_DISK: Final = Cause("full_disk", "Free up disk space on {member}.", "{member} {has} a full disk.")
+CRASHES: Final = Cause(
+    "crashes",
+    "Look for a panic or an OOM kill in the log on {member}. Fix that, and start {it} if necessary.",
+    "{member} {keeps} going offline.",
+)
 SNAPSHOT: Final = Cause(
-    "snapshot", "Wait until {member} has installed its snapshot. Do not restart it: the snapshot begins anew."
+    "snapshot",
+    "Wait until {member} {has} caught up. If you restart {it}, the snapshot transfer starts over.",
+    "{member} {is} probably installing a snapshot.",
 )
-SNAPSHOT_LOOPS: Final = {
-    system: Cause(
-        f"snapshot_loop_{system}".rstrip("_"),
-        "Keep {member} running. It needs one snapshot after the other if the leader deletes its log during "
-        f"each transfer. Raise {setting}.",
-    )
-    for system, setting in _TRAILING_LOGS.items()
-}
-SNAPSHOTS: Final = (SNAPSHOT, *SNAPSHOT_LOOPS.values())
+SNAPSHOT_LOOP: Final = Cause(
+    "snapshot_loop",
+    "Keep {member} running. The leader truncates its log before each transfer is done. {trailing_logs}",
+    "{member} can't catch up, and {is} probably stuck in a snapshot loop.",
+)
+SNAPSHOTS: Final = (SNAPSHOT, SNAPSHOT_LOOP)
 
 OFFLINE: Final = (
-    *(REFUSED, REFUSED_WITH_SEAL, SEALED, HOST_SILENT, FROZEN, PROXY, STRANGER, OTHER_CLUSTER, EXPIRED),
-    *(RETURNING, MAY_LEAD, FIREWALL),
+    *(REFUSED, SEALED, HOST_SILENT, MOVED, FROZEN, PROXY, STRANGER, OTHER_CLUSTER, EXPIRED, RETURNING),
+    *(MAY_LEAD, FIREWALL),
 )
 """The results of :func:`why_offline`."""
-LOST: Final = (*OFFLINE, *SNAPSHOTS, FULL_DISK)
+LOST: Final = (*OFFLINE, *SNAPSHOTS, FULL_DISK, CRASHES)
 """The results of :func:`why_lost`."""
 
+_BY_REASON: Final = {
+    Reason.REFUSED: REFUSED,
+    Reason.PROCESS_GONE: REFUSED,
+    Reason.PROCESS_SILENT: FROZEN,
+    Reason.SILENT_FOR_ALL: HOST_SILENT,
+}
 
-def why_offline(seen: Seen, peer: str) -> tuple[Cause | None, str]:
-    """Return why a member is offline or recovering. The text completes "n2 is offline: ", or is empty."""
+
+def why_offline(seen: Seen, peer: str) -> Cause | None:
+    """Return why a member is offline or recovering."""
     state, member = seen.state, seen.state.members[peer]
     if member.detected.state is State.RECOVERING:
-        return RETURNING, ""
+        return RETURNING
     if state.is_sealed(peer, seen.now):
-        return SEALED, "it is sealed"
-    if other_id := state.identities.other_id(peer):
+        return SEALED
+    if new_address(seen, peer):
+        return MOVED
+    if state.identities.other_id(peer):
         stranger = state.identities.strangers.get(peer)
-        if stranger is not None and stranger.in_other_cluster:
-            return OTHER_CLUSTER, "the server at its address belongs to another cluster"
-        return STRANGER, f"another node ({other_id}) answers at its address"
+        return OTHER_CLUSTER if stranger is not None and stranger.in_other_cluster else STRANGER
     if (member.evidence.bad_answers and has_expired(seen, peer)) or _has_expired_api(seen, peer):
-        return EXPIRED, "its certificate has expired"
+        return EXPIRED
+    return _by_probe(seen, peer)
+
+
+def _by_probe(seen: Seen, peer: str) -> Cause | None:
+    """Return what the result of the probes says about an offline member."""
+    state, member = seen.state, seen.state.members[peer]
     if member.evidence.bad_answers or (member is state.own and state.identities.has_proxy):
         # A sealed server refuses the probe in this way, too.
         is_told = member is state.own or state.reports.own_report(peer, state.thresholds, seen.now)
-        why = "its Raft port accepts connections, but no Raft node answers"
-        return (PROXY, why) if is_told or not seen.sidecar.has_seal else (None, "")
-    return _by_reason(seen, peer)
-
-
-def _by_reason(seen: Seen, peer: str) -> tuple[Cause | None, str]:
-    """Return why a member is offline if nothing else answers at its address."""
-    state, member = seen.state, seen.state.members[peer]
+        return PROXY if is_told or not seen.sidecar.profile.has_seal else None
     if may_lead(seen, peer):
-        return MAY_LEAD, ""
+        return MAY_LEAD
     if progress.runs_but_refuses(state, member, seen.now):
-        return FIREWALL, "it runs, but its Raft port refuses connections"
-    not_running = REFUSED_WITH_SEAL if seen.sidecar.has_seal else REFUSED
-    by_reason = {
-        Reason.REFUSED: not_running,
-        Reason.PROCESS_GONE: not_running,
-        Reason.PROCESS_SILENT: FROZEN,
-        Reason.SILENT_FOR_ALL: HOST_SILENT,
-    }
-    return by_reason.get(member.detected.reason), ""
+        return FIREWALL
+    return _BY_REASON.get(member.detected.reason)
+
+
+def new_address(seen: Seen, peer: str) -> str:
+    """Return the address at which a member runs, if the Raft configuration has another one."""
+    address = dict(seen.state.recent_opinion(seen.now).moved).get(peer, "")
+    return address if differ(address, seen.state.members[peer].server.address) else ""
 
 
 def may_lead(seen: Seen, peer: str) -> bool:
@@ -164,25 +170,27 @@ def snapshot(seen: Seen, peer: str) -> Cause | None:
     log = seen.trends.log
     if peer not in log.returning:
         return None
-    if log.returns_for(peer, seen.now) <= CATCH_UP_TIME:
-        return SNAPSHOT
-    return SNAPSHOT_LOOPS.get(seen.sidecar.system, SNAPSHOT_LOOPS[""])
+    return SNAPSHOT if log.returns_for(peer, seen.now) <= CATCH_UP_TIME else SNAPSHOT_LOOP
 
 
-def why_lost(seen: Seen, peers: Collection[str]) -> Cause | None:
-    """Return the cause that all these missing voters have. None if there are several, or none is known."""
-    causes = {_why_lost(seen, peer) for peer in peers}
-    return causes.pop() if len(causes) == 1 else None
+def why_lost(seen: Seen, peers: Collection[str]) -> dict[Cause | None, list[str]]:
+    """Return these missing voters by their cause."""
+    found: dict[Cause | None, list[str]] = {}
+    for peer in sorted(peers, key=seen.name):
+        found.setdefault(_why_lost(seen, peer), []).append(peer)
+    return found
 
 
 def _why_lost(seen: Seen, peer: str) -> Cause | None:
     member, absence = seen.state.members[peer], seen.voters[peer].absence
-    if absence is Absence.REPEATED:
-        return None
+    # Only the crashes of all voters can lose the quorum. With a quorum, they are rolling restarts.
+    crashes = member.is_flapping(seen.now) and seen.quorum is not None and seen.quorum.lost
+    if (crashes or absence is Absence.REPEATED) and not seen.state.is_sealed(peer, seen.now):
+        return CRASHES
     if absence is Absence.CATCHING_UP:
         return None if member.removed else snapshot(seen, peer)
     if member.detected.state in {State.OFFLINE, State.RECOVERING}:
-        return why_offline(seen, peer)[0]
+        return why_offline(seen, peer)
     if may_lead(seen, peer):
         return MAY_LEAD
     return FULL_DISK if peer in seen.full_disk else None

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum, StrEnum, auto
 from functools import cached_property
@@ -16,6 +16,7 @@ from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.cluster.thresholds import Thresholds
+from raft_exporter.health.about import About
 from raft_exporter.health.trends import SidecarStatus, Trends
 from raft_exporter.health.voters import Quorum, Voter, quorum_of
 
@@ -109,18 +110,22 @@ class Seen:
         return has_failed and voter is not None and voter.confirms
 
     def name(self, peer: str) -> str:
-        """Return the name of a member. Without a member, it is this node."""
-        return self.state.names().get(peer, peer) or "this node"
+        """Return the name of a member, or of this node."""
+        return self.about(peer).names[0]
+
+    def about(self, *peers: str) -> About:
+        """Return the words for a text about some members, or about this node."""
+        return About.of(self.state, self.sidecar, peers)
 
 
 class Cause(Struct, frozen=True):
     """A known cause of a problem. Its first step replaces that of the check."""
 
     name: str
-    action: str
-    """``{member}`` is the name of the member, or of the lost voters."""
+    step: str
+    """:class:`About` fills it in, with the member or with the missing voters."""
     summary: str = ""
-    """What is wrong, if the summary of the check would mislead."""
+    """What is wrong, more precisely than the summary of the check."""
     blocks_writes: bool | None = True
     """Whether it proves that most writes fail, if its check is about that. None: if most sidecars have it."""
     urgent: bool = True
@@ -128,7 +133,7 @@ class Cause(Struct, frozen=True):
 
 
 class Found(NamedTuple):
-    """The condition of a check is true. An empty ``summary`` stands for that of the check."""
+    """The condition of a check is true. An empty ``summary`` stands for that of its cause or check."""
 
     summary: str = ""
     peer: str = ""
@@ -144,6 +149,10 @@ class Found(NamedTuple):
     hold: float = 0.0
     """More seconds for which it does not become active, because it is about to end."""
     cause: Cause | None = None
+    detail: str = ""
+    """More sentences, which the title of a notification omits."""
+    members: Sequence[str] = ()
+    """The members that a check of the cluster is about."""
 
 
 class Need(Struct, frozen=True):
@@ -168,10 +177,10 @@ class HealthCheck(Struct, frozen=True):
     severity: Severity
     raise_after: Callable[[Thresholds], float]
     summary: str
-    """What is wrong. ``{member}`` is the name of the member, here and in ``action``."""
+    """What is wrong. ``{member}`` is the name of the member, here and in ``step``."""
     solved: str
     """The summary in the past tense."""
-    action: str
+    step: str
     """The first thing to do."""
     condition: Callable[[Seen], Iterable[Found]]
     """Yields each member for which the check is true, or one value for the cluster or the node."""
@@ -184,21 +193,26 @@ class HealthCheck(Struct, frozen=True):
     """Only the sidecar of the leader, or at one end of a broken connection, can detect the problem."""
     evident: bool = False
     """It is shown while it is being confirmed. Others are true for moments in a healthy cluster, too."""
-    abandoned_action: str = ""
-    """Replaces ``action`` if the cluster was recovered without the member: it can form a second cluster."""
+    abandoned_step: str = ""
+    """Replaces ``step`` if the cluster was recovered without the member: it can form a second cluster."""
     restart: Restart = Restart.ANY
     causes: tuple[Cause, ...] = ()
     """The causes that the condition can name."""
 
     @property
     def headline(self) -> str:
-        """What is wrong, and the effect on writes: the summary of its alert."""
+        """What is wrong, and the effect on writes: the title of its alert, if no sidecar has a better one."""
         return f"{self.summary} {self.effect}".strip()
 
-    def step(self, cause: Cause | None, name: str, *, abandoned: bool = False) -> str:
-        """Return the first thing to do. ``name`` is that of the member, if the check is about one."""
-        text = self.abandoned_action if abandoned else (cause or self).action
-        return text.format(member="each lost voter" if self.subject is Subject.CLUSTER else name)
+    def text(self, cause: Cause | None, about: About) -> str:
+        """Return what is wrong. A problem of the cluster follows the members that cause it."""
+        own = cause.summary if cause else ""
+        follows = self.subject is Subject.CLUSTER and "{member}" in own
+        return about.text(f"{own} {self.summary}" if follows else own or self.summary)
+
+    def step_for(self, cause: Cause | None, about: About, *, abandoned: bool = False) -> str:
+        """Return the first thing to do."""
+        return about.step(self.abandoned_step if abandoned else (cause or self).step)
 
     @property
     def stops_writes(self) -> bool:
@@ -224,6 +238,8 @@ class Problem(NamedTuple):
     abandoned: bool = False
     hold: float = 0.0
     cause: Cause | None = None
+    detail: str = ""
+    members: Sequence[str] = ()
 
     @property
     def key(self) -> Key:
@@ -258,22 +274,18 @@ def problems(check: HealthCheck, seen: Seen) -> Iterable[Problem]:
     """Yield a problem for each member, or for the cluster, for which the check is true."""
     for found in check.condition(seen):
         peer = (seen.state.node.id or "") if check.subject is Subject.NODE else found.peer
-        summary = found.summary or summary_of(check, found.cause, seen.name(peer))
-        since = seen.now if found.since is None else found.since
+        members = found.members if check.subject is Subject.CLUSTER else (peer,)
         wait = check.raise_after(seen.state.thresholds) if found.raise_after is None else found.raise_after
         yield Problem(
             check,
-            since,
+            seen.now if found.since is None else found.since,
             wait,
-            summary,
+            found.summary or check.text(found.cause, seen.about(*members)),
             peer,
             found.progress,
             abandoned=found.abandoned,
             hold=found.hold,
             cause=found.cause,
+            detail=found.detail,
+            members=members,
         )
-
-
-def summary_of(check: HealthCheck, cause: Cause | None, name: str) -> str:
-    """Return what is wrong with the member ``name``, without details."""
-    return ((cause and cause.summary) or check.summary).format(member=name)

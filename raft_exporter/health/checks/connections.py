@@ -11,39 +11,38 @@ from raft_exporter.health.checks.check import Cause, Found, Seen
 
 _LOOPBACK: Final = Cause(
     "loopback",
-    "While the other voters work, remove {member} from the cluster; transfer the leadership first if it "
-    "leads. Then set its real address, move its data directory to a safe place, and let it join with an "
-    "empty one.",
-    "{member} has a loopback address in the Raft configuration, so the other hosts can't connect to it.",
+    "If {member} is the leader, transfer leadership. While all other voters are healthy, remove it from the "
+    "cluster. Then set its real address, move its data directory to a safe place, and let it rejoin.",
+    "{member} has a loopback address in the Raft configuration, so other hosts can't connect to it.",
 )
 _ONE_WAY: Final = Cause(
     "one_way",
     "Check the firewalls and routes to the Raft port of {member}. raft-exporter doctor fails on the host "
     "that can't connect.",
-    "{member} reaches another node, but that node can't connect to it.",
+    "{member} is running, but another node can't connect to it.",
 )
 _GOSSIP: Final = Cause(
     "gossip",
-    "Open the gossip port (TCP and UDP; Consul: 8301, Nomad: 4648) between {member} and the other servers, "
-    "and compare their gossip keys.",
-    "Raft reaches {member}, but gossip does not. Writes through it can fail.",
+    "Open {gossip_port} for TCP and UDP between {member} and the other servers, and"
+    " compare their gossip keys.",
+    "Raft reaches {member}, but gossip does not, so requests to it may fail.",
 )
 GOSSIP_OF_LEADER: Final = Cause(
     "gossip",
-    _GOSSIP.action,
-    "The gossip of the other servers does not reach the leader {member}, so writes through them fail.",
+    _GOSSIP.step,
+    "Gossip can't reach the leader {member}, so the other servers can't forward to it.",
     blocks_writes=None,
     urgent=False,
 )
-"""A server of Consul or Nomad forwards requests only to a leader that its gossip reaches."""
+"""A server with gossip forwards requests only to a leader that its gossip reaches."""
 PORT_OF_LEADER: Final = Cause(
     "port_of_leader",
-    "Open the Raft port of {member} in the firewalls: the other servers forward requests to it. Until then, "
-    "send clients to {member}, or transfer the leadership.",
-    "Most servers can't connect to the Raft port of the leader {member}, so writes through them fail.",
+    "Open the firewalls for the Raft port of {member}: the other servers forward requests to it. Until then, "
+    "send clients to it directly, or transfer leadership.",
+    "Most servers can't connect to the Raft port of the leader {member}.",
     urgent=False,
 )
-"""The leader keeps its office, because it opens the connections for heartbeats and entries itself."""
+"""The leader stays leader, because it opens the connections for heartbeats and entries itself."""
 CAUSES: Final = (_LOOPBACK, _ONE_WAY, _GOSSIP)
 
 _UNREACHABLE_AFTER: Final = 10.0
@@ -64,17 +63,18 @@ def broken(seen: Seen) -> Iterator[Found]:
         is_cut = seen.now - max(known.host_at, known.armed_at) >= state.thresholds.alone_after
         is_other = peer not in seen.failing and member is not state.own
         if is_cut and is_other and known.unanswered and known.host_at > NEVER:
-            summary = (
-                f"{seen.name(state.node.id or '')} can't connect to {seen.name(peer)}, but hears from it."
-            )
-            yield Found(summary, peer, cause=_ONE_WAY)
+            yield _one_way(seen, peer)
     if seen.leader.exists is not False:  # otherwise, this node is the one behind the firewall
         for peer, member in seen.failing.items():
             if seen.is_refuted(peer) or progress.runs_but_refuses(state, member, seen.now):
-                summary = f"{seen.name(state.node.id or '')} can't connect to {seen.name(peer)}, which runs."
-                yield Found(summary, peer, cause=_ONE_WAY)
+                yield _one_way(seen, peer)
     followers = (peer for peer in failed_in_gossip(seen) if peer != seen.leader.id)
     yield from (Found(peer=peer, raise_after=_GOSSIP_AFTER, cause=_GOSSIP) for peer in followers)
+
+
+def _one_way(seen: Seen, peer: str) -> Found:
+    own = seen.name(seen.state.node.id or "")
+    return Found(f"{seen.name(peer)} is running, but {own} can't connect to it.", peer, cause=_ONE_WAY)
 
 
 def unreachable_leader(seen: Seen) -> Iterator[Found]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from typing import Final
 
-from raft_exporter.cluster.evidence import EXPIRES_SOON, Role
+from raft_exporter.cluster.evidence import Role, expires_soon
 from raft_exporter.cluster.states import REASONS, Reason, State
 from raft_exporter.health.checks import causes, connections, size
 from raft_exporter.health.checks.check import (
@@ -38,7 +38,7 @@ _BEHIND: Final = 15.0
 """Seconds that the log of a follower can be behind that of the leader."""
 
 _WITHOUT_ENTRIES: Final = 9.5
-"""Seconds. Less than the time of three reports on Vault.
+"""Seconds. Less than the time of three reports to the leader.
 
 After failures, the leader waits for up to 10.24 s until it sends entries to a follower again. But a follower
 that returns is online only after 3 T. After an interruption of less than T, the leader waits much less.
@@ -51,28 +51,41 @@ def _in_state(seen: Seen, states: Collection[State]) -> Iterator[Found]:
         detected = member.detected
         if detected.state not in states or seen.is_refuted(peer):
             continue
-        cause, why, more = None, "", ""
-        if detected.state in {State.OFFLINE, State.RECOVERING}:
-            cause, why = causes.why_offline(seen, peer)
+        cause = None
+        if causes.may_lead(seen, peer):
+            cause = causes.MAY_LEAD
+        elif detected.state in {State.OFFLINE, State.RECOVERING}:
+            cause = causes.why_offline(seen, peer)
         elif detected.reason is Reason.MAIN_LOOP_SILENT:
-            cause, more = _snapshot(seen, peer)
+            cause = causes.snapshot(seen, peer)
         elif detected.reason is Reason.PROCESS_SILENT:
             cause = causes.FROZEN
-        if causes.may_lead(seen, peer):
-            cause, more = causes.MAY_LEAD, f" {causes.IF_IT_LEADS.format(member=seen.name(peer))}"
-        summary = f"{seen.name(peer)} is {detected.state}: {why or REASONS[detected.reason]}.{more}"
-        hold = recovery_time(seen.state.thresholds) if detected.state is State.RECOVERING else 0.0
-        yield Found(summary, peer, detected.since, abandoned=member.abandoned, hold=hold, cause=cause)
+        is_plain = cause is None and detected.state is State.OFFLINE
+        yield Found(
+            f"{seen.name(peer)} is offline: {REASONS[detected.reason]}." if is_plain else "",
+            peer,
+            detected.since,
+            abandoned=member.abandoned,
+            hold=recovery_time(seen.state.thresholds) if detected.state is State.RECOVERING else 0.0,
+            cause=cause,
+            detail=_detail(seen, peer, cause),
+        )
 
 
-def _snapshot(seen: Seen, peer: str) -> tuple[Cause | None, str]:
-    """Return cause and sentence for a member that stores no entries, if it has not caught up yet."""
-    cause = causes.snapshot(seen, peer)
-    if cause is None:
-        return None, ""
-    if cause is causes.SNAPSHOT:
-        return cause, " It has not caught up since it started, so it probably installs a snapshot."
-    return cause, " It can't catch up, and probably installs one snapshot after the other."
+def _detail(seen: Seen, peer: str, cause: Cause | None) -> str:
+    if cause is causes.STRANGER:
+        return f"That node has the id {seen.state.identities.other_id(peer)}."
+    if cause is causes.MOVED:
+        return f"Its new address is {causes.new_address(seen, peer)}."
+    return _higher_term(seen, peer)
+
+
+def _higher_term(seen: Seen, peer: str) -> str:
+    """Return a sentence if the term of a member is above that of the leader."""
+    status, term = seen.state.node.status, seen.state.members[peer].term
+    if status is None or status.term is None or not seen.leader.exists or (term or 0) <= status.term:
+        return ""
+    return f"Its term is {term} and the leader's is {status.term}, so it may force an election."
 
 
 PEER_OFFLINE: Final = HealthCheck(
@@ -82,12 +95,12 @@ PEER_OFFLINE: Final = HealthCheck(
     lambda thresholds: thresholds.join_grace,
     "{member} is offline.",
     "{member} was offline.",
-    "Check whether the host of {member} answers, and read the end of the log of {member}. Start it if it "
-    "does not run.",
+    "Check whether {member} is reachable, and read the end of its log. Start the server if it is not "
+    "running.",
     lambda seen: _in_state(seen, {State.OFFLINE, State.RECOVERING}),
     Subject.MEMBER,
     evident=True,
-    abandoned_action="The cluster was recovered without {member}, so it must never run with its old data. "
+    abandoned_step="The cluster was recovered without {member}, so never start it with its old data. "
     "Add a server with an empty data directory instead.",
     causes=causes.OFFLINE,
 )
@@ -96,10 +109,10 @@ PEER_STALLED: Final = HealthCheck(
     "RaftNodeStalled",
     _W,
     after(10),
-    "{member} runs, but its Raft main loop does not answer.",
-    "{member} ran, but its Raft main loop did not answer.",
-    "Read the log of {member}. If it installs a snapshot, wait: a restart begins that anew. Otherwise, check "
-    "whether its disk hangs, for example with iostat -x 1.",
+    "{member} is running, but its Raft is stalled.",
+    "{member} was stalled.",
+    "Read the log on {member}. If it is installing a snapshot, wait: a restart makes the transfer start "
+    "over. Otherwise, check for a hung disk with iostat -x 1.",
     lambda seen: (each for each in _in_state(seen, {State.STALLED}) if each.peer != seen.leader.id),
     Subject.MEMBER,
     evident=True,
@@ -114,11 +127,10 @@ def _replication_stalled(seen: Seen) -> Iterator[Found]:
         exceeded_at = seen.trends.log.exceeded_at(member.last_log_index, seen.now)
         since = max(exceeded_at, member.log_changed_at, member.returned_at)
         if member.log_at - since >= _WITHOUT_ENTRIES and has_answered(seen.state, peer, seen.now):
-            summary = REPLICATION_STALLED.summary.format(member=seen.name(peer))
-            cause, more = (
-                (causes.FULL_DISK, " Its disk is full.") if peer in seen.full_disk else _snapshot(seen, peer)
+            cause = causes.FULL_DISK if peer in seen.full_disk else causes.snapshot(seen, peer)
+            yield Found(
+                peer=peer, since=since, cause=cause, detail="Its log is not growing." if cause else ""
             )
-            yield Found(summary + more, peer, since, cause=cause)
 
 
 REPLICATION_STALLED: Final = HealthCheck(
@@ -126,10 +138,10 @@ REPLICATION_STALLED: Final = HealthCheck(
     "RaftReplicationStalled",
     _W,
     seconds(_WITHOUT_ENTRIES),
-    "{member} answers, but receives no log entries.",
-    "{member} answered, but received no log entries.",
-    "Its disk can be full, or the network can lose large packets. Run df on the host of {member}, and "
-    "ping -M do -s 1472 from there to the leader. If both are right, read its log.",
+    "{member} is not receiving log entries.",
+    "{member} was not receiving log entries.",
+    "On {member}, run df to rule out a full disk, and ping -M do -s 1472 to the leader to rule out the loss "
+    "of large packets. If both look fine, read the server log.",
     _replication_stalled,
     Subject.MEMBER,
     needs=(LOGS,),
@@ -143,7 +155,7 @@ def _commit_stalled(seen: Seen) -> Iterator[Found]:
         return
     waiting = status.last_log_index - status.commit_index
     if seen.state.role(seen.now) is Role.LEADER and waiting > 0:
-        yield Found(f"The leader commits no entries: {waiting} are waiting.", progress=status.commit_index)
+        yield Found(progress=status.commit_index, detail=f"Entries that are waiting: {waiting}.")
 
 
 COMMIT_STALLED: Final = HealthCheck(
@@ -151,9 +163,9 @@ COMMIT_STALLED: Final = HealthCheck(
     "RaftCommitStalled",
     _W,
     after(60),
-    "The leader appends entries but commits none.",
-    "The leader appended entries but committed none.",
-    "Check whether a majority of the voters is online, and whether their disks are slow.",
+    "The leader can't commit entries.",
+    "The leader could not commit entries.",
+    "Check that a majority of the voters is online, and look for slow disks on them.",
     _commit_stalled,
     effect=NO_WRITES,
     one_sidecar=True,
@@ -164,7 +176,7 @@ COMMIT_STALLED: Final = HealthCheck(
 def _commit_slow(seen: Seen) -> Iterator[Found]:
     # The times are up to a minute old. The node may have lost the leadership since then.
     if seen.trends.slow_commits and seen.state.role(seen.now) is Role.LEADER:
-        yield Found(seen.trends.slow_commits)
+        yield Found(detail=seen.trends.slow_commits)
 
 
 COMMIT_SLOW: Final = HealthCheck(
@@ -172,10 +184,10 @@ COMMIT_SLOW: Final = HealthCheck(
     "RaftCommitSlow",
     _W,
     seconds(60),
-    "Commits take much longer than usual.",
-    "Commits took much longer than usual.",
+    "Commits are much slower than usual.",
+    "Commits were much slower than usual.",
     "Compare the disks of the leader and its followers with iostat -x 1, then check the network between "
-    "them. If only the disk of the leader is slow, transfer the leadership.",
+    "them. If only the leader's disk is slow, transfer leadership.",
     _commit_slow,
     one_sidecar=True,
     needs=(COMMIT_TIMES,),
@@ -199,7 +211,7 @@ VOTERS_MISSING: Final = HealthCheck(
 def _flapping(seen: Seen) -> Iterator[Found]:
     for peer, member in seen.state.members.items():
         if member.is_flapping(seen.now):
-            yield Found(f"{seen.name(peer)} went offline four times in 15 minutes.", peer)
+            yield Found(peer=peer, detail="That happened four times in 15 minutes.")
 
 
 PEER_FLAPPING: Final = HealthCheck(
@@ -207,9 +219,9 @@ PEER_FLAPPING: Final = HealthCheck(
     "RaftPeerFlapping",
     _W,
     seconds(0),
-    "{member} goes offline again and again.",
-    "{member} went offline again and again.",
-    "Look in the log of {member} for the reason of its restarts.",
+    "{member} keeps going offline.",
+    "{member} kept going offline.",
+    "Look for a panic or an OOM kill in the log on {member}.",
     _flapping,
     Subject.MEMBER,
 )
@@ -226,9 +238,10 @@ PEER_UNREACHABLE: Final = HealthCheck(
     "RaftPartialPartition",
     _W,
     after(5.5),
-    "{member} is unreachable from another node, but not from all.",
-    "{member} was unreachable from another node, but not from all.",
-    "Find the broken connection with raft-exporter status --details. Then check network and firewalls.",
+    "{member} is running, but not all nodes can reach it.",
+    "Not all nodes could reach {member}.",
+    "Find the broken link with raft-exporter status --details. Then check the routes and firewalls on the "
+    "way to {member}.",
     _peer_unreachable,
     Subject.MEMBER,
     one_sidecar=True,
@@ -247,10 +260,10 @@ def _follower_lagging(seen: Seen) -> Iterator[Found]:
         if peer in seen.without_entries or member.detected.state is not State.ONLINE:
             continue
         if member.detected.reason is Reason.INSTALLING_SNAPSHOT and tried > CATCH_UP_TIME:
-            summary = f"{seen.name(peer)} installs a snapshot, and has not caught up for {tried:.0f} s."
-            yield Found(summary, peer, cause=causes.snapshot(seen, peer))
+            detail = f"It has been trying for {tried:.0f} s."
+            yield Found(peer=peer, cause=causes.snapshot(seen, peer), detail=detail)
         elif behind > _BEHIND:
-            yield Found(f"{seen.name(peer)} is {behind:.0f} s behind the log of the leader.", peer)
+            yield Found(f"{seen.name(peer)} is {behind:.0f} s behind the leader.", peer)
 
 
 FOLLOWER_LAGGING: Final = HealthCheck(
@@ -258,24 +271,21 @@ FOLLOWER_LAGGING: Final = HealthCheck(
     "RaftFollowerLagging",
     _W,
     seconds(15),
-    "{member} lags behind the leader and does not catch up.",
-    "{member} lagged behind the leader and did not catch up.",
-    "Check disk, CPU and network of {member}. If it installs a snapshot, do not restart it.",
+    "{member} is lagging behind the leader.",
+    "{member} was lagging behind the leader.",
+    "Check disk, CPU and network on {member}. If it is installing a snapshot, do not restart it.",
     _follower_lagging,
     Subject.MEMBER,
     one_sidecar=True,
     needs=(LOGS,),
-    causes=tuple(causes.SNAPSHOT_LOOPS.values()),
+    causes=(causes.SNAPSHOT_LOOP,),
 )
 
 
 def _term_too_high(seen: Seen) -> Iterator[Found]:
-    status = seen.state.node.status
-    if status is None or status.term is None or not seen.leader.exists:
-        return
-    for peer, member in seen.state.members.items():
-        if member.term is not None and member.term > status.term:
-            yield Found(f"{seen.name(peer)} has the term {member.term}, the leader has {status.term}.", peer)
+    return (
+        Found(peer=peer, detail=text) for peer in seen.state.members if (text := _higher_term(seen, peer))
+    )
 
 
 TERM_TOO_HIGH: Final = HealthCheck(
@@ -283,9 +293,9 @@ TERM_TOO_HIGH: Final = HealthCheck(
     "RaftTermRunaway",
     _W,
     after(30),
-    "The term of {member} is higher than the leader's.",
-    "The term of {member} was higher than the leader's.",
-    "Check the network of {member}: it starts elections that it can't win.",
+    "{member} keeps starting elections that it can't win.",
+    "{member} kept starting elections.",
+    "Check the network between {member} and the other voters.",
     _term_too_high,
     Subject.MEMBER,
     needs=(TERMS,),
@@ -296,7 +306,7 @@ def _leader_unstable(seen: Seen) -> Iterator[Found]:
     changes = seen.trends.leader_changes
     # A rolling restart can change the leader once for each voter.
     if changes > seen.trends.voters.most(seen.now) > 0:
-        yield Found(f"The leader changed {changes} times in the last 15 minutes.")
+        yield Found(detail=f"That happened {changes} times in the last 15 minutes.")
 
 
 LEADER_UNSTABLE: Final = HealthCheck(
@@ -304,24 +314,19 @@ LEADER_UNSTABLE: Final = HealthCheck(
     "RaftLeaderChurn",
     _W,
     seconds(0),
-    "The leader changes again and again.",
-    "The leader changed again and again.",
-    "Find the node that starts the elections, then check CPU, disk and network of the last leader.",
+    "The leader keeps changing.",
+    "The leader kept changing.",
+    "Find the node that starts the elections, then check CPU, disk and network on the last leader.",
     _leader_unstable,
 )
 
 
 def _certificate_expiring(seen: Seen) -> Iterator[Found]:
     for peer, member in seen.state.members.items():
-        if member.certificate_end is not None and member.certificate_end - seen.now < EXPIRES_SOON:
-            left = member.certificate_end - seen.now
-            when = f"expires in {in_words(left)}" if left > 0 else "has expired"
-            yield Found(
-                f"The certificate of {seen.name(peer)} {when}.",
-                peer,
-                raise_after=None if left > 0 else 10.0,
-                cause=None if left > 0 else causes.EXPIRED,
-            )
+        if causes.has_expired(seen, peer):
+            yield Found(peer=peer, raise_after=10.0, cause=causes.EXPIRED)
+        elif (end := member.certificate_end) and expires_soon(end - seen.now, member.certificate_lifetime):
+            yield Found(f"{seen.name(peer)}'s certificate expires in {in_words(end - seen.now)}.", peer)
 
 
 CERTIFICATE_EXPIRING: Final = HealthCheck(
@@ -329,9 +334,9 @@ CERTIFICATE_EXPIRING: Final = HealthCheck(
     "RaftCertificateExpiring",
     _W,
     seconds(60),
-    "The certificate of {member} expires soon, or has expired.",
-    "The certificate of {member} was about to expire.",
-    "Renew the certificate of {member}. Without a valid one, the other members reject its connections.",
+    "{member}'s certificate expires soon, or has expired.",
+    "{member}'s certificate was about to expire.",
+    "Renew the certificate on {member}. Once it expires, the other members reject its connections.",
     _certificate_expiring,
     Subject.MEMBER,
     needs=(CERTIFICATES,),

@@ -7,6 +7,7 @@ from typing import Final
 
 from raft_exporter.cluster.evidence import ProbeKind, Role, Timer
 from raft_exporter.cluster.member import Member
+from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.health.checks.check import Need, Seen
 
@@ -21,12 +22,23 @@ ADD_TELEMETRY: Final = (
     "if the program exports go-metrics, add --telemetry udp:127.0.0.1:8125 for its statsd packets, or "
     "--telemetry-url for its Prometheus endpoint"
 )
+ADD_STATSD: Final = (
+    'on each server, add --telemetry udp:127.0.0.1:8125, and statsd_address = "127.0.0.1:8125" to the '
+    "telemetry block of the server"
+)
+FIX_API: Final = "the API of the node must answer first"
+CHECK_OTHERS: Final = "nothing to change on this host: give each member a sidecar, and run doctor there"
 
 
-def _healthy(seen: Seen) -> Iterator[Member]:
-    for member in seen.state.members.values():
+def _healthy(state: ClusterState) -> Iterator[Member]:
+    for member in state.members.values():
         if (member.detected.state, member.detected.reason) == (State.ONLINE, Reason.FRESH):
             yield member
+
+
+def unheard_main_loops(state: ClusterState, now: float) -> list[str]:
+    """Return the ids of the healthy members whose main loop no sidecar has heard lately."""
+    return [each.server.id for each in _healthy(state) if now - each.main_loop_heard_at >= _RECENT]
 
 
 def _leads(seen: Seen) -> bool:
@@ -50,7 +62,7 @@ def _terms(seen: Seen) -> bool:
     return (
         status is not None
         and status.term is not None
-        and all(each.term is not None for each in _healthy(seen))
+        and all(each.term is not None for each in _healthy(seen.state))
     )
 
 
@@ -66,25 +78,29 @@ MAIN_LOOPS: Final = Need(
     "main_loop",
     "whether the main loop of each member works",
     "give the sidecar a token that can read the metrics of the server, or use its telemetry",
-    lambda seen: all(seen.now - each.main_loop_heard_at < _RECENT for each in _healthy(seen)),
+    lambda seen: not unheard_main_loops(seen.state, seen.now),
     without_api=f"{_PROBE_ALL}; with gRPC, use the telemetry of the node",
 )
 LOGS: Final = Need(
     "log",
     "which log entries each member has",
     "give each sidecar a token for the API of its node, and let the sidecars reach each other",
-    lambda seen: all(seen.now - each.log_at < _RECENT for each in _healthy(seen)),
+    lambda seen: all(seen.now - each.log_at < _RECENT for each in _healthy(seen.state)),
     without_api=f"{_PROBE_ALL}; with gRPC, {_DESCRIBE}",
 )
 LEADER: Final = Need(
     "leader",
     "whether there is a leader",
-    "use the API of the node, its observer or its telemetry",
+    "give the sidecar a token for the API of the node",
     lambda seen: seen.leader.exists is not None,
     without_api=_DESCRIBE,
 )
 COMMITS: Final = Need(
-    "commits", "what the leader commits", "use the API of the node or its observer", _commits, _DESCRIBE
+    "commits",
+    "what the leader commits",
+    "give the sidecar a token for the API of the node",
+    _commits,
+    _DESCRIBE,
 )
 COMMIT_TIMES: Final = Need("commit_times", "how long commits take", "use the telemetry of the node", _timers)
 REQUESTS: Final = Need(
@@ -97,14 +113,14 @@ REQUESTS: Final = Need(
 TERMS: Final = Need(
     "terms",
     "the term of each member",
-    "give each sidecar a token for the API of its node, or use its observer",
+    "give each sidecar a token for the API of its node",
     _terms,
     without_api=_DESCRIBE,
 )
 SNAPSHOTS: Final = Need(
     "snapshots",
     "when the node takes snapshots",
-    "give the sidecar a token for the API of the node, or use its observer",
+    "give the sidecar a token for the API of the node",
     lambda seen: seen.state.node.status is not None and seen.state.node.status.snapshot_index is not None,
     without_api=_DESCRIBE,
 )
@@ -116,14 +132,14 @@ CERTIFICATES: Final = Need(
 )
 DISK: Final = Need(
     "disk",
-    "how full the disk of the node is",
-    "set node.data_dir, or use --data-dir",
+    "how full the node's disk is",
+    "set node.data_dir or --data-dir, and let the sidecar's user enter the directories above it",
     lambda seen: seen.sidecar.free_disk is not None,
 )
 WORKING_CODE: Final = Need(
     "internal_error",
     "the result of a check that failed with an internal error",
-    "report this bug, with the error in the log of the sidecar",
+    "report this bug, with the error in the sidecar log",
     lambda _: True,
 )
 """What a check lacks if its condition raises an exception."""
@@ -133,3 +149,13 @@ EXPECTED_VOTERS: Final = Need(
     "set cluster.expected_voters",
     lambda seen: bool(seen.sidecar.expected_voters or seen.state.node.opinion.expected_voters),
 )
+
+_OF_API: Final = (MAIN_LOOPS, LOGS, LEADER, COMMITS, REQUESTS, TERMS, SNAPSHOTS)
+WHILE_API_IS_DOWN: Final = {need.name: FIX_API for need in (*_OF_API, COMMIT_TIMES, DISK, EXPECTED_VOTERS)}
+"""The advice by the name of the need, while the API does not answer: no other setting helps then."""
+
+
+def with_access(*, has_telemetry: bool) -> dict[str, str]:
+    """Return the advice by the name of the need, for a sidecar that the API refuses nothing."""
+    advice = {need.name: CHECK_OTHERS for need in _OF_API}
+    return advice if has_telemetry else advice | {MAIN_LOOPS.name: ADD_STATSD, COMMIT_TIMES.name: ADD_STATSD}

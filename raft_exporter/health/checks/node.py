@@ -7,7 +7,9 @@ from typing import Final
 
 from raft_exporter.cluster.addresses import differ
 from raft_exporter.cluster.evidence import Role
+from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import DOWN, Reason, State
+from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import (
     Cause,
     Found,
@@ -29,15 +31,24 @@ _UNSAVED: Final = 100_000
 _CLOCK_DIFFERENCE: Final = 10.0
 """Seconds. The sidecars know the difference to within a second or two."""
 
+
+def _node_isolated(seen: Seen) -> Iterator[Found]:
+    if seen.state.isolated and seen.state.current_members is None:
+        term, before = seen.status and seen.status.term, seen.state.node.leader_term
+        has_risen = term and before and term > before + 1
+        risen = f"Its term has risen from {before} to {term}, so it may force an election when it returns."
+        yield Found(detail=risen if has_risen else "")
+
+
 NODE_ISOLATED: Final = HealthCheck(
     "node_isolated",
     "RaftNodeIsolated",
     _W,
     after(10),
-    "{member} does not reach a majority of the voters.",
-    "{member} did not reach a majority of the voters.",
-    "Check the network of its host. Or check whether the other voters are down.",
-    lambda seen: [Found()] if seen.state.isolated and seen.state.current_members is None else [],
+    "{member} can't reach a majority of the voters.",
+    "{member} could not reach a majority of the voters.",
+    "Check the network on {member}, and whether the other voters are down.",
+    _node_isolated,
     Subject.NODE,
     evident=True,
 )
@@ -45,18 +56,17 @@ NODE_ISOLATED: Final = HealthCheck(
 
 _NOT_FORMED: Final = Cause(
     "not_formed",
-    "List the gossip members on each server (consul members, nomad server members). The cluster forms when "
-    "it has bootstrap_expect servers with the same setting, and the same datacenter or region.",
-    "{member} has no leader: it has not formed or joined a cluster yet.",
+    "If the cluster exists, check that its leader can reach the Raft port of {member}. A new cluster needs "
+    "bootstrap_expect servers with the same setting, datacenter and region. {list_gossip}",
+    "{member} has not formed or joined a cluster yet.",
 )
 
 
 def _node_removed(seen: Seen) -> Iterator[Found]:
     opinion = seen.state.node.opinion
     if seen.status and opinion.has_no_members:
-        name = f"The server at {opinion.address}" if opinion.address else "This server"
-        expects = f" Its bootstrap_expect is {opinion.expected_voters}." if opinion.expected_voters else ""
-        yield Found(_NOT_FORMED.summary.format(member=name) + expects, cause=_NOT_FORMED)
+        expects = f"Its bootstrap_expect is {opinion.expected_voters}." if opinion.expected_voters else ""
+        yield Found(cause=_NOT_FORMED, detail=expects)
     elif seen.status and seen.state.is_member is False:
         yield Found()
 
@@ -66,11 +76,10 @@ NODE_REMOVED: Final = HealthCheck(
     "RaftNotInConfiguration",
     _W,
     after(60),
-    "{member} runs, but it is not a member of the cluster.",
-    "{member} ran, but it was not a member of the cluster.",
-    "Check the list of members on another server. If {member} should be one, let it join again, and keep its "
-    "data: without it, a server in bootstrap mode starts a second cluster. If not, or after a recovery with "
-    "peers.json, stop it.",
+    "{member} is running, but is not a member of the cluster.",
+    "{member} was not a member of the cluster.",
+    "If {member} should be a member, let it rejoin, and keep its data: without it, a server in bootstrap "
+    "mode starts a second cluster. If not, or after a recovery without it, stop it.",
     _node_removed,
     Subject.NODE,
     evident=True,
@@ -80,10 +89,9 @@ NODE_REMOVED: Final = HealthCheck(
 
 _ID_TWICE: Final = Cause(
     "id_twice",
-    "Compare the node id of {member} with that of the server at the other address. If they are the same, "
-    "stop the newer server, give it its own id, and move its data directory to a safe place. Then let "
-    "{member} join again.",
-    "The Raft configuration has the id of {member} at the address of another server.",
+    "Compare the node ids of the servers at both addresses. If they match, stop the newer server, give "
+    "it its own id, and move its data directory to a safe place. Then let the older one rejoin.",
+    "Another server may have the same id as {member}.",
 )
 
 
@@ -96,15 +104,15 @@ def _address_changed(seen: Seen) -> Iterator[Found]:
         or not differ(address, own.server.address)
     ):
         return
-    summary = f"The node has the address {address}, the others use {own.server.address}."
+    detail = f"It uses {address}, but the Raft configuration has {own.server.address}."
     # If a leader reaches this node, also itself, the address is only written in another way.
     leads_unreachable = seen.state.role(seen.now) is Role.LEADER and (
         own.evidence.unanswered or own.evidence.refusals
     )
     if node.left_address == address:
-        yield Found(f"Another server may have the same id. {summary}", cause=_ID_TWICE)
-    elif seen.leader.exists is False or leads_unreachable:
-        yield Found(summary)
+        yield Found(cause=_ID_TWICE, detail=detail)
+    elif seen.leader.exists is False or leads_unreachable or causes.new_address(seen, own.server.id):
+        yield Found(detail=detail)
 
 
 ADDRESS_CHANGED: Final = HealthCheck(
@@ -112,9 +120,9 @@ ADDRESS_CHANGED: Final = HealthCheck(
     "RaftAddressChanged",
     _W,
     after(15),
-    "{member} has another address than in the Raft configuration.",
-    "{member} had another address than in the Raft configuration.",
-    "Give {member} its old address, or add it to the cluster again with the new one.",
+    "{member} is running at a new address.",
+    "{member} was running at a new address.",
+    "Give {member} its old address back, or add it to the cluster again with the new one.",
     _address_changed,
     Subject.NODE,
     causes=(_ID_TWICE,),
@@ -126,9 +134,9 @@ def _log_growing(seen: Seen) -> Iterator[Found]:
     if status is None or status.last_log_index is None or status.snapshot_index is None:
         return
     entries = status.last_log_index - status.snapshot_index
-    if entries > _UNSAVED:
-        summary = f"The log has grown by {entries} entries since the last snapshot."
-        yield Found(summary, progress=status.snapshot_index)
+    if entries > max(_UNSAVED, 2 * (seen.state.node.opinion.snapshot_threshold or 0)):
+        detail = f"Its log has grown by {entries} entries since the last one."
+        yield Found(progress=status.snapshot_index, detail=detail)
 
 
 LOG_GROWING: Final = HealthCheck(
@@ -136,9 +144,9 @@ LOG_GROWING: Final = HealthCheck(
     "RaftLogGrowing",
     _W,
     seconds(600),
-    "{member} takes no snapshots, and its log grows.",
-    "{member} took no snapshots, and its log grew.",
-    "Look for failed snapshots in the log of {member}, and check its free disk space.",
+    "{member} is not taking snapshots.",
+    "{member} was not taking snapshots.",
+    "On {member}, look for failed snapshots in the server log, and check the free disk space.",
     _log_growing,
     Subject.NODE,
     needs=(SNAPSHOTS,),
@@ -148,9 +156,9 @@ DISK_FULL: Final = HealthCheck(
     "RaftDiskFull",
     _W,
     seconds(5),
-    "The disk of {member} is full.",
-    "The disk of {member} was full.",
-    "Free disk space on the host of {member}, then check in its log that the node stores entries again.",
+    "{member}'s disk is full.",
+    "{member}'s disk was full.",
+    "Free up disk space on {member}, then check in its log that it stores entries again.",
     lambda seen: [Found()] if seen.disk_is_full else [],
     Subject.NODE,
     evident=True,
@@ -161,12 +169,27 @@ DISK_FULL_SOON: Final = HealthCheck(
     "RaftDiskFullSoon",
     _W,
     seconds(60),
-    "The disk of {member} will soon be full.",
-    "The disk of {member} would soon be full.",
-    "Free disk space on the host of {member}. A node stops when its disk is full.",
-    lambda seen: [Found(seen.trends.disk)] if seen.trends.disk else [],
+    "{member} is running out of disk space.",
+    "{member} was running out of disk space.",
+    "Free up disk space on {member}. A server stops when its disk is full.",
+    lambda seen: [Found(detail=seen.trends.disk)] if seen.trends.disk else [],
     Subject.NODE,
     needs=(DISK,),
+)
+
+
+SEAL_FAILING: Final = HealthCheck(
+    "seal_failing",
+    "RaftSealFailing",
+    _W,
+    seconds(30),
+    "{member} can't use its auto-unseal backend.",
+    "{member} could not use its auto-unseal backend.",
+    "Check the log on {member} for errors of the KMS, HSM or transit server. Do not restart any server "
+    "until that is fixed: it would stay down.",
+    lambda seen: [Found()] if seen.state.recent_opinion(seen.now).seal_fails else [],
+    Subject.NODE,
+    evident=True,
 )
 
 
@@ -174,15 +197,23 @@ def _down_sources(seen: Seen) -> list[str]:
     return [source for source, up in seen.state.inputs.up.items() if up is False]
 
 
+_SOURCES: Final = {"node": "the server's API", "observer": "the observer", "telemetry": "the telemetry"}
 _API_FAILURES: Final = {
-    "sealed": Cause("sealed", "Unseal {member}, if it is meant to be a member."),
+    "sealed": causes.SEALED,
+    "removed": Cause(
+        "removed",
+        "Stop the server. If it should be a member, move its data directory to a safe place, and let it "
+        "rejoin with an empty one.",
+        "{member} was removed from the cluster.",
+    ),
     "not_initialized": Cause(
         "not_initialized",
-        "Read in the log of {member} why it does not join. Do not initialize it if the cluster exists: that "
-        "starts a second one.",
+        "Check the log on {member} for why it does not join. Do not initialize it if the cluster exists: "
+        "that starts a second one.",
+        "{member} is not initialized, and has not joined a cluster.",
     ),
     "tls": Cause(
-        "tls", "Check the certificate of the API of {member}, and the files in node.api.tls of its sidecar."
+        "tls", "On {member}, check the API certificate, and the files in the sidecar's node.api.tls."
     ),
 }
 
@@ -191,11 +222,10 @@ def _source_down(seen: Seen) -> Iterator[Found]:
     own, down = seen.state.own, _down_sources(seen)
     is_gone = seen.state.current_members is not None or (own is not None and own.detected.state in DOWN)
     if down and not is_gone:  # then its sources are, too
-        why = f": {seen.sidecar.node_error}" if seen.sidecar.node_error else ""
-        yield Found(
-            f"The sidecar is not connected to its source {', '.join(down)}{why}.",
-            cause=_API_FAILURES.get(seen.sidecar.node_failure),
-        )
+        cause = _API_FAILURES.get(seen.sidecar.node_failure)
+        why = f" ({seen.sidecar.node_error})" if seen.sidecar.node_error else ""
+        detail = f"The source is {listed([_SOURCES.get(each, each) for each in down])}{why}."
+        yield Found(cause=cause, detail="" if cause and cause.summary else detail)
 
 
 SOURCE_DOWN: Final = HealthCheck(
@@ -203,9 +233,9 @@ SOURCE_DOWN: Final = HealthCheck(
     "RaftSourceDown",
     _W,
     seconds(60),
-    "The sidecar of {member} is not connected to one of its sources.",
-    "The sidecar of {member} was not connected to one of its sources.",
-    "Run raft-exporter doctor on the host of {member}.",
+    "The sidecar on {member} gets no data from a source.",
+    "The sidecar on {member} got no data from a source.",
+    "Run raft-exporter doctor on {member}.",
     _source_down,
     Subject.NODE,
     causes=tuple(_API_FAILURES.values()),
@@ -215,11 +245,10 @@ TOKEN_REFUSED: Final = HealthCheck(
     "RaftTokenRefused",
     _W,
     seconds(60),
-    "The API of {member} refuses the token of its sidecar.",
-    "The API of {member} refused the token of its sidecar.",
-    "Write a new token to the file of the sidecar (node.api.token_file), or correct its login "
-    "(node.api.login).",
-    lambda seen: [Found(seen.sidecar.refused_token)] if seen.sidecar.refused_token else [],
+    "{member} rejects its sidecar's token.",
+    "{member} rejected its sidecar's token.",
+    "On {member}, write a new token to node.api.token_file, or fix node.api.login.",
+    lambda seen: [Found(detail=seen.sidecar.refused_token)] if seen.sidecar.refused_token else [],
     Subject.NODE,
 )
 
@@ -227,8 +256,9 @@ TOKEN_REFUSED: Final = HealthCheck(
 def _token_expiring(seen: Seen) -> Iterator[Found]:
     left = seen.sidecar.token_ends_in
     if left is not None:
-        when = f"ends in {in_words(left)}" if left > 0 else "has ended"
-        yield Found(f"The token of the sidecar {when}, and can't be renewed.")
+        when = f"expires in {in_words(left)}" if left > 0 else "has expired"
+        name = seen.name(seen.state.node.id or "")
+        yield Found(f"The sidecar's token on {name} {when}.", detail="The token can't be renewed.")
 
 
 TOKEN_EXPIRING: Final = HealthCheck(
@@ -236,9 +266,9 @@ TOKEN_EXPIRING: Final = HealthCheck(
     "RaftTokenExpiring",
     _W,
     seconds(60),
-    "The token of the sidecar of {member} ends soon, and can't be renewed.",
-    "The token of the sidecar of {member} was about to end, and could not be renewed.",
-    "Create a new token, and write it to the file of the sidecar (node.api.token_file).",
+    "The sidecar's token on {member} expires soon.",
+    "The sidecar's token on {member} was about to expire.",
+    "Create a new token, and write it to node.api.token_file on {member}.",
     _token_expiring,
     Subject.NODE,
 )
@@ -252,7 +282,7 @@ def _state_unknown(seen: Seen) -> Iterator[Found]:
     ):
         return  # this is the cause
     if not seen.state.knows_members:
-        yield Found("The sidecar does not know the members of the cluster.")
+        yield Found(detail="It does not know the members of the cluster.")
         return
     unknown = {
         peer: member
@@ -264,9 +294,11 @@ def _state_unknown(seen: Seen) -> Iterator[Found]:
         and peer not in seen.state.identities.at_loopback
     }
     if unknown:
-        others = [f"{peer} answers as {each.other_id}" for peer, each in unknown.items() if each.other_id]
+        others = [
+            f"{seen.name(peer)} answers as {each.other_id}" for peer, each in unknown.items() if each.other_id
+        ]
         why = f": {', '.join(others)}" if others else ""
-        yield Found(f"The state of {seen.state.names_of(unknown)} is unknown{why}.")
+        yield Found(detail=f"The state of {seen.state.names_of(unknown)} is unknown{why}.")
 
 
 STATE_UNKNOWN: Final = HealthCheck(
@@ -274,9 +306,9 @@ STATE_UNKNOWN: Final = HealthCheck(
     "RaftStateUnknown",
     _W,
     seconds(60),
-    "The sidecar of {member} can't tell the state of all members.",
-    "The sidecar of {member} could not tell the state of all members.",
-    "Run raft-exporter doctor on the host of {member}. It names the missing or wrong setting.",
+    "The sidecar on {member} can't see all members.",
+    "The sidecar on {member} could not see all members.",
+    "Run raft-exporter doctor on {member}. It names the missing or wrong setting.",
     _state_unknown,
     Subject.NODE,
 )
@@ -291,7 +323,7 @@ def _clock_differs(seen: Seen) -> Iterator[Found]:
     if 2 * len(differing) > len(others):
         ahead, name = min(differing, key=abs), seen.name(state.node.id or "")
         how = f"{abs(ahead):.0f} s {'behind' if ahead > 0 else 'ahead of'}"
-        yield Found(f"The clock of {name} is {how} those of the other hosts.")
+        yield Found(f"The clock on {name} is {how} the other hosts.")
 
 
 CLOCK_DIFFERS: Final = HealthCheck(
@@ -299,10 +331,10 @@ CLOCK_DIFFERS: Final = HealthCheck(
     "RaftClockDiffers",
     _W,
     seconds(60),
-    "The clock of {member} differs from those of the other hosts.",
-    "The clock of {member} differed from those of the other hosts.",
-    "Check the time synchronization on the host of {member}, for example with timedatectl. Tokens, leases "
-    "and certificates end at the wrong time there.",
+    "The clock on {member} is out of sync.",
+    "The clock on {member} was out of sync.",
+    "Check time synchronization on {member}, for example with timedatectl. Tokens, leases and certificates "
+    "expire at the wrong time there.",
     _clock_differs,
     Subject.NODE,
 )
@@ -311,9 +343,9 @@ OBSERVATIONS_DROPPED: Final = HealthCheck(
     "RaftObservationsDropped",
     _W,
     seconds(300),
-    "The observer of {member} drops observations.",
-    "The observer of {member} dropped observations.",
-    "Give the sidecar of {member} more CPU time.",
+    "The observer on {member} is dropping observations.",
+    "The observer on {member} dropped observations.",
+    "Give the sidecar on {member} more CPU time.",
     lambda seen: [Found()] if seen.trends.dropped else [],
     Subject.NODE,
 )
@@ -322,9 +354,9 @@ RELOAD_FAILED: Final = HealthCheck(
     "RaftExporterReloadFailed",
     _W,
     seconds(0),
-    "The sidecar of {member} could not load its new configuration.",
-    "The sidecar of {member} could not load its new configuration.",
-    "Run raft-exporter check-config on the host of {member}, and correct the errors.",
+    "The sidecar on {member} failed to reload its configuration.",
+    "The sidecar on {member} had failed to reload its configuration.",
+    "Run raft-exporter check-config on {member}, and fix the errors. Until then, the old settings apply.",
     lambda seen: [Found()] if seen.sidecar.reload_failed else [],
     Subject.NODE,
 )
@@ -333,9 +365,9 @@ STORE_FAILING: Final = HealthCheck(
     "RaftExporterStoreFailing",
     _W,
     seconds(0),
-    "The sidecar of {member} can't read or write its database.",
-    "The sidecar of {member} could not read or write its database.",
-    "Check free disk space and permissions of the database of the sidecar.",
+    "The sidecar on {member} can't use its database.",
+    "The sidecar on {member} could not use its database.",
+    "On {member}, check the free disk space, and the permissions of the database file.",
     lambda seen: [Found()] if seen.trends.store_errors else [],
     Subject.NODE,
 )
@@ -346,7 +378,7 @@ TEST_ALERT: Final = HealthCheck(
     seconds(0),
     "This is a test. Nothing is wrong.",
     "This was a test. Nothing was wrong.",
-    "Do nothing. Someone on the host of {member} ran raft-exporter test-alert.",
+    "No action is needed. Someone ran raft-exporter test-alert on {member}.",
     lambda seen: [Found()] if seen.sidecar.test_alert else [],
     Subject.NODE,
 )

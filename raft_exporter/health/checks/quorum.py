@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import chain, islice
 from typing import Final
 
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Role
-from raft_exporter.cluster.states import DOWN, NEVER, Reason, State
+from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.health.checks import causes, connections
 from raft_exporter.health.checks.check import (
     NO_WRITES,
@@ -26,7 +26,7 @@ from raft_exporter.health.checks.check import (
 )
 from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUESTS
 from raft_exporter.health.logs import CATCH_UP_TIME
-from raft_exporter.health.voters import Absence, Quorum, Standing
+from raft_exporter.health.voters import Absence, Standing
 
 _STUCK: Final = 30.0
 """Seconds in which a busy state machine always applies an entry."""
@@ -38,49 +38,38 @@ _SLOW_ANSWER: Final = 2.0
 """Seconds that a busy leader can need for an answer."""
 
 
-def _online(quorum: Quorum) -> str:
-    return f"{quorum.voters_online} of {quorum.voters} voters are online"
+def _missing(seen: Seen, found: Mapping[Cause | None, Sequence[str]]) -> str:
+    """Return a sentence for each cause of missing voters."""
+    known = (seen.about(*peers).text(cause.summary) for cause, peers in found.items() if cause)
+    others = (f"{seen.name(peer)} {seen.voters[peer].why}." for peer in found.get(None, ()))
+    return " ".join([*known, *others])
 
 
-def _lost(seen: Seen, peers: Collection[str]) -> str:
-    """Name the lost voters, with the cause if they are more than offline."""
-    members = seen.state.members
-    running = (peer for peer in sorted(peers, key=seen.name) if members[peer].detected.state not in DOWN)
-    catching_up = (peer for peer in peers if seen.voters[peer].absence is Absence.CATCHING_UP)
-    sealed = (peer for peer in peers if seen.state.is_sealed(peer, seen.now))
-    explained = dict.fromkeys((*running, *catching_up, *sealed))
-    sentences = "".join(f" {seen.name(peer)} {seen.voters[peer].cause}." for peer in explained)
-    return f"Lost: {seen.state.names_of(peers)}.{sentences}"
-
-
-def _if_it_leads(seen: Seen, peers: Collection[str]) -> str:
-    hanging = [peer for peer in peers if causes.may_lead(seen, peer)]
-    return f" {causes.IF_IT_LEADS.format(member=seen.state.names_of(hanging))}" if hanging else ""
+def _common(found: Collection[Cause | None]) -> Cause | None:
+    """Return the cause of all missing voters. Voters that crash are down and recovering in turn."""
+    if causes.CRASHES in found:
+        return causes.CRASHES
+    return next(iter(found)) if len(found) == 1 else None
 
 
 def _for_quorum(cause: Cause, warning: str) -> Cause:
-    """Return the cause of lost voters, with a sentence that protects the remaining ones."""
-    return replace(cause, action=f"{cause.action} {warning}")
+    """Return the cause of missing voters, with a sentence that protects the remaining ones."""
+    return replace(cause, step=f"{cause.step} {warning}")
 
 
-_KEEP_DATA: Final = "Do not remove members, and do not delete any data."
-_NO_RESTART: Final = "Do not restart any other voter before that."
-_MAY_BLOCK: Final = replace(
-    causes.MAY_LEAD,
-    summary="The next failure loses the quorum. A voter hangs: if it leads, no writes are possible.",
-)
-# A cluster without a quorum has no leader, and can't add or remove members.
+_KEEP_DATA: Final = "Do not remove members or delete data."
+_NO_RESTART: Final = "Do not restart {others} until {they} {is} back."
+_INSTEAD: Final = {
+    causes.MAY_LEAD: causes.FROZEN,
+    causes.MOVED: replace(causes.MOVED, step=causes.OLD_ADDRESS),
+}
+"""A cluster without a quorum has no leader, and can't add or remove members."""
 _WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
-    each: _for_quorum(causes.FROZEN if each is causes.MAY_LEAD else each, _KEEP_DATA)
+    each: _for_quorum(_INSTEAD.get(each, each), _KEEP_DATA)
     for each in causes.LOST
     if each not in {causes.STRANGER, causes.OTHER_CLUSTER}
 }
-_AT_RISK: Final[dict[Cause | None, Cause]] = {
-    each: _for_quorum(_MAY_BLOCK if each is causes.MAY_LEAD else each, _NO_RESTART) for each in causes.LOST
-}
-_START_AND_UNSEAL: Final = Cause(
-    "with_seal", f"Start the voters that are down, and unseal those that are sealed. {_KEEP_DATA}"
-)
+_AT_RISK: Final[dict[Cause | None, Cause]] = {each: _for_quorum(each, _NO_RESTART) for each in causes.LOST}
 
 
 def _quorum_lost(seen: Seen) -> Iterator[Found]:
@@ -89,12 +78,13 @@ def _quorum_lost(seen: Seen) -> Iterator[Found]:
         lost = {peer: each for peer, each in seen.voters.items() if each.standing is Standing.LOST}
         present = (each for peer, each in lost.items() if seen.state.members[peer].is_voter)
         failed = sum(each.absence is not Absence.CATCHING_UP for each in present)
+        found, online = causes.why_lost(seen, lost), quorum.voters_online
         yield Found(
-            f"{QUORUM_LOST.summary} {_online(quorum)}, {quorum.quorum} are needed. {_lost(seen, lost)}",
+            f"{_missing(seen, found)} {QUORUM_LOST.summary}",
             hold=_RESTORE if quorum.voters - failed >= quorum.quorum else 0.0,
-            cause=_WITHOUT_QUORUM.get(
-                causes.why_lost(seen, lost), _START_AND_UNSEAL if seen.sidecar.has_seal else None
-            ),
+            cause=_WITHOUT_QUORUM.get(_common(found)),
+            detail=f"The cluster needs {quorum.quorum} of its {quorum.voters} voters, and has {online}.",
+            members=tuple(lost),
         )
 
 
@@ -103,21 +93,20 @@ QUORUM_LOST: Final = HealthCheck(
     "RaftQuorumLost",
     Severity.CRITICAL,
     after(2),
-    "The cluster has lost its quorum.",
-    "The cluster had lost its quorum.",
-    f"Start the voters that are down, and check the network to those that run. {_KEEP_DATA}",
+    "The quorum is lost.",
+    "The quorum was lost.",
+    f"Start the voters that are down, and check the network between the others. {{unseal_too}} {_KEEP_DATA}",
     _quorum_lost,
     effect=NO_WRITES,
     evident=True,
     restart=Restart.NO_OTHER,
-    causes=(*dict.fromkeys(_WITHOUT_QUORUM.values()), _START_AND_UNSEAL),
+    causes=tuple(dict.fromkeys(_WITHOUT_QUORUM.values())),
 )
 _BOOTSTRAPPED: Final = Cause(
     "bootstrapped",
-    "Send clients to only one of the clusters, the one with your data. Then stop the servers of the other "
-    "one, remove bootstrap from their configuration, move their data directories to a safe place, and let "
-    "them join.",
-    "{member} and another server have each started a cluster of their own.",
+    "Send clients only to the cluster with your data. Then stop the servers of the other one, remove "
+    "bootstrap from their configuration, move their data directories to a safe place, and let them join.",
+    "There are two clusters: {member} and another server have each bootstrapped one.",
 )
 
 
@@ -130,8 +119,7 @@ def _two_clusters(seen: Seen) -> Iterator[Found]:
     ]
     yield from (Found(peer=peer) for peer in ([own] if state.identities.is_outsider else others))
     if seen.leader.id == own and (names := ", ".join(state.node.opinion.bootstrapped)):
-        summary = f"{seen.name(own)} leads, but {names} in its gossip has started another cluster."
-        yield Found(summary, own, cause=_BOOTSTRAPPED)
+        yield Found(peer=own, cause=_BOOTSTRAPPED, detail=f"The other one was started by {names}.")
 
 
 TWO_CLUSTERS: Final = HealthCheck(
@@ -139,9 +127,9 @@ TWO_CLUSTERS: Final = HealthCheck(
     "RaftTwoClusters",
     Severity.CRITICAL,
     seconds(10),
-    "There are two clusters, and their data diverges: {member} is not in the same one as the other servers.",
-    "There were two clusters: {member} was not in the same one as the other servers.",
-    causes.OTHER_CLUSTER.action,
+    "{member} is in a separate cluster, and the data diverges.",
+    "{member} was in a separate cluster.",
+    causes.OTHER_CLUSTER.step,
     _two_clusters,
     Subject.MEMBER,
     one_sidecar=True,
@@ -149,13 +137,13 @@ TWO_CLUSTERS: Final = HealthCheck(
 )
 _NOT_ACTIVE: Final = Cause(
     "not_active",
-    "Look in the logs for why no server becomes active (post-unseal setup failed). The usual cause is an "
-    "audit device that can't be opened: repair its file or socket on all servers.",
+    "Search the server logs for post-unseal setup failed. The usual cause is an audit device that can't be "
+    "opened: repair its file or socket on all servers.",
     "Raft elects leaders, but no server becomes active.",
 )
 _NO_ELECTION_OR_AUDIT: Final = Cause(
     "no_election_or_audit",
-    "Read the logs of the voters. If elections fail, check the network between them. If a new leader does "
+    "Read the voters' logs. If elections fail, check the network between them. If a new leader does "
     "not become active, check the audit devices.",
 )
 
@@ -165,23 +153,21 @@ def _no_leader(seen: Seen) -> Iterator[Found]:
     if quorum is None or quorum.lost:
         return
     since = seen.leader.missing_since
-    if since is None and seen.sidecar.has_seal and seen.status is not None and seen.status.leader_id == "":
+    has_seal = seen.sidecar.profile.has_seal
+    if since is None and has_seal and seen.status is not None and seen.status.leader_id == "":
         since = seen.state.node.leader_since  # the heartbeats of a leader that is not active serve no client
     if since is None:
         return
     # The last entries of the old leader can be committed after this node has lost it.
     commits = seen.state.node.committed_at > seen.state.node.leader_since + _SLOW_ANSWER
-    if (
-        seen.sidecar.has_seal
-        and commits
-        and seen.state.reports.leader(seen.state.thresholds, seen.now) is None
-    ):
+    if has_seal and commits and seen.state.reports.leader(seen.state.thresholds, seen.now) is None:
         yield Found(since=since, cause=_NOT_ACTIVE)
-        return
-    cause = _NO_ELECTION_OR_AUDIT if seen.sidecar.has_seal else None
-    if any(causes.has_expired(seen, peer) for peer in seen.voters):
-        cause = causes.EXPIRED
-    yield Found("This node has no contact with a leader.", since=since, cause=cause)
+    elif expired := [peer for peer in seen.voters if causes.has_expired(seen, peer)]:
+        yield Found(since=since, cause=causes.EXPIRED, members=expired)
+    elif crashing := [peer for peer in seen.voters if seen.state.members[peer].is_flapping(seen.now)]:
+        yield Found(since=since, cause=causes.CRASHES, members=crashing)
+    else:
+        yield Found(since=since, cause=_NO_ELECTION_OR_AUDIT if has_seal else None)
 
 
 NO_LEADER: Final = HealthCheck(
@@ -191,13 +177,13 @@ NO_LEADER: Final = HealthCheck(
     lambda thresholds: thresholds.no_leader_after,
     "The cluster has no leader.",
     "The cluster had no leader.",
-    "Look for failed elections in the logs of the voters, and check the network between them.",
+    "Look for failed elections in the voters' logs, and check the network between them.",
     _no_leader,
-    effect="Without a leader, no writes are possible.",
+    effect=NO_WRITES,
     evident=True,
     needs=(LEADER,),
     restart=Restart.NO_OTHER,
-    causes=(_NOT_ACTIVE, _NO_ELECTION_OR_AUDIT, causes.EXPIRED),
+    causes=(_NOT_ACTIVE, _NO_ELECTION_OR_AUDIT, causes.EXPIRED, causes.CRASHES),
 )
 
 
@@ -219,8 +205,8 @@ LEADER_STALLED: Final = HealthCheck(
     lambda thresholds: thresholds.leader_stalled_after,
     "The leader {member} is stalled.",
     "The leader {member} was stalled.",
-    "Run kill -9 on the process of {member}, so that the others elect a leader. A normal stop can hang. Keep "
-    "it stopped until its disk works.",
+    "Run kill -9 on the server process of {member}, so that the others elect a new leader. A normal stop "
+    "may hang. Keep it stopped until its disk works.",
     _leader_stalled,
     Subject.MEMBER,
     effect=NO_WRITES,
@@ -232,28 +218,28 @@ LEADER_STALLED: Final = HealthCheck(
 
 _AUDIT: Final = Cause(
     "audit",
-    "Check each audit device on {member}, such as the disk of its audit log: the server answers no requests "
-    "while that is full or hangs, also after a restart. If they work, restart {member}, "
-    f"{causes.IF_SAFE}.",
+    "Check each audit device on {member}. A full or hung one blocks all requests, even after a restart. If "
+    f"they all work, restart the server {causes.IF_SAFE}.",
 )
 _API_DOWN: Final = Cause(
     "api_down",
-    "Check the firewall of the API port on the host of {member}, and its open files. If both are right, "
-    f"restart {{member}}, {causes.IF_SAFE}.",
+    "On {member}, check the firewall rules for the API port, and the number of open files. If both look "
+    f"fine, restart the server {causes.IF_SAFE}.",
+    "The API of the leader {member} is not responding.",
     blocks_writes=False,  # the other servers forward their writes to another port
     urgent=False,
 )
 _NO_COMMITS: Final = Cause(
     "no_commits",
-    "Check the disks of the followers of {member} with df and iostat -x 1, then its own disk. Most voters "
-    "must store each entry.",
-    "The leader {member} appends entries, but commits none.",
+    "Check the followers' disks with df and iostat -x 1, then the disk of {member}. A commit needs most "
+    "voters to store the entry.",
+    "The leader {member} can't commit entries.",
     urgent=False,  # the followers can be the cause
 )
 
 
 def _leader_unresponsive(seen: Seen) -> Iterator[Found]:
-    """Yield the leader if clients can't write, although it keeps its office. One cause is enough."""
+    """Yield the leader if clients can't write, although it stays leader. One cause is enough."""
     gossip = (
         Found(peer=peer, cause=connections.GOSSIP_OF_LEADER)
         for peer in connections.failed_in_gossip(seen)
@@ -279,7 +265,7 @@ def _unserved(seen: Seen) -> Iterator[Found]:
     since = max(node.unserved_since, own.detected.since)
     waits = node.requested_at - since >= _SLOW_ANSWER and seen.now - node.requested_at < 2 * _SLOW_ANSWER
     if waits and state.reports.leader(state.thresholds, seen.now) in {None, node.id}:
-        cause = _AUDIT if seen.sidecar.has_seal else None
+        cause = _AUDIT if seen.sidecar.profile.has_seal else None
         if state.is_api_down:
             cause = _API_DOWN
         # With ``progress``, each answer restarts the time.
@@ -291,10 +277,10 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     "RaftLeaderUnresponsive",
     Severity.CRITICAL,
     seconds(10),
-    "The leader {member} answers no requests, although its Raft works.",
-    "The leader {member} answered no requests, although its Raft worked.",
-    "Read the log of {member} for what it waits for, such as a full disk or an audit device. If that shows "
-    f"no cause, restart {{member}}, {causes.IF_SAFE}.",
+    "The leader {member} is not serving requests.",
+    "The leader {member} was not serving requests.",
+    "Check the log on {member} for what blocks it, such as a full disk. If you find "
+    f"nothing, restart the server {causes.IF_SAFE}.",
     _leader_unresponsive,
     Subject.MEMBER,
     effect="Writes may be blocked.",
@@ -317,13 +303,13 @@ APPLY_STALLED: Final = HealthCheck(
     "RaftApplyStalled",
     Severity.CRITICAL,
     seconds(_STUCK),
-    "The leader {member} commits entries, but does not apply them.",
-    "The leader {member} committed entries, but did not apply them.",
-    f"Restart {{member}}, {causes.IF_SAFE}, so that another member leads. Then look in its log for what it "
-    "waited for.",
+    "The leader {member} is not applying entries.",
+    "The leader {member} was not applying entries.",
+    f"Restart {{member}} {causes.IF_SAFE}, so that another member takes over. Then check its log for what "
+    "blocked it.",
     _apply_stalled,
     Subject.MEMBER,
-    effect="Writes get no answer.",
+    effect="Writes hang.",
     one_sidecar=True,
     needs=(COMMITS,),
     restart=Restart.FIRST,
@@ -335,9 +321,9 @@ LEADER_DEPOSED: Final = HealthCheck(
     "RaftLeaderDeposed",
     Severity.CRITICAL,
     seconds(20),
-    "{member} is not the leader, but still tells clients that it is active. Their writes fail.",
-    "{member} was not the leader, but still told clients that it was active.",
-    f"Send clients to the other servers. Then restart {{member}}, {causes.IF_SAFE}.",
+    "{member} wrongly claims to be active. Writes to it fail.",
+    "{member} wrongly claimed to be active.",
+    f"Send clients to the other servers. Then restart {{member}} {causes.IF_SAFE}.",
     lambda seen: [Found()] if seen.status and seen.status.still_active else [],
     Subject.NODE,
 )
@@ -358,14 +344,14 @@ def _quorum_at_risk(seen: Seen) -> Iterator[Found]:
     if missing and 0 < possible <= len(missing) + excused:
         thresholds, absences = state.thresholds, set(missing.values())
         holds = {Absence.RECOVERING: recovery_time(thresholds), Absence.CATCHING_UP: CATCH_UP_TIME}
-        repeated = Absence.REPEATED in absences
+        repeated, found = Absence.REPEATED in absences, causes.why_lost(seen, missing)
         yield Found(
-            f"{QUORUM_AT_RISK.summary} {_online(quorum)}. {_lost(seen, missing)}"
-            + _if_it_leads(seen, missing),
+            f"{_missing(seen, found)} {QUORUM_AT_RISK.summary}",
             since=seen.now - thresholds.join_grace if repeated else None,
             abandoned=any(state.members[peer].abandoned for peer in missing),
             hold=0.0 if repeated else max(holds.get(each, 0.0) for each in absences),
-            cause=_AT_RISK.get(causes.why_lost(seen, missing)),
+            cause=_AT_RISK.get(_common(found)),
+            members=tuple(missing),
         )
 
 
@@ -374,13 +360,13 @@ QUORUM_AT_RISK: Final = HealthCheck(
     "RaftQuorumAtRisk",
     Severity.CRITICAL,
     lambda thresholds: thresholds.join_grace,
-    "The next failure loses the quorum.",
-    "The next failure would have lost the quorum.",
-    f"Bring the lost voters back, or replace them. {_NO_RESTART}",
+    "One more failure stops writes.",
+    "One more failure would have stopped writes.",
+    f"Bring {{member}} back, or replace {{it}}. {_NO_RESTART}",
     _quorum_at_risk,
     evident=True,
-    abandoned_action="The cluster was recovered without the lost voters, so they must never run with their "
-    f"old data. Add servers with empty data directories. {_NO_RESTART}",
+    abandoned_step="The cluster was recovered without {member}, so never start {it} with the old data. Add "
+    "servers with empty data directories. Do not restart {others} until then.",
     restart=Restart.NO_OTHER,
     causes=tuple(_AT_RISK.values()),
 )

@@ -9,8 +9,8 @@ from raft_exporter.health.checks.check import Cause, Found, Seen
 
 _NOT_PROMOTED: Final = Cause(
     "not_promoted",
-    "Read in the state of the autopilot why it does not promote them. It needs a recent contact "
-    "(last_contact_threshold) and a short lag (max_trailing_logs).",
+    "Check the autopilot state for the reason. A promotion needs recent contact (last_contact_threshold) and "
+    "little lag (max_trailing_logs).",
 )
 _SHRUNK: Final = Cause(
     "shrunk",
@@ -30,16 +30,17 @@ def too_small(seen: Seen) -> Iterator[Found]:
     # These members are on their way in or out, or have an alert of their own.
     arriving = {*seen.failing, *seen.trends.log.returning, *state.overrides}
     waiting = [peer for peer in others if peer in opinion.future_voters and peer not in arriving]
-    listed = f" Not a voter: {state.names_of(others)}." if others else ""
+    listed = f"Not a voter: {state.names_of(others)}." if others else ""
+    has = f"The cluster has {voters} {'voter' if voters == 1 else 'voters'}"
     cause = _NOT_PROMOTED if waiting else None
     if configured is not None:
         if 0 < voters < configured:
-            yield Found(f"The cluster has {voters} voters, {configured} are expected.{listed}", cause=cause)
+            yield Found(f"{has} instead of {configured}.", cause=cause, detail=listed)
     elif waiting:
-        yield Found(f"The cluster has {voters} voters. Not promoted: {state.names_of(waiting)}.", cause=cause)
+        yield Found(f"Autopilot is not promoting {state.names_of(waiting)} to voter.", cause=cause)
     elif state.is_member and seen.leader.exists and arriving.isdisjoint(others):
         planned, usual = opinion.expected_voters or 0, seen.trends.voters.usual
         if voters < max(planned, usual):
-            basis = f"bootstrap_expect is {planned}" if planned >= usual else f"it had {usual}"
-            summary = f"The cluster has {voters} voters, but {basis}.{listed}"
-            yield Found(summary, raise_after=_SHRINKING if voters >= 3 else None, cause=_SHRUNK)
+            basis = f"bootstrap_expect is {planned}" if planned >= usual else f"usually has {usual}"
+            wait = _SHRINKING if voters >= 3 else None
+            yield Found(f"{has}, but {basis}.", raise_after=wait, cause=_SHRUNK, detail=listed)

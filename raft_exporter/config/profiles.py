@@ -1,0 +1,30 @@
+"""Reads the profile of each system from ``profiles.yml``."""
+
+from __future__ import annotations
+
+import re
+from functools import lru_cache
+from pathlib import Path
+from typing import Any, Final
+
+import msgspec
+import yaml
+
+from raft_exporter.health.profile import Profile
+
+_FILE: Final[dict[str, dict[str, Any]]] = yaml.safe_load(Path(__file__).with_suffix(".yml").read_bytes())
+_SEALS: Final = {True: "auto_unseal", False: "unseal_keys", None: ""}
+
+
+@lru_cache(maxsize=16)
+def profile_of(system: str | None, version: str = "", *, auto_unseal: bool | None = None) -> Profile:
+    """Return the profile of a system. If its version or its seal is unknown, the words fit each one."""
+    words = dict(_FILE.get(system or "", {}))
+    for condition, more in words.pop("when", {}).items():
+        if condition == _SEALS[auto_unseal] or () < _numbers(condition) <= _numbers(version):
+            words |= more
+    return msgspec.convert(words, Profile)
+
+
+def _numbers(version: str) -> tuple[int, ...]:
+    return tuple(map(int, re.findall(r"\d+", version)[:3]))

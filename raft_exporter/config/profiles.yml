@@ -1,0 +1,75 @@
+# The words of the first steps and of the recovery plan, for each system. health/profile.py describes the keys.
+# {member} stands for one or more members. {it}, {they}, {its}, {is} and {has} follow their number.
+# `when` has the words that depend on the kind of seal, or that apply since a version.
+vault: &vault
+  has_seal: true
+  start: Start {member}, and unseal {it} if necessary. If that fails, read the end of the server log.
+  unseal: Unseal {member}, or restart {it} if the cluster uses auto-unseal.
+  unseal_too: Unseal those that are sealed.
+  after_start: Unseal each server that stays sealed.
+  trailing_logs: >-
+    Reduce the write load until {they} {has} caught up. Then raise trailing_logs in the Raft storage of all servers: it takes
+    effect at their next restart.
+  peers_file: raft/peers.json in the path of its Raft storage
+  non_voter_setting: retry_join_as_non_voter from its configuration
+  released_steps: {refused: refused_with_seal, snapshot_loop: snapshot_loop_vault}
+  when:
+    <<: &seals
+      unseal_keys:
+        start: Start {member} and unseal {it}. If that fails, read the end of the server log.
+        unseal: Unseal {member}.
+        after_start: Unseal each server.
+      auto_unseal:
+        start: Start {member}. If that fails, read the end of the server log, and check that the seal is reachable.
+        unseal: Check that {member} can reach the seal (KMS, HSM or transit server). Then restart {it} to trigger auto-unseal.
+        unseal_too: Check that the seal is reachable, then restart those that are sealed.
+        after_start: Auto-unseal needs the seal, so check that it is reachable.
+        released_steps: {sealed: auto_unseal, snapshot_loop: snapshot_loop_vault}
+    "1.19":
+      trailing_logs: Raise trailing_logs in the leader's Raft storage, and send the leader SIGHUP.
+
+openbao:
+  <<: *vault
+  when: *seals
+
+consul:
+  trailing_logs: Raise raft_trailing_logs on the leader, and run consul reload there.
+  gossip_port: the gossip port (8301 by default)
+  list_gossip: Run consul members on each server.
+  peers_file: raft/peers.json in its data_dir
+  id_file: the file node-id in its data_dir
+  non_voter_setting: read_replica from its configuration
+  released_steps: {snapshot_loop: snapshot_loop_consul}
+
+nomad:
+  trailing_logs: Raise server.raft_trailing_logs on the leader, and send the leader SIGHUP.
+  gossip_port: the gossip port (4648 by default)
+  list_gossip: Run nomad server members on each server.
+  peers_file: server/raft/peers.json in its data_dir (raft/peers.json in server.data_dir, if that is set)
+  id_file: the file server/node-id in its data_dir (node-id in server.data_dir, if that is set)
+  non_voter_setting: non_voting_server from its configuration
+  released_steps: {snapshot_loop: snapshot_loop_nomad}
+
+rqlite:
+  trailing_logs: "Reduce the write load until {they} {has} caught up. Then raise -raft-snap on all nodes: it takes effect at their next restart."
+  peers_file: raft/peers.json in its data directory
+  non_voter_setting: the flag -raft-non-voter
+  released_steps: {snapshot_loop: snapshot_loop_rqlite}
+
+dkron:
+  trailing_logs: &write_less Reduce the write load until {they} {has} caught up.
+  peers_file: raft/peers.json in its data directory (--data-dir)
+
+weaviate:
+  trailing_logs: "Reduce the write load until {they} {has} caught up. Then raise RAFT_TRAILING_LOGS on all nodes: it takes effect at their next restart."
+  peers_file: ""
+  other_recovery: >-
+    Weaviate can continue with a single node: read about RAFT_ENABLE_ONE_NODE_RECOVERY and RAFT_FORCE_ONE_NODE_RECOVERY in
+    its documentation. Or restore a backup into a new cluster.
+
+seaweedfs: &no_recovery
+  trailing_logs: *write_less
+  peers_file: ""
+  other_recovery: Follow the recovery procedure in the program's documentation, or restore a backup into a new cluster.
+orchestrator: *no_recovery
+dapr: *no_recovery

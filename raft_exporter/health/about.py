@@ -1,0 +1,74 @@
+"""Puts the members that a text is about, and the words of their system, into that text."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from typing import Final
+
+from msgspec import Struct
+from msgspec.structs import asdict
+
+from raft_exporter.cluster.addresses import host_of
+from raft_exporter.cluster.names import listed
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.health.profile import GO_SERVICE, Profile
+from raft_exporter.health.trends import SidecarStatus
+
+_ONE: Final = {"it": "it", "they": "it", "its": "its", "is": "is", "has": "has", "keeps": "keeps"}
+_SEVERAL: Final = {"it": "them", "they": "they", "its": "their", "is": "are", "has": "have", "keeps": "keep"}
+_ANY_OTHER: Final = "any other voter"
+_MOST_OTHERS: Final = 2
+"""More other voters than these are not listed."""
+
+
+class About(Struct, frozen=True):
+    """The members that a text is about. ``{member}`` stands for them, ``{others}`` for the other voters."""
+
+    names: Sequence[str]
+    located: Sequence[str] = ()
+    """The names with their hosts."""
+    others: str = _ANY_OTHER
+    profile: Profile = GO_SERVICE
+    is_name: bool = True
+    """Otherwise, it is a description such as "a voter", which gets a capital letter in a title."""
+
+    @classmethod
+    def of(cls, state: ClusterState, sidecar: SidecarStatus, peers: Collection[str]) -> About:
+        """Return the words for some members. This node need not be a member, and its id can be empty."""
+        if not peers:
+            return cls(["a voter"], profile=sidecar.profile, is_name=False)
+        names = {peer: state.name_of(peer) for peer in sorted(peers, key=state.name_of)}
+        if not all(names.values()):
+            return cls([sidecar.host or "this node"], profile=sidecar.profile, is_name=bool(sidecar.host))
+        voters = (each.server.id for each in state.members.voters)
+        others = sorted(state.name_of(peer) for peer in voters if peer not in peers)
+        return cls(
+            [*names.values()],
+            [_located(state, peer, name) for peer, name in names.items()],
+            " or ".join(others) if 0 < len(others) <= _MOST_OTHERS else _ANY_OTHER,
+            sidecar.profile,
+        )
+
+    def text(self, template: str) -> str:
+        """Return a text with the names."""
+        found = self._filled(template, self.names)
+        return found if self.is_name else found[:1].upper() + found[1:]
+
+    def step(self, template: str) -> str:
+        """Return a first step. Where it first names the members, it also says where they are."""
+        return self._filled(template, self.located or self.names)
+
+    def _filled(self, template: str, first: Sequence[str]) -> str:
+        for key, words in asdict(self.profile).items():
+            template = template.replace(f"{{{key}}}", str(words))
+        grammar = _SEVERAL if len(self.names) > 1 else _ONE
+        template = " ".join(template.replace("{member}", "{first}", 1).split())
+        return template.format(first=listed(first), member=listed(self.names), others=self.others, **grammar)
+
+
+def _located(state: ClusterState, peer: str, name: str) -> str:
+    """Return a name with its host, unless it shows the host already. Members on one host get their port."""
+    address = state.members[peer].server.address if peer in state.members else ""
+    hosts = [host_of(each.server.address) for each in state.members.values()]
+    where = address if hosts.count(host_of(address)) > 1 else host_of(address)
+    return name if not where or name in {address, where, where.partition(".")[0]} else f"{name} ({where})"

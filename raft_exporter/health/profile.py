@@ -1,0 +1,43 @@
+"""What differs between systems in the advice of the sidecar."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final
+
+from msgspec import Struct
+
+
+class Profile(Struct, frozen=True, forbid_unknown_fields=True):
+    """The words for one system. A first step includes one as ``{start}``, and omits an empty one.
+
+    The defaults fit any service with hashicorp/raft. ``config/profiles.yml`` has the others.
+    """
+
+    has_seal: bool = False
+    """A server is sealed when it starts, and the leader serves clients only after it has become active."""
+    start: str = "Start {member}. If that fails, read the end of the server log."
+    unseal: str = "Unseal {member}."
+    """How to get a sealed server back."""
+    unseal_too: str = ""
+    """What to do about sealed servers, if others are down."""
+    after_start: str = ""
+    """What a server needs after each start."""
+    trailing_logs: str = "Raise TrailingLogs on the leader (raft.ReloadConfig)."
+    """How to keep more log entries after a snapshot."""
+    gossip_port: str = "the gossip port"
+    list_gossip: str = "List the gossip members on each server."
+    peers_file: str = (
+        "peers.json, and let your service pass it to raft.ReadConfigJSON and raft.RecoverCluster"
+    )
+    """The file from which a server reads the new members after a lost quorum. Empty if it reads none."""
+    other_recovery: str = ""
+    """How to recover without that file."""
+    id_file: str = ""
+    """The file with the id of a server, if its API names servers by their addresses without a token."""
+    non_voter_setting: str = "the setting that lets it join without a vote"
+    released_steps: Mapping[str, str] = {}
+    """The name by which the alert rules of version 0.2.0 know a cause on this system, if it differs."""
+
+
+GO_SERVICE: Final = Profile()

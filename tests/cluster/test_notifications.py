@@ -1,0 +1,119 @@
+"""The wording of all notifications, in notifications.txt. The other tests check only what a text must name.
+
+After a change, run this file as a module to write them again, and read the difference.
+"""
+
+import textwrap
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import StatusLost
+from raft_exporter.config.profiles import profile_of
+from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.checks.causes import MAY_LEAD
+from raft_exporter.health.checks.check import Found, Seen, Subject, problems
+from raft_exporter.health.checks.quorum import QUORUM_LOST
+from raft_exporter.health.texts import Texts, with_writes
+from raft_exporter.health.trends import SidecarStatus, Trends
+from raft_exporter.health.vote import Agreed
+from raft_exporter.views.problem_labels import LENGTH
+from tests.cluster.sidecars import Sidecars
+from tests.cluster.story import unanswered
+
+FILE = Path(__file__).with_name("notifications.txt")
+KEYS = profile_of("vault", "2.0.1", auto_unseal=False)
+PROFILES = {
+    "": profile_of(None),
+    "Vault with unseal keys": KEYS,
+    "Vault with auto-unseal": profile_of("vault", "2.0.1", auto_unseal=True),
+    "OpenBao, seal unknown": profile_of("openbao", "2.7.2"),
+} | {name: profile_of(name) for name in ("consul", "nomad", "rqlite", "weaviate", "dkron")}
+
+
+def shown(heading, alert):
+    text = textwrap.fill(f"{alert.text} {alert.step}".strip(), 108, break_on_hyphens=False)
+    return (
+        f"{alert.check.alert} {heading}".strip() + f"\n  prod: {alert.title}\n{textwrap.indent(text, '  ')}\n"
+    )
+
+
+def incident(*, dead=(), sealed=(), stalled="", leader="n1"):
+    """Return what notifies after a minute, for the sidecar of n1, or else of n3."""
+    sidecars = Sidecars()
+    for story in sidecars.stories.values():
+        story.sidecar = SidecarStatus(profile=KEYS)
+    sidecars.dead, sidecars.leader = {*dead, *sealed}, leader
+    for node in sealed:
+        sidecars.evidence[node] = [StatusLost(sealed=True)]
+    for node in sidecars.stories if stalled else ():
+        sidecars.blocked |= {(node, stalled): unanswered}
+    sidecars.run(60)
+    return [
+        each for each in sidecars["n3" if "n1" in dead or stalled else "n1"].verdict().alerts if each.notifies
+    ]
+
+
+INCIDENTS = {
+    "a killed follower": {"dead": ["n2"]},
+    "a sealed follower": {"sealed": ["n2"]},
+    "a killed leader": {"dead": ["n1"], "leader": "n2"},
+    "a stalled leader": {"stalled": "n1"},
+    "two killed voters": {"dead": ["n2", "n3"], "leader": ""},
+    "a killed and a sealed voter": {"dead": ["n2"], "sealed": ["n3"], "leader": ""},
+}
+
+
+def of_cause(story, check, cause, profile):
+    """Return the notification without the details, which depend on the incident."""
+    state, sidecar, verdict = story.table, SidecarStatus(profile=profile), story.verdict()
+    members = ["n2", "n3"] if check is QUORUM_LOST else ["n2"]
+    found = Found(peer="" if check.subject is Subject.CLUSTER else "n2", cause=cause, members=members)
+    seen = Seen(state, story.now, sidecar, Trends(), verdict.voters)
+    (problem,) = problems(replace(check, condition=lambda _: [found]), seen)
+    report = story.health.report(state, story.now)
+    texts = Texts(state, sidecar, verdict.vote, verdict.voters, {problem.key: problem}, report, {}, story.now)
+    alert = texts.alert(Agreed(check, problem.peer, frozenset({"n1"}), is_active=True))
+    may_lead = cause is not None and cause.name == MAY_LEAD.name
+    return with_writes(alert, verdict.quorum, writes=None if may_lead else True)
+
+
+def of_all_causes():
+    """Yield each notification. The words of each system are shown once for each cause."""
+    story, known = Sidecars()["n1"], set()
+    for check in CHECKS:
+        for cause in (None, *check.causes):
+            steps = {}
+            for system, profile in PROFILES.items():
+                if "{unseal}" in (cause or check).step and not profile.has_seal:
+                    continue
+                alert = of_cause(story, check, cause, profile)
+                steps.setdefault(alert.step, (", ".join(filter(None, (cause and cause.name, system))), alert))
+            yield from [*steps.values()][: 1 if cause and cause.name in known else None]
+            known.add(cause and cause.name)
+
+
+def written():
+    incidents = (
+        shown(f"for {name}", each) for name, fault in INCIDENTS.items() for each in incident(**fault)
+    )
+    causes = (shown(heading and f"({heading})", alert) for heading, alert in of_all_causes())
+    return "\n".join(
+        ["# Incidents on Vault\n", *incidents, "# Each check and cause, without details\n", *causes]
+    )
+
+
+def test_the_notifications_are_those_that_were_read():
+    assert written() == FILE.read_text()
+
+
+def test_each_notification_fits_into_the_labels_and_is_complete():
+    for _, alert in of_all_causes():
+        assert len(alert.title) <= LENGTH * 0.75
+        assert len(alert.step) <= LENGTH * 1.5  # longer names need the rest of the two labels
+        assert alert.step.endswith(".")
+        assert "{" not in alert.title + alert.step
+
+
+if __name__ == "__main__":
+    FILE.write_text(written())
