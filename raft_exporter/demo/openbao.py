@@ -78,6 +78,11 @@ class OpenBaoNode(RaftNode):
         self.start()
         self.unseal()
 
+    def initialize(self) -> tuple[str, str]:
+        """Start a new cluster. Return its unseal key and its root token."""
+        made = self.call("PUT", "/v1/sys/init", {"secret_shares": 1, "secret_threshold": 1})
+        return made["keys_base64"][0], made["root_token"]
+
     def unseal(self) -> None:
         """Unseal the server; DemoError if that takes too long."""
 
@@ -117,9 +122,9 @@ def start_together(nodes: Sequence[OpenBaoNode]) -> None:
         node.storage["retry_join"] = [{"leader_api_addr": each.url} for each in nodes if each is not node]
         node.start()
     until(f"{first.id} answers", lambda: first.status("GET", "/v1/sys/health") == 501)
-    made = first.call("PUT", "/v1/sys/init", {"secret_shares": 1, "secret_threshold": 1})
+    key, token = first.initialize()
     for node in nodes:
-        node.unseal_key, node.headers["X-Vault-Token"] = made["keys_base64"][0], made["root_token"]
+        node.unseal_key, node.headers["X-Vault-Token"] = key, token
     first.unseal()
     until(f"{first.id} leads", first.leads)
     first.call("POST", f"/v1/sys/mounts/{_MOUNT}", {"type": "kv"})

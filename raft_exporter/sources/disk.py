@@ -64,7 +64,7 @@ class DataDirectory:
         done, _ = await asyncio.wait([measuring], timeout=_PATIENCE)
         if not done:
             self.free, self.sizes = None, {}
-            self._log(path, "the disk does not answer")
+            self._log(path, "the disk does not respond")
         try:
             self.free, self.sizes = await measuring
             self._problem = ""

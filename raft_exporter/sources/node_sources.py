@@ -15,16 +15,19 @@ from raft_exporter.cluster.evidence import Evidence, NodeStatus, Role, StatusLos
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config import Config
+from raft_exporter.config.profiles import profile_of
 from raft_exporter.config.schema import ApiKind, NodeConfig
+from raft_exporter.health.checks import needs
+from raft_exporter.health.profile import Profile
 from raft_exporter.runtime.errors import NodeError, StartError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.tasks import Tasks
 from raft_exporter.runtime.watched_files import state_of
 from raft_exporter.sources.http import open_session
-from raft_exporter.sources.node_api.adapter import Adapter
+from raft_exporter.sources.node_api.adapter import NO_SETTING, Adapter, OptionalHint, Product
 from raft_exporter.sources.node_api.client import TokenFile, socket_of
-from raft_exporter.sources.node_api.finder import Finder
+from raft_exporter.sources.node_api.finder import NO_SERVER, Finder
 from raft_exporter.sources.node_api.metrics_endpoint import PrometheusTelemetry
 from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.node_api.registry import SYSTEMS, class_of, headers_of, tls_of
@@ -42,6 +45,8 @@ _OBSERVER_SECONDS: Final = 2.0
 """Time for the observer of a Go service to connect: it tries twice per second."""
 _FIND_SECONDS: Final = 5.0
 """Time between two searches for a server on this host."""
+_RARE_FIND_SECONDS: Final = 30.0
+"""The same if the members are configured: the sidecar works without an API, and the node may have none."""
 _FLUSH_SECONDS: Final = 0.1
 """Time between two evaluations of the received telemetry."""
 
@@ -92,7 +97,7 @@ class NodeSources:
             self._state.inputs.up.setdefault(TELEMETRY, False)
         if telemetry.listen or telemetry.prometheus.url is not None:
             self._tasks.start("telemetry", self._flush)
-        if not _has_source(config) or (config.node.api.kind in SYSTEMS and config.node.api.url is None):
+        if _needs_search(config):
             self._tasks.start("search for a server", partial(self._find, config))
 
     async def apply(self, config: Config) -> None:
@@ -125,9 +130,15 @@ class NodeSources:
         return None if self._api is None else self._api.system
 
     @property
-    def has_seal(self) -> bool:
-        """Whether the servers of the system are sealed after each start."""
-        return bool(class_of(self.kind).unseal)
+    def auto_unseal(self) -> bool | None:
+        """Whether the server unseals itself when it starts. None if that is unknown."""
+        return None if self._api is None else self._api.product.auto_unseal
+
+    @property
+    def profile(self) -> Profile:
+        """The words for the system of the node."""
+        name, version, auto_unseal = Product() if self._api is None else self._api.product
+        return profile_of(name or self.system, version, auto_unseal=auto_unseal)
 
     @property
     def may_wait(self) -> bool:
@@ -149,6 +160,9 @@ class NodeSources:
                 return hints  # the others would ask for a token file
         for client in (self._adapter, self._prometheus):
             hints |= {} if client is None else client.hints
+        metrics = class_of(self.kind).metrics_path
+        if self._prometheus is None and "telemetry" in hints.get(metrics, ""):
+            hints[metrics] = OptionalHint(hints[metrics])  # the server's telemetry is optional
         return hints
 
     @property
@@ -194,8 +208,16 @@ class NodeSources:
 
     @property
     def advice(self) -> Mapping[str, str]:
-        """How to meet a need on the system of the node, by its name, if that is not the usual way."""
-        return {} if self._api is None else self._api.advice
+        """How to meet a need, by its name, if the usual advice does not fit the system or the situation."""
+        if self._api is None:
+            return {}
+        if not self._up(API) and not self._up(OBSERVER):
+            never = {name: each for name, each in self._api.advice.items() if each == NO_SETTING}
+            return needs.WHILE_API_IS_DOWN | never
+        if self._up(API) and all(isinstance(each, OptionalHint) for each in self.hints.values()):
+            has_telemetry = self._up(TELEMETRY) or not class_of(self.kind).metrics_path
+            return needs.with_access(has_telemetry=has_telemetry) | self._api.advice
+        return self._api.advice
 
     @property
     def error(self) -> str:
@@ -219,15 +241,28 @@ class NodeSources:
         """Look for a server on this host, unless an observer connects."""
         if OBSERVER in self._state.inputs.up:
             await asyncio.sleep(_OBSERVER_SECONDS)
-        while self._found is None and not self._is_observed(config):
-            self._found = await self._finder.find(
-                replace(config.node, heartbeat_timeout=None), self._stored_id()
-            )
-            if self._found is None:
-                await asyncio.sleep(_FIND_SECONDS)
-            elif not self._is_observed(config):
-                event(_log, logging.INFO, "found a server on this host", url=self._found.api.url)
+        node, peers = replace(config.node, heartbeat_timeout=None), [each.address for each in config.peers]
+        is_optional, logged = bool(peers or node.raft) and node.api.kind is None, ""
+        while not self._is_observed(config):
+            found = await self._finder.find(node, self._stored_id(), peers)
+            if self._is_observed(config):
+                break
+            if found is not None:
+                self._found = found
+                event(_log, logging.INFO, "found a server on this host", url=found.api.url)
                 self._start_clients(config)
+                break
+            reason = self._finder.hint or ("" if is_optional else NO_SERVER)
+            if reason not in {"", logged}:
+                logged = reason
+                event(
+                    _log,
+                    logging.WARNING,
+                    "found no usable server on this host, still searching",
+                    reason=reason,
+                )
+            await asyncio.sleep(_RARE_FIND_SECONDS if is_optional else _FIND_SECONDS)
+        self._finder.hint = ""
 
     def _is_observed(self, config: Config) -> bool:
         """Return whether an observer has reported the id of a node whose system is not named."""
@@ -302,11 +337,10 @@ class NodeSources:
         return bool(self._state.inputs.up.get(source))
 
 
-def _has_source(config: Config) -> bool:
-    """Return whether the configuration names the node, its members or its telemetry."""
-    node, telemetry = config.node, config.telemetry
-    named = (node.api.url, node.id, node.raft, telemetry.prometheus.url)
-    return any(named) or bool(config.peers or config.observer.listen or telemetry.listen)
+def _needs_search(config: Config) -> bool:
+    """Return whether the API has no URL. A configured observer means a Go service without a usual port."""
+    api = config.node.api
+    return api.url is None and (api.kind in SYSTEMS or (api.kind is None and not config.observer.listen))
 
 
 def check_tls(config: Config) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import ssl
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.runtime.errors import ExpiredError, NodeError, TlsError, system_reason
@@ -38,10 +38,21 @@ def tls_context(tls: TlsConfig) -> ssl.SSLContext:
     return context
 
 
-def certificate_end(connection: ssl.SSLObject) -> float | None:
-    """Return the Unix time at which the certificate of the other side expires. None if it is not verified."""
-    certificate = connection.getpeercert()
-    return ssl.cert_time_to_seconds(str(certificate["notAfter"])) if certificate else None
+class Validity(NamedTuple):
+    """The Unix times between which a certificate is valid."""
+
+    start: float
+    end: float
+
+
+def validity(connection: ssl.SSLObject) -> Validity | None:
+    """Return the validity of the certificate of the other side. None if it is not verified."""
+    found = connection.getpeercert()
+    return (
+        Validity(*(ssl.cert_time_to_seconds(str(found[each])) for each in ("notBefore", "notAfter")))
+        if found
+        else None
+    )
 
 
 def _no_passphrase() -> str:
@@ -64,9 +75,9 @@ class TlsLayer:
         """Whether the other side ended TLS."""
 
     @property
-    def certificate_end(self) -> float | None:
-        """When the certificate of the other side expires, as a Unix time. None if it is not verified."""
-        return certificate_end(self._tls) if self.established else None
+    def validity(self) -> Validity | None:
+        """The validity of the certificate of the other side. None if it is not verified."""
+        return validity(self._tls) if self.established else None
 
     def begin(self) -> None:
         """Begin the handshake."""

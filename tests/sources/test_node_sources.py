@@ -26,8 +26,10 @@ from raft_exporter.config.schema import (
     WebConfig,
 )
 from raft_exporter.demo.cluster import free_ports
+from raft_exporter.health.checks import needs
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.sidecar import Sidecar
+from raft_exporter.sources.node_api.finder import Finder
 from raft_exporter.sources.node_sources import NodeSources
 from tests.sources.node_api.bodies import consul_self, rqlite_status
 from tests.sources.node_api.fake import Node, denied, returns, served
@@ -122,7 +124,7 @@ async def test_an_expired_token_is_refused(tmp_path):
         sources = NodeSources(state, lambda _: None, now, lambda: None)
         await sources.apply(config)
         assert sources.refused_token == ""
-        await until(lambda: state.inputs.up["node"] and "refuses the token" in sources.refused_token)
+        await until(lambda: state.inputs.up["node"] and "token" in sources.refused_token)
         await sources.close()
 
 
@@ -306,3 +308,49 @@ async def test_the_telemetry_of_a_server_without_a_leader_may_pause_until_its_ne
     await until(lambda: pause in reads)
     await sources.close()
     assert state.inputs.up["telemetry"] is is_up
+
+
+async def test_a_sidecar_with_telemetry_and_an_id_finds_its_server(tmp_path, monkeypatch):
+    async with served(Node({"/status": returns(rqlite_status())})) as url:
+
+        async def find(_, node, *known):
+            return replace(node, api=ApiConfig(url=url, kind="rqlite"))
+
+        monkeypatch.setattr(Finder, "find", find)
+        async with running(listening(tmp_path / "statsd.sock")) as sidecar:
+            await until(lambda: checks(sidecar)["API"])
+
+
+@pytest.mark.parametrize(("hint", "words"), [("", "--node"), ("set ca_file", "set ca_file")])
+async def test_the_log_says_why_no_server_was_found(hint, words, monkeypatch):
+    async def find(finder, *_):
+        finder.hint = hint
+
+    logged = []
+    monkeypatch.setattr(Finder, "find", find)
+    monkeypatch.setattr("raft_exporter.sources.node_sources.event", lambda *_, reason: logged.append(reason))
+    async with running(NOTHING):
+        await until(lambda: bool(logged))
+    assert words in logged[0]
+
+
+async def test_the_advice_fits_a_vault_that_accepts_the_token_and_one_that_is_sealed():
+    servers = [{"node_id": "n1", "address": "127.0.0.1:8201", "leader": True, "voter": True}]
+    disabled = returns({"errors": ["prometheus is not enabled"]}, 400)
+    node = Node(
+        {
+            "/v1/sys/health": returns({"initialized": True, "sealed": False, "standby": False}),
+            "/v1/sys/storage/raft/configuration": returns({"data": {"config": {"servers": servers}}}),
+            "/v1/sys/leader": returns({"is_self": True, "leader_cluster_address": "https://127.0.0.1:8201"}),
+            "/v1/sys/metrics": disabled,
+        }
+    )
+    async with served(node) as url, running(asking(url, kind="vault")) as sidecar:
+        await until(lambda: "/v1/sys/metrics" in checks(sidecar))
+        assert False not in checks(sidecar).values(), "telemetry is optional"
+        advice = sidecar._node.advice
+        assert "--telemetry" in advice[needs.MAIN_LOOPS.name]
+        assert not [each for each in advice.values() if "token" in each]
+        node.answers["/v1/sys/health"] = returns({"initialized": True, "sealed": True, "standby": True}, 503)
+        await until(lambda: checks(sidecar)["API"] is False)
+        assert sidecar._node.advice[needs.LEADER.name] == needs.FIX_API

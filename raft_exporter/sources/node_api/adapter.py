@@ -8,7 +8,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Collection, Iterable, Sequence
 from enum import StrEnum
 from http import HTTPStatus
-from typing import ClassVar, Final, TypeVar
+from typing import ClassVar, Final, NamedTuple, TypeVar
 
 import msgspec
 from msgspec.json import Decoder
@@ -19,6 +19,7 @@ from raft_exporter.config.addresses import parse_address, same_host_key
 from raft_exporter.config.schema import ApiKind, NodeConfig
 from raft_exporter.health.checks import needs
 from raft_exporter.health.checks.check import Need
+from raft_exporter.health.checks.node import SEAL_FAILING
 from raft_exporter.health.checks.quorum import LEADER_DEPOSED
 from raft_exporter.runtime.errors import ConfigError, NodeError
 from raft_exporter.runtime.secret import Secret
@@ -77,8 +78,17 @@ class OptionalHint(str):
     __slots__ = ()
 
 
+class Product(NamedTuple):
+    """What selects the profile of a server. It stays known while the server is down."""
+
+    name: str = ""
+    """The name of the profile, if it is not the kind of the API."""
+    version: str = ""
+    auto_unseal: bool | None = None
+
+
 class Adapter(ABC):
-    """Reads the API of one system, and has all that the exporter knows about this system.
+    """Reads the API of one system, and knows its defaults. ``config/profiles.yml`` has its words.
 
     An adapter sends only requests that the node answers itself. What the API does not report stays unknown.
     """
@@ -157,7 +167,10 @@ class Adapter(ABC):
         "raft_exporter_observations_dropped_total": Condition.NEVER,
     }
     """When the metrics that depend on the system have a value. The examination checks it."""
-    exceptions: ClassVar[dict[str, Condition]] = {LEADER_DEPOSED.name: Condition.NEVER}
+    exceptions: ClassVar[dict[str, Condition]] = {
+        LEADER_DEPOSED.name: Condition.NEVER,
+        SEAL_FAILING.name: Condition.NEVER,
+    }
     """The health checks that work under another condition than their needs, by name."""
 
     metrics_path: ClassVar[str] = ""
@@ -168,16 +181,6 @@ class Adapter(ABC):
     """What the Prometheus endpoint needs if it refuses the token."""
     metrics_redirect: ClassVar[str] = ""
     """What the Prometheus endpoint needs if it redirects to another node."""
-
-    peers_file: ClassVar[str] = (
-        "peers.json, and let your service pass it to raft.ReadConfigJSON and raft.RecoverCluster"
-    )
-    """The file from which a node reads the new members when it starts, to recover from a lost quorum."""
-    id_file: ClassVar[str] = ""
-    """The file with the id of a server, if its API names servers by their addresses without a token."""
-    non_voter_setting: ClassVar[str] = "the setting that lets it join without a vote"
-    unseal: ClassVar[str] = ""
-    """What a node needs after each start."""
 
     def __init__(self, node: NodeConfig = NO_CONFIG) -> None:
         self.hints: dict[str, str] = {}
@@ -192,6 +195,7 @@ class Adapter(ABC):
         """The directory with the folder ``raft``, as the node reports it."""
         self.raft_requires_tls = False
         """Whether the node reports that its Raft port refuses connections without TLS."""
+        self.product = Product()
         self.situation = Situation()
         """What the sidecar knows from its other sources. It is set before each turn."""
         self._node = node
@@ -234,7 +238,7 @@ class Adapter(ABC):
             return None
         # Nomad answers 500 to an expired token, and names it in the text.
         if answer.status == 403 or (answer.status == 500 and b"token" in answer.body[:1024]):
-            return f"{' or '.join(self.names)} refuses the token of the sidecar (node.api.token_file)."
+            return f"{' or '.join(self.names)} reports that the token is invalid or has expired."
         return "" if answer.status == 200 else None
 
     @property

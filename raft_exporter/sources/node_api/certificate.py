@@ -11,7 +11,7 @@ import ssl
 from typing import Final
 from urllib.parse import urlsplit
 
-from raft_exporter.sources.tls import certificate_end
+from raft_exporter.sources.tls import validity
 
 INTERVAL: Final = 30.0
 """Seconds between two handshakes."""
@@ -28,6 +28,6 @@ async def read_certificate_end(url: str, context: ssl.SSLContext, server_name: s
             )
     except OSError:
         return None
-    end = certificate_end(writer.get_extra_info("ssl_object"))
+    found = validity(writer.get_extra_info("ssl_object"))
     writer.close()
-    return end
+    return None if found is None else found.end

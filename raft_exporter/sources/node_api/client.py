@@ -37,6 +37,7 @@ MAX_BODY: Final = 4 * 1024 * 1024
 REASONS: Final = (
     *("refused", "unreachable", "timeout", "broken", "tls", "redirect", "too_large", "content_type"),
     *("malformed", "status", "permission", "not_found", "sealed", "not_initialized", "token_file"),
+    "removed",
 )
 """The reasons for a failed request."""
 
@@ -173,7 +174,7 @@ class Api:
                 if body is None:
                     raise NodeError("too_large", f"{name}: expected at most {MAX_BODY} bytes, got more")
                 if response.status == 400 and body.startswith(_TLS_REQUIRED):
-                    raise NodeError("tls", f"{name}: the server requires TLS: begin the URL with https:")
+                    raise NodeError("tls", f"{name}: the server requires TLS: start the URL with https:")
                 return HttpAnswer(response.status, response.content_type, body)
         except TimeoutError as error:
             raise NodeError("timeout", f"{name}: no answer within {seconds:g} s") from error
@@ -203,7 +204,7 @@ class Api:
             return ""
         if self._tls.cert_file is None:
             return ". If it requires a client certificate, set node.api.tls.cert_file and key_file"
-        return ". If this lasts, check that it trusts the certificate in node.api.tls.cert_file"
+        return ". If this persists, check that it trusts the certificate in node.api.tls.cert_file"
 
     def _tls_fault(self, error: Exception) -> str:
         """Return why TLS has failed, with the setting that helps."""
@@ -216,7 +217,7 @@ class Api:
         code = _OPENSSL_CODE.search(str(error))
         words = code[1].replace("_", " ").lower() if code else "the handshake failed"
         if words == "wrong version number":
-            return "the server answers without TLS: begin the URL with http:"
+            return "the server answers without TLS: start the URL with http:"
         return f"the server refuses TLS ({words}){self._client_hint}" if "alert" in words else f"TLS: {words}"
 
 
@@ -276,7 +277,7 @@ class Poller(ABC):
         self._failures, self.error, self.failure = 0, "", ""
         if not self._inputs.up[self._source]:
             self._inputs.up[self._source] = True
-            self._log_change(logging.INFO, "endpoint of the node up")
+            self._log_change(logging.INFO, "node endpoint up")
 
     @abstractmethod
     def _interval(self) -> float:
@@ -307,7 +308,7 @@ class Poller(ABC):
             self._inputs.up[self._source] = False
             self._lost()
         if not self._inputs.up[self._source]:
-            self._log_change(logging.WARNING, "endpoint of the node down", str(error))
+            self._log_change(logging.WARNING, "node endpoint down", str(error))
 
     def _log_change(self, level: int, message: str, error: str = "") -> None:
         """Log a message, unless it is the same as the last one."""

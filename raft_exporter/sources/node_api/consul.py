@@ -41,6 +41,8 @@ class _Tls(Struct, frozen=True):
 
 class _DebugConfig(Struct, frozen=True, rename="pascal"):
     consul_raft_heartbeat_timeout: GoDuration | None = None
+    raft_snapshot_threshold: int | None = None
+    raft_trailing_logs: int | None = None
     data_dir: str = ""
     tls: _Tls = field(default=_Tls(), name="TLS")
 
@@ -77,9 +79,6 @@ class ConsulAdapter(Agent):
     configuration_permission = "operator:read"
     gossip_permission = "node:read"
     gossip_query = "?filter=Tags.role%3D%3Dconsul"
-    peers_file = "raft/peers.json in its data_dir"
-    id_file = "the file node-id in its data_dir"
-    non_voter_setting = "read_replica from its configuration"
 
     @staticmethod
     def recognizes(answer: object) -> bool:
@@ -100,6 +99,8 @@ class ConsulAdapter(Agent):
             data_dir=found.debug_config.data_dir,
             server_dir=found.debug_config.data_dir,
             member=found.member,
+            snapshot_threshold=found.debug_config.raft_snapshot_threshold,
+            trailing_logs=found.debug_config.raft_trailing_logs,
             version=found.config.version,
             raft_requires_tls=found.debug_config.tls.internal_rpc.verify_incoming,
         )

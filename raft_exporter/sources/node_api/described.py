@@ -15,10 +15,12 @@ from raft_exporter.config.programs import PROGRAMS
 from raft_exporter.health.checks import needs
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.runtime.text import shown
 from raft_exporter.sources.node_api.adapter import (
     NO_SETTING,
     Adapter,
     Condition,
+    OptionalHint,
     address_of,
     configuration,
     decode,
@@ -31,6 +33,8 @@ from raft_exporter.sources.raft_stats import Id, RaftAddress
 from raft_exporter.sources.telemetry.prometheus_parser import CONTENT_TYPES, samples
 
 _ANSWER: Final = "the answer"
+_GAUGE_KEY: Final = "node.api.leader_gauge"
+_MAX_VALUES: Final = 8
 _JSON_TYPES: Final = ("application/json", "text/plain")
 """Go's net/http sends JSON as text/plain if the service does not set the content type."""
 _ANY: Final[Decoder[object]] = Decoder()
@@ -86,10 +90,27 @@ class GaugeAdapter(DescribedAdapter):
         if not series:
             raise NodeError("malformed", f"{_ANSWER}: expected the gauge {name}, found none")
         pair = label and (label[0].encode(), label[1].encode())
-        leads = any(value == 1 and (pair is None or pair in labels) for labels, value in series)
-        role = Role.LEADER if leads else Role.FOLLOWER
-        self.readings = {"role": f"{gauge}: {role}"}
+        matching = [value for labels, value in series if pair is None or pair in labels]
+        role = Role.LEADER if 1 in matching else Role.FOLLOWER
+        self.readings, self.hints = {"role": f"{gauge}: {role}"}, {}
+        if label is not None and not matching:
+            found = (value for labels, _ in series for key, value in labels if key == label[0].encode())
+            self._check_label(*label, sorted({each.decode(errors="replace") for each in found}))
         return [NodeStatus(role=role, heartbeats=False)]
+
+    def _check_label(self, name: str, wanted: str, values: Sequence[str]) -> None:
+        """NodeError if the label that no series has is a mistake. A hint if it can be one.
+
+        Some programs export only the present state, so that a follower has no series for the leader.
+        """
+        listed = ", ".join(shown(each) for each in values[:_MAX_VALUES])
+        text = f"no series has {name}={shown(wanted)}: " + (f"found {listed}" if values else "no such label")
+        words = {each.lower() for each in values}
+        if not values or words & {wanted.lower(), Role.LEADER}:
+            raise NodeError("malformed", f"{_GAUGE_KEY}: {text}")
+        if not words <= set(Role):
+            self.readings = {}
+            self.hints[_GAUGE_KEY] = OptionalHint(f"{text}. If this node is the leader, correct the value")
 
 
 class JsonAdapter(DescribedAdapter):

@@ -1,9 +1,9 @@
-"""Finds the node beside a sidecar that has no configured source."""
+"""Finds the node beside a sidecar that has no URL for it."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from typing import Final, NamedTuple
 from urllib.parse import urlsplit
@@ -12,112 +12,156 @@ import aiohttp
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Evidence, NodeIdentity
+from raft_exporter.config.addresses import split_address
 from raft_exporter.config.programs import PROGRAMS, with_defaults
-from raft_exporter.config.schema import ApiKind, NodeConfig, TlsConfig
+from raft_exporter.config.schema import NodeConfig, TlsConfig
+from raft_exporter.health.trends import SEALED_FAILURES
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.this_host import is_this_host
+from raft_exporter.sources.node_api.adapter import Adapter
 from raft_exporter.sources.node_api.client import Api, socket_of
 from raft_exporter.sources.node_api.described import JsonAdapter
 from raft_exporter.sources.node_api.hashicorp_agent import Agent
-from raft_exporter.sources.node_api.registry import SYSTEMS, class_of, detect_system, headers_of, tls_of
+from raft_exporter.sources.node_api.registry import (
+    NAMES,
+    SYSTEMS,
+    class_of,
+    detect_system,
+    headers_of,
+    tls_of,
+)
 from raft_exporter.sources.tls import tls_context
 
 _TIMEOUT: Final = 1.0
 _NAME_MEMBERS: Final = [name for name, program in PROGRAMS.items() if program.names_members]
-_NOT_READY: Final = {"sealed", "not_initialized"}
-"""The reasons for a failed request to a server that will run Raft later."""
+_ABSENT: Final = {"refused", "unreachable"}
+"""The reasons for a failed request to a port on which nothing listens."""
+NO_SERVER: Final = f"start {NAMES} on its usual port, or add --node URL"
+"""What to do if nothing listens on any of the ports."""
 
 
-class _Server(NamedTuple):
-    """A Raft server on this host."""
+class _Wanted(NamedTuple):
+    """What is known about the node. A server that contradicts it is another program on the same host."""
 
-    kind: ApiKind
-    url: str
-    tls: TlsConfig
     id: str | None
+    raft_ports: frozenset[int]
+    has_token: bool
+
+    def allows(self, port: int) -> bool:
+        """Return whether the node can have this Raft port."""
+        return not self.raft_ports or port in self.raft_ports
+
+    def mismatch(self, own: NodeIdentity | None, usual_port: int) -> str:
+        """Return why a server with this identity is not the node, or an empty text."""
+        address = split_address(own.address) if own else None
+        port = address[1] if address else usual_port
+        if not self.allows(port):
+            return f"its Raft port {port} is not in node.raft or peers"
+        # The search does not send the token file. Without it, Consul and Nomad use the address as the id.
+        if own is None or self.id in {None, own.id} or (self.has_token and own.id == own.address):
+            return ""
+        return f"its id is {own.id}, but the configuration or the database has {self.id}"
 
 
 class Finder:
     """Looks for a Raft server on this host.
 
-    The environment variables of the system's own tools name its URL. Without them, it is on the usual port.
+    The environment variables of the system's own tools can have its URL. Otherwise, it is on the usual port.
     """
 
     def __init__(self, session: Callable[[str], aiohttp.ClientSession]) -> None:
         self._session = session
         self.hint = ""
-        """Why the last search found nothing that can be used, if there is anything."""
+        """Why the last search could not use the servers that it came across. Empty if there were none."""
 
-    async def find(self, node: NodeConfig, stored_id: str | None) -> NodeConfig | None:
-        """Return the configuration with the API of the only server, or None.
+    async def find(
+        self, node: NodeConfig, stored_id: str | None, peers: Iterable[str] = ()
+    ) -> NodeConfig | None:
+        """Return the configuration with the API of the only server that can be this node, or None.
 
-        ``stored_id`` is the id of the node whose state is stored. Another server is not this node.
+        ``stored_id`` is the id of the node whose state is stored, ``peers`` the configured Raft addresses.
         """
+        addresses = filter(None, map(split_address, [node.raft] if node.raft else peers))
+        ports = frozenset(port for _, port in addresses)
+        wanted = _Wanted(node.id or stored_id, ports, node.api.token_file is not None)
         systems = [each for each in SYSTEMS.values() if node.api.kind in {None, each.kind}]
-        named = [each.url for system in systems for each in system.variables if each.url]
-        usual = [f"http://127.0.0.1:{system.api_port}" for system in systems]
-        secure = [url.replace("http:", "https:") for url in usual]
+        named = {each.url: system for system in systems for each in system.variables if each.url}
+        usual = {f"http://127.0.0.1:{system.api_port}": system for system in systems}
         # Last, because a server can listen on both of its ports.
-        second = [f"https://127.0.0.1:{system.https_port}" for system in systems if system.https_port]
-        tls = {url: tls_of(replace(node.api, url=url)) for url in named + usual + secure + second}
-        self.hint = ""
-        for urls in (named, usual + [url for url in secure if tls[url] != TlsConfig()], second):
-            asked = await asyncio.gather(*(self._ask(url, tls[url]) for url in dict.fromkeys(urls)))
-            found = [each for each in asked if each is not None and each.id in {stored_id or each.id, None}]
-            if len(found) == 1:
-                (server,), self.hint = found, ""
-                api = replace(node.api, url=server.url, kind=server.kind, tls=server.tls)
-                return replace(node, api=api)
-            if found:
-                listed = ", ".join(f"{each.kind} at {each.url}" for each in found)
-                self.hint = f"several servers are on this host: choose one with --node ({listed})"
-                return None
-        return None if node.api.kind else await self._find_program(node, stored_id)
+        second = {f"https://127.0.0.1:{system.https_port}": system for system in systems if system.https_port}
+        reasons: list[str] = []
+        for urls in (named, usual, second):
+            asked = await asyncio.gather(*(self._ask(node, url, each, wanted) for url, each in urls.items()))
+            if found := [each for each in asked if isinstance(each, NodeConfig)]:
+                return self._only(found, "--node", (f"{each.api.kind} at {each.api.url}" for each in found))
+            reasons += (each for each in asked if isinstance(each, str) and each)
+        if node.api.kind is None and (found := await self._find_programs(node, wanted)):
+            return self._only(found, "--system", (f"{each.system}" for each in found))
+        self.hint = next(iter(reasons), "")
+        return None
 
-    async def _find_program(self, node: NodeConfig, stored_id: str | None) -> NodeConfig | None:
-        """Return the configuration for the only described program that names its members and this node."""
-        candidates = [with_defaults(replace(node, system=name)) for name in _NAME_MEMBERS]
-        ids = await asyncio.gather(*map(self._id_of, candidates))
-        found = [each for each, own in zip(candidates, ids, strict=True) if own and stored_id in {own, None}]
+    def _only(self, found: Sequence[NodeConfig], flag: str, names: Iterable[str]) -> NodeConfig | None:
         if len(found) > 1:
-            listed = ", ".join(f"{each.system}" for each in found)
-            self.hint = f"several servers are on this host: choose one with --system ({listed})"
-        return found[0] if len(found) == 1 else None
+            self.hint = f"several servers are on this host: choose one with {flag} ({', '.join(names)})"
+            return None
+        self.hint = ""
+        return found[0]
 
-    async def _id_of(self, node: NodeConfig) -> str | None:
-        """Return the id of the node, if the answer has all fields of the description."""
+    async def _find_programs(self, node: NodeConfig, wanted: _Wanted) -> list[NodeConfig]:
+        """Return the configuration for each described program that reports its members and this node."""
+        candidates = [with_defaults(replace(node, system=name)) for name in _NAME_MEMBERS]
+        found = zip(candidates, await asyncio.gather(*map(self._identity_of, candidates)), strict=True)
+        return [each for each, own in found if own and not wanted.mismatch(own, 0)]
+
+    async def _identity_of(self, node: NodeConfig) -> NodeIdentity | None:
+        """Return the identity of the node, if the answer has all fields of the description."""
         adapter = JsonAdapter(node)
         api = Api(self._session(""), node.api.url or "", _TIMEOUT, headers={}, tls=TlsConfig(), context=None)
         try:
             evidence = await adapter.ask(api)
         except NodeError:
             return None
-        return None if adapter.hints else _own_id(evidence)
+        return None if adapter.hints else _identity(evidence)
 
-    async def _ask(self, url: str, tls: TlsConfig) -> _Server | None:
-        """Return the server at a URL. None if there is none, or if it is no member of a Raft cluster."""
-        path = socket_of(url)
-        if not path and not is_this_host(urlsplit(url).hostname or ""):
-            self.hint = f"{url} is on another host: run the sidecar beside the server"
-            return None
+    async def _ask(
+        self, node: NodeConfig, url: str, system: type[Adapter], wanted: _Wanted
+    ) -> NodeConfig | str:
+        """Return the configuration for the server at a URL, or else why it can't be used.
+
+        The reason is empty if nothing listens there, or if the node is known not to run this system.
+        """
+        if not socket_of(url) and not is_this_host(urlsplit(url).hostname or ""):
+            return f"{url} is on another host: run the sidecar beside the server"
+        tls = tls_of(replace(node.api, url=url))
         try:
-            context = await asyncio.to_thread(tls_context, tls) if url.startswith("https:") else None
-            connect = partial(Api, self._session(path), url, _TIMEOUT, tls=tls, context=context)
-            kind = await detect_system(connect(headers={}))
+            return await self._server_at(replace(node, api=replace(node.api, url=url, tls=tls)), wanted)
         except NodeError as error:
-            if error.reason == "tls":
-                self.hint = f"{url}: {error}"
-            return None
-        adapter = class_of(kind)()
+            if error.reason in _ABSENT:
+                return ""
+            if url.startswith("http:") and (error.reason == "tls" or tls != TlsConfig()):
+                over_tls = await self._ask(node, url.replace("http:", "https:", 1), system, wanted)
+                if error.reason == "tls" or isinstance(over_tls, NodeConfig):
+                    return over_tls
+            return f"{url}: {error}" if wanted.allows(system.raft_port) else ""
+
+    async def _server_at(self, node: NodeConfig, wanted: _Wanted) -> NodeConfig:
+        """Return the configuration with the system of its URL. NodeError if that is not this Raft node."""
+        url, tls = node.api.url or "", node.api.tls
+        context = await asyncio.to_thread(tls_context, tls) if url.startswith("https:") else None
+        connect = partial(Api, self._session(socket_of(url)), url, _TIMEOUT, tls=tls, context=context)
+        kind = await detect_system(connect(headers={}))
+        adapter, own = class_of(kind)(), None
         try:
-            evidence = await adapter.ask(connect(headers=headers_of(kind, None)))
+            own = _identity(await adapter.ask(connect(headers=headers_of(kind, None))))
         except NodeError as error:
-            return _Server(kind, url, tls, None) if error.reason in _NOT_READY else None
-        own = _own_id(evidence)
+            if error.reason not in SEALED_FAILURES:
+                raise
         if own is None and isinstance(adapter, Agent):
-            return None  # a client agent names the members, but is none
-        return _Server(kind, url, tls, own)
+            raise NodeError("not_found", "it is a client agent, or a server that has not joined a cluster")
+        if mismatch := wanted.mismatch(own, adapter.raft_port):
+            raise NodeError("not_found", f"{mismatch}. To use it anyway, add --node {url}")
+        return replace(node, api=replace(node.api, kind=kind))
 
 
-def _own_id(evidence: Sequence[Evidence]) -> str | None:
-    return next((each.id for each in evidence if isinstance(each, NodeIdentity)), None)
+def _identity(evidence: Sequence[Evidence]) -> NodeIdentity | None:
+    return next((each for each in evidence if isinstance(each, NodeIdentity)), None)

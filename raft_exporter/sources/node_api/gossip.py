@@ -9,7 +9,8 @@ from typing import Annotated, Final
 from msgspec import Meta, Struct
 from msgspec.json import Decoder
 
-from raft_exporter.cluster.evidence import Server, ServerOpinion
+from raft_exporter.cluster.addresses import differ
+from raft_exporter.cluster.evidence import Server, ServerOpinion, Suffrage
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.text import is_text
 from raft_exporter.sources.node_api.adapter import EVERY, OPTIONAL_SHARE, OptionalHint, read
@@ -21,6 +22,8 @@ MEMBERS: Final = "/v1/agent/members"
 _HURRY: Final = 2
 _PAUSE: Final = 300
 """Turns until the next request while a server has failed, and after a refused or useless answer."""
+_MANY_CLIENTS: Final = 50
+"""Consul before 1.14.9, 1.15.5 and 1.16.1 ignores the filter. An answer with more clients is costly."""
 _ALIVE: Final = {1, "alive"}
 _FAILED: Final = {4, "failed"}
 """Consul has numbers for the states, and Nomad words."""
@@ -33,7 +36,6 @@ class Tags(Struct, frozen=True):
 
     id: Id | None = None
     port: _Number = ""
-    rpc_addr: RaftAddress = ""
     region: str = ""
     build: str = ""
     expect: _Number = ""
@@ -41,7 +43,12 @@ class Tags(Struct, frozen=True):
     nonvoter: str = ""
     read_replica: str = ""
     ap_zone: str = ""
-    """Its redundancy zone. Only one server of a zone votes."""
+    """Its redundancy zone on Nomad. Only one server of a zone votes."""
+
+    @property
+    def promotes_all(self) -> bool:
+        """Whether each server is meant to vote. Gossip may not show the zones and upgrades of Enterprise."""
+        return bool(self.build) and "+ent" not in self.build and not self.ap_zone
 
 
 class GossipMember(Struct, frozen=True, rename="pascal"):
@@ -56,7 +63,7 @@ class GossipMember(Struct, frozen=True, rename="pascal"):
     def raft_address(self) -> str:
         """The Raft address that it advertises, or an empty text."""
         tags = self.tags or Tags()
-        host = tags.rpc_addr or self.addr
+        host = self.addr  # the tag rpc_addr of Nomad is the address for its clients
         return f"{f'[{host}]' if ':' in host else host}:{tags.port}" if host and tags.port else ""
 
 
@@ -97,6 +104,8 @@ class Gossip:
         self._members = [each for each in members if each.raft_address][:MAX_SERVERS]
         self.hint = "" if members else self._needs  # Consul omits what the token may not read
         self._wait = _HURRY if any(each.status in _FAILED for each in self._members) else EVERY
+        if len(members) - len(self._members) > _MANY_CLIENTS:
+            self._wait = _PAUSE
 
     @property
     def _needs(self) -> str:
@@ -112,13 +121,24 @@ class Gossip:
         near = [
             (each, each.tags) for each in self._members if each.tags and each.tags.region == own_tags.region
         ]
+        has_standbys = not own_tags.promotes_all and any(
+            each.suffrage is Suffrage.NONVOTER for each in servers
+        )
+        addresses = {each.id: each.address for each in servers}
         return ServerOpinion(
+            name=own.name if is_text(own.name, _MAX_NAME) else "",
             address=own.raft_address,
-            expected_voters=int(own_tags.expect or 0) or None,
+            expected_voters=None if has_standbys else int(own_tags.expect or 0) or None,
             future_voters=tuple(
                 tags.id
                 for _, tags in near
-                if tags.id and not (tags.nonvoter or tags.read_replica or tags.ap_zone)
+                if tags.id and own_tags.promotes_all and not (tags.nonvoter or tags.read_replica)
+            ),
+            moved=tuple(
+                (tags.id, each.raft_address)
+                for each, tags in ((own, own_tags), *near)
+                if tags.id and (each is own or each.status in _ALIVE)
+                if differ(each.raft_address, addresses.get(tags.id, ""))
             ),
             failed_in_gossip=tuple(tags.id for each, tags in near if tags.id and each.status in _FAILED),
             bootstrapped=tuple(

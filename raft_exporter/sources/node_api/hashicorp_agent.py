@@ -76,6 +76,8 @@ class OwnServer(Struct, frozen=True):
     member: GossipMember = GossipMember()
     raft_requires_tls: bool = False
     version: str = ""
+    snapshot_threshold: int | None = None
+    trailing_logs: int | None = None
 
 
 class _Member(
@@ -181,7 +183,10 @@ class Agent(Adapter):
             if self._led:
                 await self._gossip.update(api)
             opinion = replace(
-                self._gossip.opinion(own.member, self._servers), version=version_or_empty(own.version)
+                self._gossip.opinion(own.member, self._servers),
+                version=version_or_empty(own.version),
+                snapshot_threshold=own.snapshot_threshold,
+                trailing_logs=own.trailing_logs,
             )
         self.hints.pop(MEMBERS, None)
         if self._gossip.hint:

@@ -10,6 +10,7 @@ import msgspec
 from msgspec import UNSET, Meta
 
 from raft_exporter.cluster.evidence import Role, Server, Suffrage
+from raft_exporter.config.addresses import split_address
 from raft_exporter.config.schema import JsonFieldsConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.text import one_line
@@ -29,6 +30,17 @@ _Word: TypeAlias = Annotated[str, Meta(max_length=64)]
 _Number: TypeAlias = Annotated[int, Meta(ge=0, le=2)]
 _Seconds: TypeAlias = Annotated[float, Meta(ge=0, le=1e12)]
 _Servers: TypeAlias = Annotated[list[Any], Meta(max_length=MAX_SERVERS)]
+_ById: TypeAlias = Annotated[dict[str, Any], Meta(max_length=MAX_SERVERS)]
+_NAME: Final = "a line of at most 256 characters"
+_EXPECTED: Final = {
+    **dict.fromkeys(("id", "address", "leader_id", "leader_address", "server_id", "server_address"), _NAME),
+    "role": "a word such as Leader or Follower, or true or false",
+    "last_contact": "seconds or a Go duration",
+    "servers": f"at most {MAX_SERVERS} members: a list, a map by id, or the text of latest_configuration",
+    "server_suffrage": "voter, nonvoter or staging, their number, or true or false",
+}
+"""What each field must contain. All others are counts."""
+_TYPES: Final = {bool: "true or false", str: "a string", list: "a list", dict: "an object"}
 _MAX_SHOWN: Final = 256
 _PLAIN: Final = re.compile(r"[0-9]+(?:\.[0-9]+)?")
 _ROLES: Final = {role.value: role for role in Role}
@@ -72,7 +84,7 @@ class Fields:
         found = UNSET if path is None else find(self._value, path.split("."))
         if found is UNSET:
             if path is not None:
-                self.missing[name] = f"there is no field {path!r}"
+                self.missing[name] = f"the answer has no field {path!r}"
             return None
         value = None if found is None else _converted(name, found, kind)
         self._show(name, value)
@@ -112,15 +124,27 @@ class Fields:
 
     def servers(self) -> Sequence[Server] | None:
         """Return the members, or None if one has no id or address."""
-        listed: list[object] | str | None = self.get("servers", _Servers | str)
+        listed: list[object] | dict[str, object] | str | None = self.get("servers", _Servers | _ById | str)
         if listed is None:
             return None
-        found = parse_servers(listed) if isinstance(listed, str) else [self._server(each) for each in listed]
+        found: Sequence[Server | None] | None
+        if isinstance(listed, dict):
+            found = [self._server_with_id(*each) for each in listed.items()]
+        else:
+            found = parse_servers(listed) if isinstance(listed, str) else list(map(self._server, listed))
         if found is None:
-            raise NodeError("malformed", "servers: expected a list, or the text of latest_configuration")
+            raise _unexpected("servers", listed)
         servers = [each for each in found if each is not None]
         self._show("servers", ", ".join(each.id for each in servers))
         return servers if len(servers) == len(found) else None
+
+    def _server_with_id(self, key: str, value: object) -> Server | None:
+        """Return an entry of a map from ids to addresses or to objects."""
+        if isinstance(value, dict):
+            return self._server({self._paths.server_id: key} | value)
+        if not isinstance(value, str) or split_address(value) is None:
+            raise _unexpected("servers", {})  # the path leads to some other object
+        return Server(_converted("servers", key, Id), _converted("servers", value, RaftAddress))
 
     def _server(self, value: object) -> Server | None:
         if isinstance(value, str):
@@ -138,7 +162,7 @@ class Fields:
         if isinstance(suffrage, int) and not isinstance(suffrage, bool):
             return Server(server_id, address, _NUMBERS[suffrage])
         if suffrage is None:
-            hint = f"there is no field {self._paths.server_suffrage!r}: these servers count as voters"
+            hint = f"the answer has no field {self._paths.server_suffrage!r}: these servers count as voters"
             is_default = self._paths.server_suffrage == JsonFieldsConfig().server_suffrage
             self.missing["server_suffrage"] = OptionalHint(hint) if is_default else hint
         return Server(server_id, address, Suffrage.NONVOTER if suffrage is False else Suffrage.VOTER)
@@ -151,5 +175,11 @@ class Fields:
 def _converted(name: str, found: object, kind: object) -> Any:
     try:
         return msgspec.convert(found, kind)
-    except msgspec.ValidationError as error:
-        raise NodeError("malformed", f"{name}: {error}") from None
+    except msgspec.ValidationError:
+        raise _unexpected(name, found) from None
+
+
+def _unexpected(name: str, found: object) -> NodeError:
+    """Return the error for a field. It has only the type of the value, which can be a secret."""
+    expected, got = _EXPECTED.get(name, "a whole number from 0"), _TYPES.get(type(found), "a number")
+    return NodeError("malformed", f"{name}: expected {expected}, got {got}")

@@ -28,6 +28,8 @@ class _Stats(Struct, frozen=True):
 
 class _Server(Struct, frozen=True, rename="pascal"):
     raft_multiplier: Annotated[int, Meta(ge=0, le=10)] | None = None
+    raft_snapshot_threshold: int | None = None
+    raft_trailing_logs: int | None = None
     data_dir: str = ""
 
 
@@ -69,9 +71,6 @@ class NomadAdapter(Agent):
     auth_header = "X-Nomad-Token"
     configuration_permission = "a management token"
     gossip_permission = "node:read"
-    peers_file = "server/raft/peers.json in its data_dir (raft/peers.json in server.data_dir, if that is set)"
-    id_file = "the file server/node-id in its data_dir (node-id in server.data_dir, if that is set)"
-    non_voter_setting = "non_voting_server from its configuration"
 
     @staticmethod
     def recognizes(answer: object) -> bool:
@@ -99,6 +98,8 @@ class NomadAdapter(Agent):
             server_dir=own_dir or (data_dir and f"{data_dir}/server"),
             name=found.member.name,
             member=found.member,
+            snapshot_threshold=found.config.server.raft_snapshot_threshold,
+            trailing_logs=found.config.server.raft_trailing_logs,
             version="" if found.member.tags is None else found.member.tags.build,
             raft_requires_tls=tls.rpc and not tls.upgrade,
         )

@@ -35,6 +35,8 @@ class Situation(Struct, frozen=True):
     own_id: str | None = None
     servers: tuple[Server, ...] = ()
     """The members, from any source."""
+    offline: frozenset[str] = frozenset()
+    """The members that this sidecar does not reach."""
 
     @classmethod
     def of(cls, state: ClusterState, now: float) -> Situation:
@@ -53,6 +55,9 @@ class Situation(Struct, frozen=True):
             sees_logs=all(now - each.witnessed_log_at < state.thresholds.gone_after for each in online),
             sees_main_loop=now - max(state.node.main_loop_seen_at, awaited_since) < _RECENT,
             own_id=state.node.id,
+            offline=frozenset(
+                peer for peer, each in states.items() if each in {State.OFFLINE, State.ASYMMETRIC}
+            ),
             servers=tuple(each.server for each in state.members.values()),
         )
 

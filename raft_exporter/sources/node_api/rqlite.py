@@ -94,8 +94,6 @@ class RqliteAdapter(Adapter):
         FOLLOWER_LAGGING.name: Condition.TOKEN,
         APPLY_STALLED.name: Condition.NEVER,
     }
-    non_voter_setting = "the flag -raft-non-voter"
-    peers_file = "raft/peers.json in its data directory"
 
     @staticmethod
     def recognizes(answer: object) -> bool:

@@ -22,7 +22,7 @@ from raft_exporter.runtime.errors import NodeError, SealedError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.node_api import certificate
-from raft_exporter.sources.node_api.adapter import Adapter, Condition
+from raft_exporter.sources.node_api.adapter import Adapter, Condition, Product
 from raft_exporter.sources.node_api.client import REASONS, TIMEOUT_SHARE, Api, Poller, TokenFile
 from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.node_api.patient_request import PatientRequest
@@ -125,6 +125,11 @@ class NodeSource(Poller):
         """The name of the described program, or else :attr:`kind`."""
         return self._node.system or self.kind
 
+    @property
+    def product(self) -> Product:
+        """What selects the profile of the server."""
+        return Product() if self.adapter is None else self.adapter.product
+
     def _interval(self) -> float:
         return self._timing().interval
 
@@ -156,14 +161,15 @@ class NodeSource(Poller):
         for endpoint, hint in adapter.hints.items():
             if self._logged_hints.get(endpoint) != hint:
                 self._logged_hints[endpoint] = hint
-                event(_log, logging.INFO, "endpoint of the node not available", endpoint=endpoint, hint=hint)
+                event(_log, logging.INFO, "node endpoint not available", endpoint=endpoint, hint=hint)
 
     async def _adapter(self, patience: float) -> Adapter:
         given = self.keeper.login or self._token_file.read()
         if self.adapter is None or given is not self._given:
             # A new adapter also requests the endpoints that refused the previous token.
             kind = self.kind or await detect_system(await self._api(patience, {}))
-            self.adapter = class_of(kind)(self._node)
+            product, self.adapter = self.product, class_of(kind)(self._node)
+            self.adapter.product = product
             self.advice = self.adapter.advice()
             self._given, self.token = given, given or self.adapter.environment_token()
             self._detected.set()

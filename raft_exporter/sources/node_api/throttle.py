@@ -25,8 +25,8 @@ _LIMITED_PAUSE: Final = 16.0
 _REMEMBERED: Final = 60.0
 """Seconds after the last pause for which the server counts as overloaded."""
 
-_IS_SLOW: Final = "the server answers slowly"
-_IS_LIMITED: Final = "the server limits the rate of requests (status 429)"
+_IS_SLOW: Final = "the server responds slowly"
+_IS_LIMITED: Final = "the server is rate-limiting requests (status 429)"
 
 _Request = Callable[[], Coroutine[Any, Any, HttpAnswer]]
 

@@ -9,8 +9,8 @@ them instead, with any token and without one. So this proves that there is no le
 
 Only the active node knows the logs of all members (``autopilot``). A standby forwards this request.
 
-The server writes all requests to its audit log, except those for ``sys/health`` and ``sys/leader``. So each
-turn has only these two. The others follow the ``Pace``, and their last answers apply in between.
+The server writes all requests to its audit log, except those for its health, its leader and its seal. So each
+turn has only the first two. The others follow the ``Pace``, and their last answers apply in between.
 
 A former leader can stay active. OpenBao then names the new leader in its configuration. Vault always names
 the active node there, but the terms in ``autopilot`` show that Raft has gone on.
@@ -21,6 +21,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
+from functools import partial
 from math import inf
 from typing import Final, TypeVar
 
@@ -34,11 +35,13 @@ from raft_exporter.cluster.evidence import (
     RequestServed,
     Role,
     ServerOpinion,
+    Suffrage,
 )
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.health.checks import needs
 from raft_exporter.health.checks.members import PEER_STALLED
+from raft_exporter.health.checks.node import SEAL_FAILING
 from raft_exporter.health.checks.quorum import LEADER_DEPOSED
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
@@ -52,6 +55,7 @@ from raft_exporter.sources.node_api.adapter import (
     Adapter,
     Condition,
     OptionalHint,
+    Product,
 )
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.environment import Variables
@@ -61,6 +65,7 @@ from raft_exporter.sources.node_api.patient_request import PatientRequest
 from raft_exporter.sources.node_api.vault_answers import (
     AUTOPILOT,
     CONFIGURATION,
+    HA_STATUS,
     LEADER,
     METRICS,
     NO_ACTIVE,
@@ -77,10 +82,12 @@ from raft_exporter.sources.node_api.vault_answers import (
     ask_health,
     ask_leader,
     ask_metrics,
-    ask_storage,
+    ask_moved,
+    ask_seal_status,
     member_logs,
     servers_in,
 )
+from raft_exporter.sources.node_api.vault_seal import Seal
 from raft_exporter.sources.node_api.vault_token import NO_FORWARDING
 
 _SERVED_PAUSE: Final = 5
@@ -112,9 +119,6 @@ class VaultAdapter(Adapter):
     raft_port = 8201
     answers_only_members = True
     raft_port_hint = "the node is sealed or not started"
-    peers_file = "raft/peers.json in the path of its Raft storage"
-    non_voter_setting = "retry_join_as_non_voter from its configuration"
-    unseal = "Unseal them."
     auth_header = "X-Vault-Token"
     whoami_path = "/v1/sys/internal/ui/mounts"
     renews_token = True
@@ -147,6 +151,7 @@ class VaultAdapter(Adapter):
     exceptions = Adapter.exceptions | {
         PEER_STALLED.name: Condition.TELEMETRY,  # a standby of Vault refuses its metrics, whatever the token
         LEADER_DEPOSED.name: Condition.TOKEN,
+        SEAL_FAILING.name: Condition.BOTH,  # Vault since version 1.15 needs neither
     }
     metrics_path = METRICS
     metrics_setting = "set telemetry.prometheus_retention_time above 0 in the server's configuration"
@@ -178,6 +183,8 @@ class VaultAdapter(Adapter):
         self._local_address = ""
         """Its last address in the configuration that belongs to this host."""
         self._future_voters: tuple[str, ...] = ()
+        self._moved: tuple[tuple[str, str], ...] = ()
+        self._seal = Seal()
         self._members = PatientRequest(CONFIGURATION)
         self._forwarded = PatientRequest(CONFIGURATION)
         self._names_active = False
@@ -214,23 +221,25 @@ class VaultAdapter(Adapter):
         began = loop.time()
         self._turns.begin()
         health = await self._begin(api)
-        leader, _, _, main_loop, logs = await asyncio.gather(
+        leader, _, _, _, main_loop, logs = await asyncio.gather(
             self._optional(LEADER, ask_leader, api),
             self._update_servers(api, health),
             self._update_metrics(api),
+            self._update_seal(api, is_active=not health.standby),
             self._intervals.ask(api, METRICS, began, is_needed=not self.situation.sees_main_loop),
             self._ask_logs(api, health),
         )
         servers = self._servers
         await self._check_storage(api, health, leader, servers)
+        known = servers or self._listed_servers(health, leader)
         own_address = leader.address if leader is not None and leader.is_self else ""
         own_id = None if self._metrics is None else self._metrics.node_id
-        own = None if servers is None else self._own(servers, own_id, own_address, api.host)
+        own = None if known is None else self._own(known, own_id, own_address, api.host)
         own_id = own_id if own is None else own.node_id
         self._address = (own_address if own is None else own.address) or self._address
         self._update_deposed(health, logs)
         status = replace(
-            self._status(health, leader, own_id, loop.time()),
+            self._status(health, leader, known, own_id, loop.time()),
             protocol_version=None if own is None else int(own.protocol_version or 0) or None,
             age=loop.time() - began,
         )
@@ -246,8 +255,8 @@ class VaultAdapter(Adapter):
         news = self._turns.news(opinion, identity, None if servers is None else servers.configuration)
         # A leader that lost its office, for example because its disk is full, can still report its old view.
         is_current = logs is not None and logs.leader == status.leader_id
-        known = member_logs(logs, status.age) if logs is not None and is_current else []
-        return [*news, *main_loop, *known, *self._served(api, health, leader, loop.time()), status]
+        of_members = member_logs(logs, status.age) if logs is not None and is_current else []
+        return [*news, *main_loop, *of_members, *self._served(api, health, leader, loop.time()), status]
 
     async def _begin(self, api: Api) -> Health:
         """Request the health, and decide the pace of the other requests."""
@@ -259,17 +268,39 @@ class VaultAdapter(Adapter):
             self._servers, self._metrics, self._autopilot, self._is_settled = None, None, None, False
             if error.reason != "timeout":
                 self._active_term, self._terms = 0, Terms()
+            if error.reason in {"sealed", "not_initialized"}:
+                await self._update_seal(api, is_active=False)
             raise
+        self.product = Product(health.product, version_or_empty(health.version), self.product.auto_unseal)
         own = health, self._active, self._failed.get(CONFIGURATION), self._is_settled
         is_well = self.situation.is_well and self._is_settled
         self._pace.begin((own, self.situation.summary), is_well=is_well, backs_off=api.backs_off)
         return health
 
-    def _status(self, health: Health, leader: Leader | None, own_id: str | None, now: float) -> NodeStatus:
+    async def _update_seal(self, api: Api, *, is_active: bool) -> None:
+        await self._seal.update(api, is_active=is_active)
+        if self._seal.auto_unseal is not None:
+            self.product = self.product._replace(auto_unseal=self._seal.auto_unseal)
+
+    def _listed_servers(self, health: Health, leader: Leader | None) -> Servers | None:
+        """Return the configured members of a DR secondary, with the active node as their leader."""
+        if not health.is_dr_secondary or leader is None or not self.situation.servers:
+            return None
+        active = "" if health.ha_connection_healthy is False else leader.address
+        return Servers(
+            tuple(
+                RaftServer(each.id, each.address, each.address == active, each.suffrage is Suffrage.VOTER)
+                for each in self.situation.servers
+            )
+        )
+
+    def _status(
+        self, health: Health, leader: Leader | None, servers: Servers | None, own_id: str | None, now: float
+    ) -> NodeStatus:
         """Return the role and the leader that the answers prove."""
         entered = None if self._metrics is None else self._entries.last(self._metrics.entered)
         names_leader = self._servers is not None and now < self._leader_until
-        named = self._servers.leader if self._servers is not None and names_leader else None
+        named = servers.leader if servers is not None and (names_leader or self._servers is None) else None
         if named is not None and named.node_id == own_id and (health.performance_standby or self._is_deposed):
             # Both can name themselves. An ordinary standby does so only if it has just been elected.
             named, names_leader = None, False
@@ -283,7 +314,7 @@ class VaultAdapter(Adapter):
         has_no_leader = (
             names_leader
             or role is Role.CANDIDATE
-            or (failure == "redirect" and health.replication_dr_mode != "secondary")
+            or (failure == "redirect" and not health.is_dr_secondary)
             or failure == NO_ACTIVE
             or names_no_active
             or health.ha_connection_healthy is False
@@ -326,12 +357,12 @@ class VaultAdapter(Adapter):
             local = (each for each in (self._address, self._local_address) if is_this_host(host_of(each)))
             self._local_address = next(local, "")
         if logs is not None:
-            self._future_voters = tuple(
-                each.id for each in logs.servers.values() if each.node_type == "voter"
-            )
+            self._future_voters = logs.future_voters
         return ServerOpinion(
             cluster_id=health.cluster_id,
-            address=own_address or self._local_address,
+            address=own_address or self._moved_here()[1] or self._local_address,
+            moved=self._moved,
+            seal_fails=self._seal.fails,
             future_voters=self._future_voters,
             version=version_or_empty(health.version),
             autopilot=() if self._autopilot is None or self._is_deposed else self._autopilot.health,
@@ -344,14 +375,13 @@ class VaultAdapter(Adapter):
         # With another storage, there is no committed index. With Raft only as ha_storage, there are members.
         has_index = leader is not None and leader.raft_committed_index > 0
         self._has_raft = self._has_raft or has_index or servers is not None
-        if not self._has_raft and await ask_storage(api) != "raft":
+        if not self._has_raft and (await ask_seal_status(api)).storage_type != "raft":
             needs = "or, if only ha_storage is Raft, a token that can read the members"
             raise NodeError("not_found", f"{SEAL_STATUS}: expected the storage_type 'raft', {needs}")
         self._has_raft = True
-        if servers is None and health.replication_dr_mode == "secondary":
-            self.hints[CONFIGURATION] = (
-                "a DR secondary does not report its members, whatever the token: name them with --peer"
-            )
+        if servers is None and health.is_dr_secondary:
+            hint = "a DR secondary does not report its members, whatever the token: list them with --peer"
+            self.hints[CONFIGURATION] = OptionalHint(hint) if len(self.situation.servers) > 1 else hint
 
     def _names_no_active(self, leader: Leader | None, health: Health) -> bool:
         """Return whether ``sys/leader`` proves that there is no active node."""
@@ -379,30 +409,58 @@ class VaultAdapter(Adapter):
 
     async def _update_metrics(self, api: Api) -> None:
         """Request the metrics if that is due. A disabled endpoint stays disabled until a restart."""
-        if self._pace.is_due(METRICS, _PAUSE, hurries=self._failed.get(METRICS) != "disabled"):
+        if self._pace.is_due(
+            METRICS,
+            _LOGS_PAUSE if self._seal.fails else _PAUSE,
+            hurries=self._failed.get(METRICS) != "disabled",
+        ):
             self._metrics = await self._optional(METRICS, ask_metrics, api)
+            if self._metrics is not None:
+                self._seal.take_gauge(fails=self._metrics.seal_fails)
 
     async def _ask_logs(self, api: Api, health: Health) -> Autopilot | None:
-        """Request the state of the autopilot. A standby needs it only for logs, and for future voters."""
+        """Request the state of the autopilot. A standby needs it only for logs, future voters and moves."""
         needs_logs = not self.situation.sees_logs and not api.backs_off
         has_nonvoters = self._servers is not None and not all(each.voter for each in self._servers.servers)
         if health.standby:
             self._autopilot = None
-        if health.standby and not needs_logs and not has_nonvoters:
+        if health.standby and not (needs_logs or has_nonvoters or self._missing()):
+            self._moved = ()
             return None
         is_refused = self._failed.get(AUTOPILOT) == "permission"
         if not self._pace.is_due(AUTOPILOT, _LOGS_PAUSE if needs_logs and not is_refused else _PAUSE):
             return None
         found = await self._optional(AUTOPILOT, ask_autopilot, api.without(NO_FORWARDING))
         self._autopilot = None if health.standby else found
+        await self._update_moved(api, found)
         return found
+
+    async def _update_moved(self, api: Api, logs: Autopilot | None) -> None:
+        """Request the addresses of the servers if a missing member still reports to the active node."""
+        servers, running = self._servers, set() if logs is None else logs.in_contact
+        if servers is None or running.isdisjoint(self._missing()):
+            self._moved = self._moved if logs is None else ()
+        elif self._pace.is_due(
+            HA_STATUS, _PAUSE if HA_STATUS in self._failed else _LOGS_PAUSE, hurries=False
+        ):
+            ask = partial(ask_moved, servers=servers, running=running)
+            self._moved = await self._optional(HA_STATUS, ask, api.without(NO_FORWARDING)) or ()
+
+    def _missing(self) -> frozenset[str]:
+        """Return the offline members, and this node if it has moved: it is online only here."""
+        return self.situation.offline | {self._moved_here()[0]} - {""}
+
+    def _moved_here(self) -> tuple[str, str]:
+        """Return the id and the new address of this node, if it has moved. Otherwise, both are empty."""
+        return next((each for each in self._moved if is_this_host(host_of(each[1]))), ("", ""))
 
     def _own(
         self, servers: Servers, own_id: str | None, own_address: str, api_host: str
     ) -> RaftServer | None:
         """Return the node itself. Without metrics, only the active node reports its address."""
         self.hints.pop("id", None)  # of an earlier request
-        own_id = own_id or next((one.node_id for one in servers.servers if one.address == own_address), None)
+        at_address = (one.node_id for one in servers.servers if one.address == own_address)
+        own_id = own_id or next(at_address, None) or self._moved_here()[0] or None
         if own_id is None and (
             found := self._find_own(servers.configuration.servers, self._node.id, api_host)
         ):
@@ -458,8 +516,8 @@ def _hint(path: str, error: NodeError) -> str:
     needs = f"needs a token (node.api.token_file) whose policy has read on {path.removeprefix('/v1/')}"
     match error.reason:
         case "permission":
-            return needs
-        case _ if path == AUTOPILOT:
+            return OptionalHint(f"{needs}, to name a server at a new address") if path == HA_STATUS else needs
+        case _ if path in {AUTOPILOT, HA_STATUS}:
             return ""
         case "redirect" if path == METRICS:
             return VaultAdapter.metrics_redirect

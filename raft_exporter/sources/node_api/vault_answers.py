@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Annotated, Final
 
 from msgspec import Meta, Struct
 from msgspec.json import Decoder
 from msgspec.structs import replace
 
+from raft_exporter.cluster.addresses import differ
 from raft_exporter.cluster.evidence import Configuration, MemberLog, Role, Server, Suffrage
 from raft_exporter.runtime.errors import NodeError, SealedError
 from raft_exporter.sources.http import HttpAnswer
@@ -31,9 +32,10 @@ LEADER: Final = "/v1/sys/leader"
 SEAL_STATUS: Final = "/v1/sys/seal-status"
 CONFIGURATION: Final = "/v1/sys/storage/raft/configuration"
 AUTOPILOT: Final = "/v1/sys/storage/raft/autopilot/state"
+HA_STATUS: Final = "/v1/sys/ha-status"
 METRICS: Final = "/v1/sys/metrics"
 
-_METRICS: Final = re.compile(rb"raft_(?:storage_stats_(?:term|fsm_pending)|state_)")
+_METRICS: Final = re.compile(rb"raft_(?:storage_stats_(?:term|fsm_pending)|state_)|seal_unreachable_time")
 """The metrics also have the indices, but only as 32-bit floats. ``sys/leader`` has the exact numbers."""
 
 _REPORT_INTERVAL: Final = 5.0
@@ -43,6 +45,8 @@ _MISSING: Final = 2 * _REPORT_INTERVAL
 
 A former leader whose disk is full answers heartbeats, but sends no reports.
 """
+
+_NO_UPGRADE: Final = {"", "idle", "disabled"}
 
 NO_ACTIVE: Final = "no_active_node"
 
@@ -59,10 +63,21 @@ class Health(Struct, frozen=True):
     """Whether this is a standby of Vault Enterprise that answers requests by itself."""
     replication_dr_mode: str = ""
     version: str = ""
+    enterprise: bool | None = None
     removed_from_cluster: bool = False
     cluster_id: Annotated[str, Meta(pattern=r"\A[ -~]{0,256}\Z")] = ""
     ha_connection_healthy: bool | None = None
     """Whether the active node answered in the last ten seconds. Only a Vault standby reports it."""
+
+    @property
+    def is_dr_secondary(self) -> bool:
+        """Whether the cluster only replicates another one. It then refuses all requests with a token."""
+        return self.replication_dr_mode == "secondary"
+
+    @property
+    def product(self) -> str:
+        """The name of the program. OpenBao began with version 2, and only Vault reports an edition."""
+        return "vault" if self.enterprise is not None or self.version.startswith("1.") else "openbao"
 
 
 class Leader(Struct, frozen=True):
@@ -79,8 +94,17 @@ class Leader(Struct, frozen=True):
         return self.leader_cluster_address.removeprefix("https://")
 
 
-class _SealStatus(Struct, frozen=True):
+class SealStatus(Struct, frozen=True):
+    """``sys/seal-status``."""
+
     storage_type: str
+    recovery_seal: bool | None = None
+    type: str = ""
+
+    @property
+    def auto_unseal(self) -> bool | None:
+        """Whether the server unseals itself."""
+        return self.type != "shamir" if self.type else self.recovery_seal
 
 
 class RaftServer(Struct, frozen=True):
@@ -132,11 +156,34 @@ class _Log(Struct, frozen=True):
     healthy: bool | None = None
 
 
+class _Upgrade(Struct, frozen=True):
+    """An automated upgrade of Vault Enterprise. New servers wait as non-voters, and old ones are demoted."""
+
+    status: str = ""
+
+
 class Autopilot(Struct, frozen=True):
     """What the active node knows about the members."""
 
     leader: Id
     servers: dict[str, _Log]
+    upgrade_info: _Upgrade | None = None
+
+    @property
+    def future_voters(self) -> tuple[str, ...]:
+        """The members that are meant to vote. During an automated upgrade, that is open."""
+        is_upgrading = self.upgrade_info is not None and self.upgrade_info.status not in _NO_UPGRADE
+        return (
+            ()
+            if is_upgrading
+            else tuple(each.id for each in self.servers.values() if each.node_type == "voter")
+        )
+
+    @property
+    def in_contact(self) -> set[str]:
+        """The members that have reported to the active node lately, from whichever address."""
+        ages = ((each.id, parse_go_duration(each.last_contact)) for each in self.servers.values())
+        return {peer for peer, age in ages if age is not None and age < _MISSING}
 
     @property
     def health(self) -> tuple[tuple[str, bool], ...]:
@@ -154,9 +201,19 @@ class _AutopilotData(Struct, frozen=True):
     data: Autopilot | None
 
 
+class _HaNode(Struct, frozen=True):
+    hostname: str = ""
+    cluster_address: RaftAddress = ""
+
+
+class _HaStatus(Struct, frozen=True):
+    nodes: list[_HaNode]
+
+
+_HA_STATUS: Final = Decoder(_HaStatus)
 _HEALTH: Final = Decoder(Health)
 _LEADER: Final = Decoder(Leader)
-_SEAL_STATUS: Final = Decoder(_SealStatus)
+_SEAL_STATUS: Final = Decoder(SealStatus)
 _CONFIGURATION: Final = Decoder(_Data)
 _AUTOPILOT: Final = Decoder(_AutopilotData)
 
@@ -168,6 +225,7 @@ class Metrics(Struct, frozen=True):
     term: int | None = None
     fsm_pending: int | None = None
     entered: Mapping[Role, int] = {}
+    seal_fails: bool = False
 
 
 async def ask_health(api: Api) -> Health:
@@ -183,7 +241,7 @@ async def ask_health(api: Api) -> Health:
     if not health.initialized:
         raise NodeError("not_initialized", "the node is not initialized, or has not joined its cluster yet")
     if health.removed_from_cluster:
-        raise NodeError("sealed", "the node was removed from the cluster: it can't be unsealed")
+        raise NodeError("removed", "the node was removed from the cluster")
     if health.sealed:
         raise SealedError
     return health
@@ -237,9 +295,26 @@ async def ask_metrics(api: Api) -> Metrics:
     return read_metrics(answer.body)
 
 
-async def ask_storage(api: Api) -> str:
-    """Request the type of the storage."""
-    return (await read(api, SEAL_STATUS, _SEAL_STATUS)).storage_type
+async def ask_seal_status(api: Api) -> SealStatus:
+    """Request the kinds of the seal and of the storage."""
+    return await read(api, SEAL_STATUS, _SEAL_STATUS)
+
+
+async def ask_moved(api: Api, servers: Servers, running: Collection[str]) -> tuple[tuple[str, str], ...]:
+    """Request the address that each server advertises. Return the ids of those with a new one, and that one.
+
+    The answer has no ids. So a new address belongs to the member with that host name, or else to the only
+    one that is ``running`` although no server has its address.
+    """
+    nodes = (await read(api, HA_STATUS, _HA_STATUS)).nodes
+    advertised = {each.cluster_address.removeprefix("https://"): each.hostname for each in nodes}
+    new = [each for each in advertised if all(differ(each, server.address) for server in servers.servers)]
+    left = [
+        each.node_id for each in servers.servers if each.address not in advertised and each.node_id in running
+    ]
+    if len(new) == len(left) == 1:
+        return ((left[0], new[0]),)
+    return tuple((advertised[each], each) for each in new if advertised[each] in left)
 
 
 def read_metrics(body: bytes) -> Metrics:
@@ -252,8 +327,12 @@ def read_metrics(body: bytes) -> Metrics:
     pending: list[int] = []
     entered: dict[Role, int] = {}
     ids: set[str] = set()
+    seal_fails = False
     for name, labels, value in samples(body, _METRICS, Counter()):
         try:
+            if name.endswith(b"seal_unreachable_time"):
+                seal_fails |= float(value) > 0
+                continue
             number = integer(value)
             if role := state(name):
                 entered[role] = number
@@ -264,12 +343,13 @@ def read_metrics(body: bytes) -> Metrics:
         except ValueError:
             continue
     if len(ids) != 1:
-        return Metrics(entered=entered)
+        return Metrics(entered=entered, seal_fails=seal_fails)
     return Metrics(
         node_id=ids.pop(),
         term=max(terms, default=None),
         fsm_pending=pending[0] if len(set(pending)) == 1 else None,
         entered=entered,
+        seal_fails=seal_fails,
     )
 
 

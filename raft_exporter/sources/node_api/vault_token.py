@@ -36,6 +36,7 @@ _RETRY: Final = 15.0
 _SOON: Final = 3 * 86400.0
 _SHARE: Final = 0.1
 _MAX_ERROR: Final = 300
+_DR_SECONDARY: Final = b"path disabled in replication DR secondary mode"
 _REFUSED: Final = frozenset({400, 401, 403, 404})
 """The statuses of a wrong role, account or mount. A sealed or overloaded server has other ones."""
 
@@ -159,6 +160,9 @@ class TokenKeeper:
             raise NodeError("token_file", self.refusal) from None
         path = f"/v1/auth/{self._login.mount}/login"
         answer = await api.post(path, {"role": role, "jwt": account})
+        if _DR_SECONDARY in answer.body[:_MAX_ERROR]:
+            self.refusal = ""
+            return  # the next attempt after its promotion succeeds
         if answer.status != HTTPStatus.OK:
             failure = f"{path}: {_refusal(answer)}"
             if answer.status in _REFUSED:

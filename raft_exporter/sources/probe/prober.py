@@ -208,6 +208,7 @@ class Prober(ABC, Generic[R]):
         term: int | None = None,
         last_log_index: int | None = None,
         certificate_left: float | None = None,
+        certificate_lifetime: float | None = None,
         other_id: str = "",
         answered_id: str = "",
     ) -> None:
@@ -226,6 +227,7 @@ class Prober(ABC, Generic[R]):
                 term=term,
                 last_log_index=last_log_index,
                 certificate_left=certificate_left,
+                certificate_lifetime=certificate_lifetime,
                 other_id=other_id,
                 answered_id=answered_id,
             )

@@ -14,7 +14,7 @@ from typing import Final, Self
 
 from msgspec import Struct
 
-from raft_exporter.cluster.evidence import EXPIRES_SOON, Outcome, ProbeKind, ProbeResult
+from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, expires_soon
 from raft_exporter.config.addresses import parse_address
 from raft_exporter.runtime.errors import ConfigError, GrpcError, WireError
 from raft_exporter.runtime.text import is_text, shown
@@ -23,7 +23,7 @@ from raft_exporter.sources.probe.prober import Channel, Prober
 from raft_exporter.sources.probe.raft_port import PLAIN, PortProtocol
 from raft_exporter.sources.probe.timing import Timing
 from raft_exporter.sources.probe.wire import PING, PROBE, AnswerReader, RaftAnswer
-from raft_exporter.sources.tls import TlsLayer
+from raft_exporter.sources.tls import TlsLayer, Validity
 
 _MAX_ID: Final = 256
 _RENEWED_WITHIN: Final = 3600.0
@@ -40,14 +40,11 @@ _CLOSED_AFTER_HANDSHAKE: Final = WireError(
 
 
 class Reply(Struct, frozen=True):
-    """An answer and its round trip in seconds.
-
-    ``certificate_end`` is the Unix time at which the certificate of the member expires, None if unknown.
-    """
+    """An answer, its round trip in seconds, and the validity of the member's certificate."""
 
     answer: RaftAnswer
     round_trip: float
-    certificate_end: float | None = None
+    validity: Validity | None = None
 
 
 class RaftConnection(Connection[Reply]):
@@ -93,8 +90,7 @@ class RaftConnection(Connection[Reply]):
             if answers[0].term == 0:
                 self._pause = min(max(2 * self._pause, _FIRST_PAUSE), _LONGEST_PAUSE)
                 self._probe_due = asyncio.get_running_loop().time() + self._pause
-            end = None if self._tls is None else self._tls.certificate_end
-            self._answer(Reply(answers[0], round_trip, end))
+            self._answer(Reply(answers[0], round_trip, None if self._tls is None else self._tls.validity))
 
     def _decrypt(self, tls: TlsLayer, data: bytes) -> bytes:
         was_established = tls.established
@@ -177,7 +173,8 @@ class RaftProber(Prober[Reply]):
             self._log_bad_answer(f"expected the id {shown(self.peer)}, got {shown(answer.id)}")
             self._report(Outcome.BAD_ANSWER, host_age=0.0, other_id=answer.id)
             return
-        left = None if reply.certificate_end is None else reply.certificate_end - time.time()
+        valid = reply.validity
+        left, lifetime = (valid.end - time.time(), valid.end - valid.start) if valid else (None, None)
         self._report(
             Outcome.OK,
             round_trip=reply.round_trip,
@@ -185,9 +182,11 @@ class RaftProber(Prober[Reply]):
             term=answer.term,
             last_log_index=answer.last_log_index,
             certificate_left=left,
+            certificate_lifetime=lifetime,
             answered_id=answer.id if self._any_id and is_text(answer.id, _MAX_ID) else "",
         )
-        if left is not None and left < EXPIRES_SOON and time.monotonic() - self._opened_at > _RENEWED_WITHIN:
+        is_due = left is not None and expires_soon(left, lifetime)
+        if is_due and time.monotonic() - self._opened_at > _RENEWED_WITHIN:
             await self._disconnect()
 
 

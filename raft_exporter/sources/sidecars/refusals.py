@@ -35,7 +35,7 @@ HINTS: Final = {
     "tls": "TLS failed: check reports.tls here and web.config_file there",
     # If a TLS handshake fails, asyncio's server closes the connection without an alert.
     "broken": "no complete HTTP response: it may require TLS or a client certificate (reports.tls.cert_file)",
-    "wrong_node": "the sidecar of another node answers there",
+    "wrong_node": "another node's sidecar responds there",
 }
 """How to fix a problem, by reason."""
 

@@ -107,7 +107,7 @@ async def relay_to(where: str, taken: Sequence[Place]) -> Relay:
         raise StartError(f"telemetry.relay: can't send to {where}: {system_reason(error)}") from error
     if any(relay.reaches(sock.getsockname()) for place in taken for sock in place.sockets):
         relay.close()
-        raise StartError(f"telemetry.relay: expected another address than telemetry.listen, got {where}")
+        raise StartError(f"telemetry.relay: expected a different address from telemetry.listen, got {where}")
     return relay
 
 

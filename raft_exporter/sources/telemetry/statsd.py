@@ -79,7 +79,7 @@ class StatsdSource:
         if up != self._inputs.up.get(SOURCE):
             self._inputs.up[SOURCE] = up
             level = logging.INFO if up else logging.WARNING
-            event(_log, level, "receiving Raft telemetry" if up else "no more Raft telemetry")
+            event(_log, level, "receiving Raft telemetry" if up else "Raft telemetry stopped")
 
     def close(self) -> None:
         """Close all sockets."""

@@ -1,4 +1,4 @@
-"""Without a configured source, the sidecar finds the Raft server on its host."""
+"""Without a URL, the sidecar finds the Raft server on its host."""
 
 import ssl
 from contextlib import AsyncExitStack
@@ -11,6 +11,8 @@ from msgspec.structs import replace
 from raft_exporter.config.programs import PROGRAMS
 from raft_exporter.config.schema import ApiConfig, NodeConfig, TlsConfig
 from raft_exporter.demo.cluster import free_ports
+from raft_exporter.runtime.errors import NodeError
+from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.consul import ConsulAdapter
 from raft_exporter.sources.node_api.finder import Finder
 from raft_exporter.sources.node_api.registry import SYSTEMS, tls_of
@@ -59,11 +61,11 @@ async def at_its_port(monkeypatch):
         yield serve
 
 
-async def search(stored_id=None):
+async def search(stored_id=None, peers=(), **node):
     """Return what is found, and the hint."""
     async with aiohttp.ClientSession() as session:
         finder = Finder(lambda _: session)
-        return await find(finder, NodeConfig(heartbeat_timeout=0.5), stored_id), finder.hint
+        return await find(finder, NodeConfig(heartbeat_timeout=0.5, **node), stored_id, peers), finder.hint
 
 
 async def test_a_server_at_its_usual_port_is_found(at_its_port):
@@ -96,7 +98,8 @@ NO_TOKEN = {"/v1/agent/self": denied(), "/v1/operator/raft/configuration": denie
 )
 async def test_a_client_agent_is_no_server(agent, at_its_port):
     await at_its_port(ConsulAdapter, CONSUL | agent)
-    assert (await search())[0] is None
+    found, hint = await search()
+    assert (found, "client agent" in hint) == (None, True)
 
 
 async def test_the_user_chooses_between_several_servers(at_its_port):
@@ -109,10 +112,12 @@ async def test_the_user_chooses_between_several_servers(at_its_port):
     assert found.api.kind == "rqlite", "the stored state is that of the rqlite node"
 
 
-async def test_a_sealed_server_is_found(at_its_port):
+@pytest.mark.parametrize("removed", [False, True])
+async def test_a_sealed_server_is_found(at_its_port, removed):
+    health = {"initialized": True, "sealed": True, "standby": True, "removed_from_cluster": removed}
     sealed = {
         "/v1/sys/seal-status": returns({"sealed": True, "storage_type": "raft"}),
-        "/v1/sys/health": returns({"initialized": True, "sealed": True, "standby": True}, 503),
+        "/v1/sys/health": returns(health, 503),
     }
     await at_its_port(VaultAdapter, sealed)
     assert (await search())[0].api.kind == "vault"
@@ -126,12 +131,61 @@ async def test_a_server_on_another_host_is_not_used(monkeypatch):
     )
 
 
-async def test_a_server_that_requires_tls_needs_its_url(at_its_port):
-    refusal = returns(b"Client sent an HTTP request to an HTTPS server.", 400, "text/plain")
-    await at_its_port(ConsulAdapter, dict.fromkeys(("/v1/status/leader", "/v1/sys/seal-status"), refusal))
+@pytest.fixture
+async def go_with_tls(monkeypatch, tmp_path):
+    """Serve Consul with TLS at its usual port, and refuse plain HTTP as Go does. Return the CA file."""
+    authority, context, send = trustme.CA(), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), Api.get
+    authority.issue_cert("127.0.0.1").configure_cert(context)
+    authority.cert_pem.write_to_path(tmp_path / "ca.pem")
+    async with served(Node(CONSUL), tls=context) as url:
+
+        async def get(api, path):
+            if api._url == url.replace("https:", "http:"):
+                raise NodeError("tls", "the server requires TLS")
+            return await send(api, path)
+
+        monkeypatch.setattr(Api, "get", get)
+        monkeypatch.setattr(ConsulAdapter, "api_port", int(url.rpartition(":")[2]))
+        yield tmp_path / "ca.pem"
+
+
+async def test_a_server_that_requires_tls_needs_only_its_ca(go_with_tls):
     found, hint = await search()
-    assert found is None
-    assert "begin the URL with https:" in hint
+    assert (found, "node.api.tls.ca_file" in hint) == (None, True)
+    found, _ = await search(api=ApiConfig(tls=TlsConfig(ca_file=str(go_with_tls))))
+    assert found.api.url.startswith("https:")
+
+
+async def test_a_missing_ca_file_is_named(go_with_tls, monkeypatch):
+    monkeypatch.setenv("CONSUL_HTTP_ADDR", f"https://127.0.0.1:{ConsulAdapter.api_port}")
+    monkeypatch.setenv("CONSUL_CACERT", "/no/ca.pem")
+    assert "/no/ca.pem" in (await search())[1]
+
+
+@pytest.mark.parametrize(
+    ("known", "is_found", "words"),
+    [
+        ({"id": "r1"}, True, ""),
+        ({"id": "n1"}, False, "--node"),
+        ({"raft": "10.0.0.1:4002"}, True, ""),
+        ({"peers": ["10.0.0.2:4002"]}, True, ""),
+        ({"raft": "10.0.0.1:7000"}, False, ""),
+        ({"peers": ["10.0.0.2:7000"]}, False, ""),
+    ],
+    ids=repr,
+)
+async def test_a_server_that_contradicts_the_configuration_is_another_node(
+    known, is_found, words, at_its_port
+):
+    await at_its_port(RqliteAdapter, RQLITE)
+    found, hint = await search(**known)
+    assert (found is not None, words in hint, bool(hint)) == (is_found, True, bool(words))
+
+
+async def test_an_id_that_only_the_token_shows_does_not_hide_the_server(at_its_port):
+    await at_its_port(ConsulAdapter, CONSUL | NO_TOKEN | {"/v1/status/peers": returns(["127.0.0.1:8300"])})
+    assert (await search(stored_id="a-uuid"))[0] is None
+    assert (await search(stored_id="a-uuid", api=ApiConfig(token_file="/token")))[0].api.kind == "consul"
 
 
 @pytest.mark.parametrize(

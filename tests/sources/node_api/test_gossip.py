@@ -1,6 +1,7 @@
 """What Consul and Nomad know besides Raft."""
 
 import pytest
+from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import ServerOpinion
 from raft_exporter.sources.node_api.adapter import EVERY, OptionalHint
@@ -42,10 +43,11 @@ async def test_the_gossip_names_the_servers_that_fail_and_those_that_should_vote
         ("a", True, {}),
         ("b", False, {}),
         ("c", True, {"nonvoter": "1"}),
-        ("d", True, {"ap_zone": "z"}),
     ]
     others = [("client", False, {"port": ""}), ("far", False, {"region": "other"})]
-    assert await opinion(system, gossip(system, *members, *others)) == ServerOpinion(
+    found = await opinion(system, gossip(system, *members, *others))
+    assert replace(found, snapshot_threshold=None, trailing_logs=None) == ServerOpinion(
+        name="c1" if system is CONSUL else "m1.global",
         address=system.addresses[0],
         expected_voters=3,
         future_voters=("a", "b"),

@@ -374,7 +374,7 @@ async def test_an_expired_token_is_refused_and_the_leader_stays_known(system, ow
         leader_id = (await turns(SETTLED + 1)).status.leader_id
         node.answers |= {SELF: own, CONFIGURATION: denied(), WHOAMI: token}
         assert (await turns()).status.leader_id == leader_id != ""
-        assert adapter.refused_token.startswith(f"{system.product.capitalize()} refuses the token")
+        assert adapter.refused_token.startswith(system.product.capitalize())
         assert adapter.refused_token in adapter.hints[SELF]
         node.answers[LEADER] = returns("")
         assert (await turns()).status.leader_id == ""

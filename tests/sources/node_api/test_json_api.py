@@ -115,7 +115,7 @@ async def test_a_path_without_a_value_is_a_hint(path):
     body = {"a": {}, "list": [1, 2], "text": "abc", "number": 7, "term": 3}
     found = await turn(body, JsonFieldsConfig(term="term", commit_index=path))
     assert found.evidence == [NodeStatus(role=Role.UNKNOWN, term=3, heartbeats=False)]
-    assert found.hints == {"node.api.fields.commit_index": f"there is no field {path!r}"}
+    assert found.hints == {"node.api.fields.commit_index": f"the answer has no field {path!r}"}
 
 
 async def test_a_hint_disappears_when_the_value_appears():
@@ -244,7 +244,7 @@ async def test_the_field_names_of_servers_can_be_configured():
         {"contact": "1m30"},
         {"contact": ""},
         {"contact": "-1s"},
-        {"servers": {"n1": "a:1"}},
+        {"servers": {"id": "n1", "address": "a:1"}},
         {"servers": [{"id": "n1", "address": "a:1", "suffrage": "observer"}]},
         {"servers": [{"id": "n1", "address": "a:1", "suffrage": 3}]},
         {"servers": [{"id": "n1", "address": "a:1", "suffrage": -1}]},
@@ -268,3 +268,14 @@ async def test_the_token_is_sent_as_bearer_token():
 @pytest.mark.parametrize(("system", "may_wait"), [(None, True), ("weaviate", False)])
 def test_only_an_endpoint_of_the_user_may_wait_for_other_members(system, may_wait):
     assert JsonAdapter(NodeConfig(system=system)).may_wait is may_wait
+
+
+@pytest.mark.parametrize("entry", ["a:1", {"address": "a:1"}], ids=["address", "object"])
+async def test_the_members_can_be_a_map_by_id(entry):
+    found = await changed(servers={"n1": entry, "n2": "b:1"})
+    assert found.of(Configuration) == [Configuration((Server("n1", "a:1"), Server("n2", "b:1")))]
+
+
+async def test_a_role_as_a_number_is_refused_with_what_a_role_can_be():
+    """1 is a candidate in hashicorp/raft, and the leader in a flag."""
+    await failure(changed(state=1), "malformed", "Leader or Follower, or true or false, got a number")

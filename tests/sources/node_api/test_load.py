@@ -28,6 +28,7 @@ from tests.sources.node_api.test_vault import (
     LEADER,
     METRICS,
     N2_LEADS,
+    SEAL_STATUS,
     active,
     configuration,
     health,
@@ -51,6 +52,7 @@ async def audited(node, turns, count):
     await turns(count)
     found = Counter(node.paths())
     assert (found.pop(HEALTH), found.pop(LEADER)) == (count, count)
+    del found[SEAL_STATUS]
     return found
 
 
@@ -236,7 +238,7 @@ async def test_three_late_answers_are_followed_by_a_pause(server):
         await server.turn()
         advance(1.0)
         await server.answer(OK)
-    assert server.throttle.reason == "the server answers slowly"
+    assert server.throttle.reason == "the server responds slowly"
     advance(1.9)
     assert (await server.turn(OK), len(server.requests)) == (None, 3)
     advance(0.2)

@@ -182,7 +182,7 @@ async def test_a_refused_endpoint_is_requested_at_once_when_the_token_changes(tm
         await source.update()
         assert "/v1/agent/self" in node.paths()
         assert "agent:read" in source.adapter.hints["/v1/agent/self"]
-        assert "endpoint of the node not available" in caplog.text
+        assert "node endpoint not available" in caplog.text
         await source.update()
         assert "/v1/agent/self" not in node.paths()
         file.write_text("with-permission")
@@ -241,10 +241,10 @@ async def test_the_wrong_scheme_is_explained():
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     async with served(Node({"/v1/sys/seal-status": tls_only})) as url:
         async with client(url) as api:
-            await failure(detect_system(api), "tls", "the server requires TLS: begin the URL with https:")
+            await failure(detect_system(api), "tls", "the server requires TLS: start the URL with https:")
         async with client(url.replace("http:", "https:"), context=context) as api:
             await failure(
-                detect_system(api), "tls", "the server answers without TLS: begin the URL with http:"
+                detect_system(api), "tls", "the server answers without TLS: start the URL with http:"
             )
 
 

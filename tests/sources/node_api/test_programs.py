@@ -152,6 +152,34 @@ async def test_a_gauge_can_have_a_label(body, role):
     assert (await ask(adapter, Direct({"": HttpAnswer(200, "text/plain", body)}))).status.role is role
 
 
+def gauge_of(label, *values):
+    """Return the adapter for a label, and an API whose series have these values of ``state``."""
+    body = "".join(f'raft_state{{state="{each}"}} 1\n' for each in values).encode()
+    adapter = GaugeAdapter(NodeConfig(api=ApiConfig(leader_gauge=f"raft_state{{{label}}}")))
+    return adapter, Direct({"": HttpAnswer(200, "text/plain", body)})
+
+
+@pytest.mark.parametrize(
+    ("label", "value", "words"),
+    [
+        ('state="leader"', "Leader", "found 'Leader'"),
+        ('state="Leeder"', "Leader", "found 'Leader'"),
+        ('state="primary"', "PRIMARY", "found 'PRIMARY'"),
+        ('role="Leader"', "Follower", "no such label"),
+    ],
+)
+async def test_a_wrong_label_of_a_gauge_shows_no_role_and_names_the_values(label, value, words):
+    adapter, api = gauge_of(label, value)
+    await failure(adapter.ask(api), "malformed", words)
+
+
+@pytest.mark.parametrize(("value", "is_certain"), [("Follower", True), ("primary", False)])
+async def test_a_follower_may_lack_the_series_of_the_leader(value, is_certain):
+    adapter, api = gauge_of('state="master"', value)
+    assert (await ask(adapter, api)).status.role is Role.FOLLOWER
+    assert (bool(adapter.readings), value in str(adapter.hints)) == (is_certain, not is_certain)
+
+
 async def test_an_answer_without_the_gauge_shows_no_role():
     api = Direct({"": HttpAnswer(200, "text/plain", b"up 1\n")})
     await failure(adapter_of("dapr").ask(api), "malformed", "dapr_placement_raft_leader_status")

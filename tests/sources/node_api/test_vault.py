@@ -268,7 +268,7 @@ async def test_only_the_request_for_the_logs_is_forwarded():
     forwarded = [NO_FORWARDING not in each for each in server.headers]
     requests = dict(zip(server.paths(), forwarded, strict=True))
     assert requests == {
-        path: path == AUTOPILOT for path in (HEALTH, LEADER, CONFIGURATION, METRICS, AUTOPILOT)
+        path: path == AUTOPILOT for path in (HEALTH, LEADER, CONFIGURATION, METRICS, AUTOPILOT, SEAL_STATUS)
     }
     assert {each["X-Vault-Token"] for each in server.headers} == {"root"}
 
@@ -336,14 +336,10 @@ async def test_a_restarting_leader_has_no_role_no_term_and_no_leader():
 @pytest.mark.parametrize(
     ("answer", "reason", "words"),
     [
-        (health(503, sealed=True), "sealed", "unsealed"),
-        (health(200, sealed=True), "sealed", "unsealed"),  # a proxy can change the status
+        (health(503, sealed=True), "sealed", "sealed"),
+        (health(200, sealed=True), "sealed", "sealed"),  # a proxy can change the status
         (health(501, initialized=False, sealed=True), "not_initialized", "not initialized"),
-        (
-            health(530, sealed=True, removed_from_cluster=True),
-            "sealed",
-            "removed from the cluster: it can't be",
-        ),
+        (health(530, sealed=True, removed_from_cluster=True), "removed", "removed from the cluster"),
         (returns(b"<html>503 Service Unavailable</html>", 503, "text/html"), "status", ""),
         (returns(b"<html>", 200, "text/html"), "content_type", ""),
         (returns({"errors": ["s3cret"]}, 500), "malformed", ""),
@@ -355,7 +351,7 @@ async def test_a_restarting_leader_has_no_role_no_term_and_no_leader():
 async def test_a_sealed_node_and_an_invalid_health_answer_are_errors(answer, reason, words):
     server = standby(health=answer)
     assert "s3cret" not in str(await failure(turn(server), reason, words))
-    assert server.paths() == [HEALTH]
+    assert set(server.paths()) - {SEAL_STATUS} == {HEALTH}
 
 
 async def test_without_a_token_a_standby_reports_only_its_indices():
@@ -430,10 +426,10 @@ async def test_an_invalid_token_differs_from_a_missing_permission(answer, refuse
     server.answers[VaultAdapter.whoami_path] = forwards_to_leader(answer)
     async with asking(server, adapter, token="root") as turns:
         await turns()
-        assert ("refuses the token" in adapter.refused_token) is refused
+        assert ("token is invalid" in adapter.refused_token) is refused
         server.answers[VaultAdapter.whoami_path] = redirect  # the leader is lost, so no node can tell
         await turns(EVERY)
-        assert ("refuses the token" in adapter.refused_token) is refused
+        assert ("token is invalid" in adapter.refused_token) is refused
     await turn(standby(), adapter)
     assert adapter.refused_token == ""
 
@@ -491,9 +487,9 @@ async def test_a_cluster_that_uses_raft_only_for_ha_is_read():
 
 async def test_the_storage_type_is_requested_once():
     adapter, server = VaultAdapter(), active(leader=NO_INDEX, seal=storage("raft"), configuration=DENIED)
-    for _ in range(2):
+    for is_first in (True, False):
         assert (await turn(server, adapter)).status.commit_index is None
-    assert server.paths().count(SEAL_STATUS) == 1
+        assert (SEAL_STATUS in server.paths()) is is_first
 
 
 async def test_a_dr_secondary_explains_why_it_has_no_members():

@@ -127,7 +127,7 @@ async def test_the_expected_name_in_the_certificate_can_be_configured(tls):
     assert (await ask(front, "consul", replace(tls, server_name="server.dc1.consul"))).answer.id == "n2"
 
 
-@pytest.mark.parametrize(("days", "is_near"), [(5, True), (50, False)])
+@pytest.mark.parametrize(("days", "is_near"), [(0.05, True), (50, False)])
 async def test_the_end_of_the_certificate_is_reported_and_read_again_if_it_is_near(
     days, is_near, tls, monkeypatch
 ):
@@ -142,7 +142,7 @@ async def test_the_end_of_the_certificate_is_reported_and_read_again_if_it_is_ne
 async def test_without_verification_any_certificate_is_valid():
     front = Front(always(answer()), context=server_context(certificate("n9.example", days=-1)))
     reply = await ask(front, "plain", ANY_CERTIFICATE)
-    assert (reply.answer.id, reply.certificate_end) == ("n2", None)
+    assert (reply.answer.id, reply.validity) == ("n2", None)
 
 
 @pytest.mark.parametrize("newest", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])

@@ -232,7 +232,7 @@ def test_a_changed_file_is_read_again_and_an_invalid_secret_is_ignored(tmp_path,
     found.get(lambda: failures.append("bad"))
     assert failures == ["bad"]
     assert [each.getMessage() for each in caplog.records] == [
-        "reading changed files failed, keeping previous version"
+        "reading changed files failed, keeping the previous version"
     ]
     with pytest.raises(StartError):
         found.refresh()

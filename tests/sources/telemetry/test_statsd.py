@@ -113,10 +113,10 @@ async def test_an_unavailable_address_is_an_error(where):
 @pytest.mark.parametrize(
     ("where", "relay", "error"),
     [
-        ("udp:127.0.0.1:{port}", "udp:127.0.0.1:{port}", "expected another address"),
-        ("udp::{port}", "udp:127.0.0.1:{port}", "expected another address"),
-        ("udp:localhost:{port}", "udp:127.0.0.1:{port}", "expected another address"),
-        ("unixgram:{home}/s", "unixgram:{home}/s", "expected another address"),
+        ("udp:127.0.0.1:{port}", "udp:127.0.0.1:{port}", "expected a different address"),
+        ("udp::{port}", "udp:127.0.0.1:{port}", "expected a different address"),
+        ("udp:localhost:{port}", "udp:127.0.0.1:{port}", "expected a different address"),
+        ("unixgram:{home}/s", "unixgram:{home}/s", "expected a different address"),
         ("unixgram:{home}/s", LONG, f"can't send to {LONG}: no such host name"),
     ],
 )

@@ -1,0 +1,73 @@
+"""The seal of Vault and OpenBao: its kind, and whether it works. These requests are not audited."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Final
+
+from msgspec import Struct
+from msgspec.json import Decoder
+
+from raft_exporter.runtime.errors import NodeError
+from raft_exporter.sources.node_api.adapter import EVERY, OPTIONAL_SHARE, read
+from raft_exporter.sources.node_api.client import Api
+from raft_exporter.sources.node_api.vault_answers import ask_seal_status
+
+BACKEND_STATUS: Final = "/v1/sys/seal-backend-status"
+_BACKEND_PAUSE: Final = 3
+"""Turns between two requests for the state of the seal."""
+_KIND_PAUSE: Final = 30 * EVERY
+"""The same for its kind, which changes only with a migration."""
+
+
+class _Backends(Struct, frozen=True):
+    healthy: bool
+
+
+_BACKENDS: Final = Decoder(_Backends)
+
+
+class Seal:
+    """What the server last reported. It tests the seal every ten minutes, and only while it is active."""
+
+    def __init__(self) -> None:
+        self.auto_unseal: bool | None = None
+        self._is_active = self._backend_fails = self._gauge_fails = False
+        self._wait = 0
+        self._has_backend_status = True
+        """Vault has this endpoint since version 1.15. OpenBao has a gauge instead."""
+
+    @property
+    def fails(self) -> bool:
+        """Whether the seal is known to fail. The endpoint is more recent than the gauge."""
+        return self._is_active and (self._backend_fails if self._has_backend_status else self._gauge_fails)
+
+    def take_gauge(self, *, fails: bool) -> None:
+        """Add what the metrics of the server say."""
+        self._gauge_fails = fails
+
+    async def update(self, api: Api, *, is_active: bool) -> None:
+        """Send the requests that are due. A failure changes nothing."""
+        self._wait -= 1
+        self._is_active = is_active
+        try:
+            async with asyncio.timeout(OPTIONAL_SHARE * api.timeout):
+                if self._wait < 0:
+                    self._wait = EVERY
+                    self.auto_unseal, self._wait = (await ask_seal_status(api)).auto_unseal, _KIND_PAUSE
+                if (
+                    is_active
+                    and self.auto_unseal
+                    and self._has_backend_status
+                    and not self._wait % _BACKEND_PAUSE
+                ):
+                    await self._ask_backends(api)
+        except (TimeoutError, NodeError):
+            return
+
+    async def _ask_backends(self, api: Api) -> None:
+        try:
+            self._backend_fails = not (await read(api, BACKEND_STATUS, _BACKENDS)).healthy
+        except NodeError as error:
+            self._has_backend_status = error.reason not in {"not_found", "permission"}
+            raise
