@@ -24,10 +24,10 @@ _INTRODUCTION: Final = """\
 `make docs` generates this page from the commands in `raft_exporter/cli/`.
 
 The exit code is 0 for success, 1 for a failure, and 2 for wrong usage or an invalid configuration.
-[`health`](#health) has exit codes of its own.
+[`health`](#health) has its own exit codes.
 
 Each option has an environment variable `RAFT_EXPORTER_<COMMAND>_<OPTION>`, such as
-`RAFT_EXPORTER_RUN_LOG_LEVEL`. The tables name the exceptions. Spaces separate multiple values.
+`RAFT_EXPORTER_RUN_LOG_LEVEL`. The tables list the exceptions. Spaces separate multiple values.
 """
 
 _CONNECTION: Final = f"""\

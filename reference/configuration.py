@@ -69,7 +69,7 @@ $ raft-exporter run --config raft-exporter.yml
 ```
 
 - All keys are optional. [every-key.yml](every-key.yml) has an example of each.
-- Unknown keys, invalid values and contradicting thresholds are errors. The sidecar prints one line per error
+- Unknown keys, invalid values and conflicting thresholds are errors. The sidecar prints one line per error
   and exits with code 2.
 - The file is YAML without anchors, aliases and tags. Put IPv6 addresses in quotes: `"[::1]:7000"`.
 - Flags and environment variables override the file. Commas or spaces separate the values of a repeatable flag

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import time
 from http import HTTPStatus
 from pathlib import Path
@@ -14,7 +15,7 @@ from msgspec import Struct
 from raft_exporter.cli.bundle_file import DOCUMENTS, ERROR, EVENTS, MAX_FILE, write
 from raft_exporter.cli.output import show
 from raft_exporter.cli.sidecar_options import with_client
-from raft_exporter.runtime.errors import ClientError
+from raft_exporter.runtime.errors import ClientError, StoreError
 from raft_exporter.views.api_responses import MAX_EVENTS
 from raft_exporter.web.client import SidecarClient
 
@@ -36,6 +37,11 @@ def bundle(client: SidecarClient, path: Path | None) -> None:
     """
     now = time.time()
     path = path or Path(f"raft-exporter-{time.strftime('%Y%m%d-%H%M%S', time.localtime(now))}.tar.gz")
+    if os.path.isdir(path.parent) and not os.access(path.parent, os.W_OK):
+        raise StoreError(
+            f"{path}: the directory is not writable. Choose another one with --to, "
+            "such as /dev/shm/incident.tar.gz in a container"
+        )
     clients = {client.cluster().node.id or "this-node": client}
     try:
         clients |= {peer: each for peer, each in client.sidecars().items() if peer not in clients}

@@ -30,12 +30,12 @@ _S = TypeVar("_S", bound=Struct)
 
 @click.command("check-config", epilog="Example: raft-exporter check-config raft-exporter.yml")
 @click.argument("path", type=click.Path(path_type=Path))
-@click.option("--syntax-only", is_flag=True, help="Do not check the files that it names.")
+@click.option("--syntax-only", is_flag=True, help="Do not check the files that it refers to.")
 def check_config(path: Path, *, syntax_only: bool) -> None:
     """Check a configuration file.
 
-    Also checks the files that it names: the web configuration file, tokens, certificates and keys. If the
-    folder of such a file does not exist, as on a build host, that is only a warning. Prints one line per
+    Also checks the files it refers to: the web configuration file, tokens, certificates and keys. If
+    such a file's directory does not exist, as on a build host, that is only a warning. Prints one line per
     error. The exit code is 2 if there are errors.
     """
     for warning in variables_without_effect(os.environ):

@@ -56,7 +56,7 @@ def demo(
     """Run a demo cluster on this machine.
 
     Starts three Raft nodes with their sidecars, and Prometheus and Alertmanager if they are installed.
-    Prints the address of a page on which you can cause faults, and watch what the sidecars report.
+    Prints the address of a page on which you can inject faults, and watch what the sidecars report.
     """
     if fault and check:
         raise click.UsageError("expected either --check or --fault")

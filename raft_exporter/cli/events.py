@@ -60,7 +60,7 @@ def _same(one: Event, other: Event) -> bool:
 
 @click.command(epilog="Example: raft-exporter events --peer n2 --follow")
 @click.option("--follow", is_flag=True, help="Keep printing new events until Ctrl-C.")
-@click.option("--peer", metavar="ID", help="Show only events of this member.")
+@click.option("--peer", metavar="ID", help="Show only this member's events.")
 @click.option(
     "--limit",
     default=20,
@@ -73,7 +73,7 @@ def _same(one: Event, other: Event) -> bool:
 def events(client: SidecarClient, *, follow: bool, peer: str | None, limit: int, as_json: bool) -> None:
     """Show the event log of a sidecar.
 
-    The latest event is last. Times are local.
+    The newest event comes last. Times are local.
     """
     follower = Follower(client, peer)
     _print(follower.fetch(0, limit), json=as_json)

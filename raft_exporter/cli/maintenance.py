@@ -12,7 +12,6 @@ import click
 from msgspec.structs import replace
 
 from raft_exporter.cli.duration import Duration
-from raft_exporter.cli.health import problems_of
 from raft_exporter.cli.output import show
 from raft_exporter.cli.override import author_option
 from raft_exporter.cli.safe_to_restart import THIS_NODE, described, wait_until_safe
@@ -49,7 +48,7 @@ def maintenance() -> None:
     type=Duration(maximum=MAX_SECONDS),
     default="30m",
     show_default=True,
-    help="Time after the wait for which the alerts are muted, even if the member is not back.",
+    help="Longest time that the alerts stay muted, in addition to --wait.",
 )
 @click.option(
     "--wait",
@@ -65,7 +64,7 @@ def maintenance() -> None:
 def start(
     client: SidecarClient, member: str, *, seconds: float, patience: float, reason: str, author: str
 ) -> None:
-    """Wait until MEMBER can be stopped without a risk for the quorum, and mute its alerts.
+    """Wait until MEMBER can be stopped without risking the quorum, and mute its alerts.
 
     MEMBER is its id, name, address or host. Default: the server of this sidecar. The sidecars of most voters
     reserve the restart for one member at a time. The maintenance ends by itself when the member was down and
@@ -91,11 +90,9 @@ def start(
                 _restore(client, peer, previous, time.monotonic() - began, author)
     terminal = Terminal()
     terminal.show(*described(advice))
-    if advice.safe:
-        terminal.show(Paragraph(_muted(override, own=override is not previous)))
-    terminal.show(*problems_of(client))
     if not advice.safe:
         sys.exit(1)
+    terminal.show(Paragraph(_muted(override, own=override is not previous)))
 
 
 @maintenance.command(epilog="Example: raft-exporter maintenance end n2")
@@ -167,7 +164,7 @@ def _restore(
 def _muted(override: ActiveOverride, *, own: bool) -> str:
     until = local_time(override.expires_at)
     if own or override.until_online:
-        return f"Its alerts are muted until it is back, at the latest until {until}."
+        return f"Its alerts are muted until it is back, or until {until} at the latest."
     return f"Its alerts are muted until {until} by {override.author}: {override.reason}"
 
 

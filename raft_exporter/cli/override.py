@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import getpass
+import os
 import time
 from contextlib import suppress
 from typing import Final
@@ -32,8 +33,8 @@ def _author(_: click.Context, __: click.Parameter, text: str | None) -> str:
         return text
     try:
         return getpass.getuser()
-    except (OSError, KeyError, ImportError) as error:
-        raise click.BadParameter("expected a name, because the current user has none") from error
+    except (OSError, KeyError):  # the user of a container often has no name
+        return f"uid {os.getuid()}"
 
 
 author_option = click.option(
@@ -81,7 +82,7 @@ def set_override(
     show(f"{override.peer} is {state} until {until} by {override.author}: {override.reason}")
     if not answer.stored:
         _warn_not_stored(answer.store_error)
-    with suppress(ClientError):  # the override is set, also if the other sidecars are not known
+    with suppress(ClientError):  # the override is set, even if the other sidecars are not known
         show(_describe_sharing(client, override))
 
 

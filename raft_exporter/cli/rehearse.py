@@ -56,15 +56,15 @@ def _thresholds(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -
     return found
 
 
-_PRESENT: Final = "The running sidecar has the present evidence: use --url to select it"
+_PRESENT: Final = "The running sidecar has the current evidence: use --url to select it"
 _FILE: Final = click.Path(path_type=Path)
 
 
 @click.command(epilog="Example: raft-exporter rehearse --set gone_after=8")
 @click.option(
-    "--file", type=_FILE, help="Read a file that --export has written, or a bundle. The sidecar is not asked."
+    "--file", type=_FILE, help="Read a file from --export, or a bundle, instead of querying the sidecar."
 )
-@click.option("--store", type=_FILE, help="Read the evidence that version 0.1.0 has left in this database.")
+@click.option("--store", type=_FILE, help="Read the evidence that version 0.1.0 left in this database.")
 @click.option("--since", type=Duration(minimum=0), help="Show only the end of the evidence, such as 5m.")
 @click.option(
     "--set",

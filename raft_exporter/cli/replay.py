@@ -80,14 +80,16 @@ class Replay:
         try:
             self._feed(record)
         except (ArithmeticError, LookupError, TypeError, ValueError) as error:
-            raise StoreError(f"expected evidence that a sidecar recorded, got other: {error}") from error
+            raise StoreError(
+                f"expected evidence that a sidecar recorded, got something else: {error}"
+            ) from error
 
     def _feed(self, record: Record) -> None:
         state = self._state
         if isinstance(record, Began):
             self._begin(record)
         elif state is None or record.at + self._offset < self.at:
-            raise StoreError("expected evidence in the order of time, from the start of a recording")
+            raise StoreError("expected evidence in chronological order, from the start of a recording")
         else:
             self._apply(record, state)
         self.at = record.at + self._offset

@@ -105,10 +105,10 @@ def _gaps(bundle: _Bundle, since: float) -> Iterator[str]:
     """Yield a sentence for each part of the period that the file lacks."""
     for each in bundle.sidecars:
         if each.events is None:
-            yield f"The file has no events of the sidecar of {each.name}."
+            yield f"The file has no events from the sidecar of {each.name}."
         elif each.events and each.events[0].id > 1 and each.events[0].at > since:
             first = local_time(each.events[0].at)
-            yield f"The file has no events of the sidecar of {each.name} before {first}."
+            yield f"The file has no events from the sidecar of {each.name} before {first}."
     times = [event.at for each in bundle.sidecars for event in each.events or ()]
     if times and max(times) < since:
-        yield f"The latest event is of {local_time(max(times))}. To see it, use a longer --last."
+        yield f"The latest event is from {local_time(max(times))}. To see it, use a longer --last."

@@ -50,7 +50,7 @@ _M_ARENA_MAX: Final = -8
     metavar="NAME",
     help=f"The program that the node runs: {', '.join(SYSTEM_NAMES)}. Default: detected.",
 )
-@click.option("--id", help="Raft server id of the node. Default: as reported by the node.")
+@click.option("--id", help="The node's Raft server id. Default: as reported by the node.")
 @click.option(
     "--raft", metavar="HOST:PORT", help="Raft address of the node. Default: as reported by the node."
 )
@@ -67,11 +67,11 @@ _M_ARENA_MAX: Final = -8
     metavar="URL",
     help=f"HTTP API of the node: {NAMES}, or that of --system. Example: http://127.0.0.1:8500.",
 )
-@click.option("--node-token-file", metavar="PATH", help="File with the token for the HTTP API of the node.")
+@click.option("--node-token-file", metavar="PATH", help="File with the token for the node's HTTP API.")
 @click.option(
     "--node-role",
     metavar="ROLE",
-    help="Role for the login to Vault or OpenBao with the pod's service account, instead of a token file.",
+    help="Role for logging in to Vault or OpenBao with the pod's service account, instead of a token file.",
 )
 @click.option(
     "--data-dir",

@@ -12,7 +12,6 @@ import click
 from msgspec.structs import replace
 
 from raft_exporter.cli.duration import Duration
-from raft_exporter.cli.health import problems_of
 from raft_exporter.cli.output import show
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.cli.terminal import Terminal
@@ -46,8 +45,8 @@ THIS_NODE: Final = ""
     "--next",
     "choose",
     is_flag=True,
-    help="Print only the member to restart next, the leader last: one of these MEMBERs as you name it. "
-    "Without a MEMBER, it is the id of any member.",
+    help="Print only which of these MEMBERs to restart next. The leader comes last. "
+    "Without a MEMBER, choose from all members and print the id.",
 )
 @with_client
 def safe_to_restart(
@@ -70,7 +69,7 @@ def safe_to_restart(
     if choose and advice.safe:
         show(advice.id)
         return
-    Terminal().show(*described(advice), *problems_of(client))
+    Terminal().show(*described(advice))
     if not advice.safe:
         sys.exit(1)
 
@@ -84,10 +83,10 @@ def _lines(advice: RestartAdvice) -> list[str]:
     if not advice.safe:
         return [f"{advice.name} can't be restarted now:", *(f"- {each}" for each in advice.reasons)]
     if advice.urgent:
-        return [f"{advice.name} comes before all other members. {advice.urgent}"]
+        return [f"Restart {advice.name} first. {advice.urgent}"]
     lines = [f"{advice.name} can be restarted now."]
     if advice.leader:
-        lines.append("It is the leader. Restart it last: the election of another one interrupts the writes.")
+        lines.append("It is the leader. Restart it last, because an election interrupts writes.")
     if advice.away_seconds is not None:
         lines.append(f"If it is not back within {duration(advice.away_seconds)}, it may need a snapshot.")
     return lines

@@ -44,7 +44,7 @@ def _unescaped(escape: re.Match[str]) -> str:
 def _check_pattern(pattern: str) -> None:
     common = _ONLY_IN_GO.sub("x", pattern)
     if _NOT_IN_GO.search(common):
-        why = "Prometheus has no lookarounds and no backreferences"
+        why = "Prometheus does not support lookarounds or backreferences"
         raise ConfigError([f"expected a regular expression, got {shown(pattern)}: {why}"])
     try:
         with warnings.catch_warnings(action="ignore"):  # Python warns about [[:alpha:]]

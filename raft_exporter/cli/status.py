@@ -33,7 +33,7 @@ _BLOCKED_SIGNALS: Final = {signal.SIGWINCH, *_STOP_SIGNALS}
 
 @click.command(epilog="Example: raft-exporter status --watch")
 @click.option(
-    "--details", is_flag=True, help="Add reasons, times, connectivity, and what the next failure causes."
+    "--details", is_flag=True, help="Add reasons, times, connectivity, and the effect of the next failure."
 )
 @click.option("--watch", is_flag=True, help="Refresh until Ctrl-C, and show the latest events.")
 @click.option(

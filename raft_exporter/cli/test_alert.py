@@ -1,4 +1,4 @@
-"""The command ``test-alert``: follow a harmless alert from the sidecar to the receiver."""
+"""The command ``test-alert``: follow a test alert from the sidecar to the receiver."""
 
 from __future__ import annotations
 
@@ -20,6 +20,8 @@ from raft_exporter.runtime.errors import RaftExporterError
 from raft_exporter.web.client import SidecarClient
 
 _INTERVAL: Final = 0.5
+_DISCOVERY: Final = 10.0
+"""Seconds. Prometheus finds its Alertmanagers about five seconds after a start or a reload."""
 _RESEND_DELAY: Final = 60.0
 """Seconds after which Prometheus repeats an alert, by default."""
 
@@ -60,7 +62,7 @@ def _stuck(reason: str) -> RaftExporterError:
 @click.option(
     "--alertmanager",
     multiple=True,
-    help="URL of Alertmanager. Repeat it for each one of a cluster. Default: those that Prometheus uses.",
+    help="URL of Alertmanager. Repeat it for each instance. Default: those that Prometheus uses.",
 )
 @click.option(
     "--patience", type=Duration(), default="1m", show_default=True, help="How long to wait for each stage."
@@ -69,33 +71,38 @@ def _stuck(reason: str) -> RaftExporterError:
 def test_alert(
     client: SidecarClient, *, prometheus: str, alertmanager: tuple[str, ...], patience: float
 ) -> None:
-    """Send a harmless test alert to your receiver.
+    """Test alert delivery end to end.
 
-    The alert goes the whole way: sidecar, Prometheus, Alertmanager, receiver.
-
-    Prints when each stage has it, or where it is stuck. Then it checks that Prometheus scrapes all sidecars
-    of this cluster, with labels that no other cluster has. The alert has the severity "critical", so it goes
-    to your pager. It requires access to the sidecar's Unix socket, or RAFT_EXPORTER_TOKEN in the environment.
+    Follows a test alert from the sidecar through Prometheus and Alertmanager to the receiver, and prints each
+    stage that it reaches, or where it is stuck. Then checks that Prometheus scrapes all sidecars of this
+    cluster, with labels that no other cluster has. The alert is critical, so it goes to your pager. Requires
+    access to the sidecar's Unix socket, or RAFT_EXPORTER_TOKEN in the environment.
     """
     monitoring, journey = Prometheus(prometheus), _Journey(patience)
     is_early = monitoring.has_earlier_test()
-    urls = [each for each in alertmanager if each] or monitoring.alertmanagers()
+    urls = [each for each in alertmanager if each] or _discovered(monitoring, patience)
     managers = Alertmanagers(urls) if urls else None
     if is_early or (managers is not None and managers.have_it()):
-        raise RaftExporterError("the previous test alert has not ended yet: try again in two minutes")
+        raise RaftExporterError("the previous test alert has not resolved yet: try again in two minutes")
     for error in managers.errors if managers else ():
         show(f"warning: the test continues without an Alertmanager: {error}", err=True)
     client.start_test_alert()
     try:
         _follow_to_rule(client, journey, monitoring)
         if managers is None:
-            raise _stuck("Prometheus has no Alertmanager. Add one to its section alerting")
+            raise _stuck("Prometheus has no Alertmanager. Add one to its alerting block")
         _follow_to_alertmanager(journey, monitoring, managers)
         _follow_to_receiver(journey, managers)
         _check_targets(client, journey, monitoring)
     finally:
         client.end_test_alert()
-    show(f"The test alert ends by itself. Check that its receiver has {TEST_ALERT.alert}.")
+    show(f"The test alert resolves by itself. Check that you received {TEST_ALERT.alert}.")
+
+
+def _discovered(monitoring: Prometheus, patience: float) -> list[str]:
+    """Return the Alertmanagers of Prometheus, also if it has just been reloaded."""
+    _Journey(min(patience, _DISCOVERY)).within_patience(lambda: bool(monitoring.alertmanagers()))
+    return monitoring.alertmanagers()
 
 
 def _follow_to_rule(client: SidecarClient, journey: _Journey, monitoring: Prometheus) -> None:
@@ -104,9 +111,7 @@ def _follow_to_rule(client: SidecarClient, journey: _Journey, monitoring: Promet
 
     journey.arrives("the sidecar raised it", is_raised, lambda: "the sidecar does not raise it")
     if any(each.check == TEST_ALERT.name and each.muted for each in client.health().checks):
-        raise _stuck(
-            "an override or a maintenance mutes the alerts of this node. Run the test on another host"
-        )
+        raise _stuck("an override or maintenance mutes this node's alerts. Run the test on another host")
     journey.arrives(
         "Prometheus scraped it",
         monitoring.has_scraped,

@@ -12,6 +12,8 @@ from raft_exporter.views.wording import sentence
 
 MAX_EVENTS: Final = 1000
 """The maximum number of events in one response."""
+NOT_USED: Final = "not used"
+"""The text of a check for an optional part that is not configured."""
 
 
 class Fault(Struct, frozen=True):

@@ -18,7 +18,7 @@ from raft_exporter.cluster.leadership import leadership, role_of
 from raft_exporter.cluster.member import age
 from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import Reason, State
+from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.config.schema import DEFAULT_LISTEN
 from raft_exporter.health.alerts import Alert
 from raft_exporter.health.checks import past_summary
@@ -28,6 +28,7 @@ from raft_exporter.health.parts import is_form
 from raft_exporter.health.verdict import OK, Verdict
 from raft_exporter.health.voters import Quorum, Standing
 from raft_exporter.views.discovery import RUNBOOK_PATH
+from raft_exporter.views.grouping import main_problem
 
 
 class NodeView(Struct, frozen=True):
@@ -55,6 +56,10 @@ class NodeView(Struct, frozen=True):
     server_dir: str | None = None
     """The directory with the folder ``raft`` of the node, if its API reports it."""
     protocol_version: int | None = None
+    auto_unseal: bool | None = None
+    """Whether the server unseals itself when it starts. Null if that is unknown, or if it has no seal."""
+    reports_members: bool = True
+    """False if the sidecar has the members only from its own settings, or from its database."""
 
 
 class QuorumView(Struct, frozen=True):
@@ -196,6 +201,12 @@ class CheckView(Struct, frozen=True):
     ends_in_seconds: float = 0.0
     part_of: str = ""
     """The check that notifies in its place, because this one is a consequence or a milder form."""
+    incident: str = ""
+    """The same for all current problems of one incident. Empty for a solved problem."""
+    title: str = ""
+    """The title of its notification: the members, the cause and the effect. Empty for a solved problem."""
+    text: str = ""
+    """What its notification says between title and first step. Empty for a solved problem."""
 
 
 class BlindSpot(Struct, frozen=True):
@@ -245,6 +256,10 @@ class ClusterView(Struct, frozen=True):
     reporters: tuple[ReporterView, ...]
     thresholds_seconds: dict[str, float]
     health: HealthView = HealthView(OK, ())
+    at: float | None = None
+    """The Unix time of this state, by the sidecar's clock."""
+    resumed_at: float | None = None
+    """The Unix time at which the sidecar's last pause, or its node's last isolation, ended. Null if none."""
 
     @property
     def leadership(self) -> tuple[str | None, bool | None]:
@@ -271,12 +286,18 @@ def cluster_view(
     )
     return ClusterView(
         version=__version__,
-        node=replace(node_view(state, now, system), server_dir=checks.sidecar.server_dir or None),
+        node=replace(
+            node_view(state, now, system),
+            server_dir=checks.sidecar.server_dir or None,
+            auto_unseal=checks.sidecar.auto_unseal,
+        ),
         quorum=QuorumView.of(verdict.quorum, state.configuration.index if state.configuration else None),
         members=tuple(members),
         reporters=_reporters(state, names, now),
         thresholds_seconds=state.thresholds.thresholds(),
         health=HealthView(OK, ()) if health is None else _health_view(state, health, verdict, now, runbook),
+        at=wall,
+        resumed_at=None if state.resumed_at == NEVER else wall - (now - state.resumed_at),
     )
 
 
@@ -290,7 +311,7 @@ def _with_standing(member: MemberView, state: ClusterState, verdict: Verdict) ->
         role=role,
         if_it_fails=verdict.if_it_fails(state, member.id),
         standing=None if voter is None else voter.standing,
-        cause="" if voter is None else voter.cause,
+        cause="" if voter is None else voter.why,
         process_runs=verdict.vote.process_runs(member.id),
     )
 
@@ -298,6 +319,9 @@ def _with_standing(member: MemberView, state: ClusterState, verdict: Verdict) ->
 def _health_view(
     state: ClusterState, health: HealthChecks, verdict: Verdict, now: float, runbook: str
 ) -> HealthView:
+    current = [each.key for each in (*verdict.alerts, *verdict.confirming)]
+    missing = {peer for peer, each in verdict.voters.items() if each.standing is not Standing.COUNTS}
+
     def view(alert: Alert) -> CheckView:
         check, whole, since = alert.check, alert.part_of, max(now - alert.since, 0.0)
         return CheckView(
@@ -310,15 +334,24 @@ def _health_view(
             muted=alert.muted,
             runbook_url=f"{runbook}#{check.alert.lower()}",
             active_in_seconds=max(alert.raise_after - since, 0.0),
-            effect=check.effect or ("Writes continue." if verdict.writes else ""),
+            effect=check.effect or ("Writes still work." if verdict.writes else ""),
             part_of=whole[0] if whole else "",
+            incident=" ".join(main_problem(alert.key, current, missing)).strip(),
+            title=alert.title,
+            text=alert.text,
         )
 
     ending = (
         replace(
             view(each.alert),
-            summary=past_summary(each.alert.check.name, each.alert.name),
+            summary=past_summary(
+                each.alert.check.name,
+                state.name_of(each.alert.peer) if each.alert.peer in state.members else each.alert.name,
+            ),
             ends_in_seconds=max(each.ends_at - now, 0.0),
+            incident="",
+            title="",
+            text="",
         )
         for each in health.history.ending
     )
@@ -376,6 +409,7 @@ def node_view(state: ClusterState, now: float, system: str | None = None) -> Nod
         applied_index=status.applied_index if status else None,
         has_leader=leader.exists,
         system=system,
+        reports_members=state.configuration is not None,
         removed=state.current_members is not None,
         protocol_version=node.status.protocol_version if node.status else None,
     )

@@ -7,15 +7,25 @@ from collections.abc import Iterator, Mapping, Sequence
 from msgspec import Struct
 
 from raft_exporter.cluster.facts import probe_unanswered
+from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.member import Member, age
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
+from raft_exporter.config.profiles import profile_of
 from raft_exporter.config.programs import PROGRAMS
 from raft_exporter.health.checks.check import HealthCheck, Need
-from raft_exporter.health.checks.needs import ADD_TELEMETRY
-from raft_exporter.sources.node_api.adapter import OptionalHint
+from raft_exporter.health.checks.needs import (
+    ADD_STATSD,
+    ADD_TELEMETRY,
+    FIX_API,
+    MAIN_LOOPS,
+    WORKING_CODE,
+    unheard_main_loops,
+)
+from raft_exporter.health.checks.quorum import LEADER_STALLED
+from raft_exporter.sources.node_api.adapter import NO_SETTING, OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of
-from raft_exporter.views.api_responses import Check, Checkup
+from raft_exporter.views.api_responses import NOT_USED, Check, Checkup
 from raft_exporter.views.cluster_view import setting_for
 from raft_exporter.views.wording import duration
 
@@ -58,38 +68,43 @@ class DiagnosticsInput(Struct, frozen=True):
     """How to meet a need on this system, by its name, if that is not the usual way."""
 
 
-_SOURCES = {"observer": "observer", "node": "API", "telemetry": "telemetry"}
-"""The name of each source in the output."""
 _ADD_OBSERVER = "if it is your own Go service, embed the observer (observer/README.md)"
 _TITLES = ", ".join(each.title for each in PROGRAMS.values())
 _ADD_API = (
     f"add --node URL for {NAMES}, or --system NAME for {_TITLES}; for any other program, describe its status "
     "endpoint (docs/systems.md)"
 )
-_ADD_STATSD = (
-    'add --telemetry udp:127.0.0.1:8125, and statsd_address = "127.0.0.1:8125" to the node\'s telemetry '
-    "configuration, for the heartbeats of each member"
-)
+_SILENT = {
+    "observer": "check that the service runs, and that its observer uses the address in observer.listen",
+    "telemetry": "check the server's telemetry settings, and that it was restarted after they changed",
+}
+_UNTIL_FIXED = "unknown until the checks of the API pass"
 
 
 def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checkup:
-    """Run all checks at the observed time ``now``."""
+    """Run all checks at the observed time ``now``. The consequences of a failed check give no advice."""
+    api = list(_api(state, around))
+    api_fails = any(check.ok is False for check in api)
     return Checkup(
         (
-            *_node(state, around),
-            *_sources(state, around),
+            *_node(state, around, api_fails=api_fails),
+            _source("observer", state, around),
+            *api,
+            _source("telemetry", state, around),
             *_members(state, around, now),
-            *_blind(state, around),
+            *_blind(state, around, now, api_fails=api_fails),
             *_sidecar(around),
         )
     )
 
 
-def _node(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
+def _node(state: ClusterState, around: DiagnosticsInput, *, api_fails: bool) -> Iterator[Check]:
     node, members = state.node, state.members
     kind = f", {around.kind}" if around.kind else ""
-    if node.id is None:
-        hint = "set node.id, or configure a source that reports it"
+    if node.id is None and api_fails and "id" not in around.hints:
+        yield Check("node", None, f"{_UNTIL_FIXED}{kind}")
+    elif node.id is None:
+        hint = str(around.hints.get("id", "set node.id, or configure a source that reports it"))
         yield Check("node", False, f"unknown server id{kind}", hint)
     elif state.is_member is False:
         hint = "the cluster removed it: join it again, or stop it and this sidecar"
@@ -97,52 +112,78 @@ def _node(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
     else:
         name = state.names().get(node.id, node.id)
         yield Check("node", True, f"{name} at {node.address or 'an unknown address'}{kind}")
-    if not state.knows_members:
+    if not state.knows_members and api_fails:
+        yield Check("members", None, _UNTIL_FIXED)
+    elif not state.knows_members:
         hint = "configure a source that reports them, or add --peer ID=HOST:PORT"
         if node.opinion.has_no_members:
             hint = "the server has not formed or joined a cluster yet"
         yield Check("members", False, "no known members", hint)
     elif state.configuration is None:
         hint = "a source that reports the members would also report changes"
-        yield Check("members", True, f"{len(members)}, from the configuration of the sidecar", hint)
+        yield Check("members", True, f"{len(members)}, from the sidecar's configuration", hint)
     else:
         yield Check("members", True, f"{len(members)}, from the Raft configuration")
 
 
-def _sources(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
-    up = {source for source in _SOURCES if state.inputs.up.get(source)}
-    for source, name in _SOURCES.items():
-        if source in up:
-            yield Check(name, True, "connected")
-        elif source in around.sources:
-            error = around.node_error if source == "node" else ""
-            yield Check(name, False, "no valid data", error or _rejected(state, source))
-        elif source == "observer" and state.node.status is not None and state.node.status.heartbeats:
-            hint = "the node has ended, or has stopped its observer: call Stop only when Raft shuts down"
-            yield Check(name, False, "was connected, but is gone", hint)
-        else:
-            yield Check(name, None, "not used", "" if "observer" in up else _how_to_add(source, around))
+def _api(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
+    """Yield one check for the API, and then those of its fields and endpoints."""
+    hints = dict(around.hints)
+    not_found = hints.pop("API", "")
+    if state.node.id is None:
+        hints.pop("id", None)  # the check of the node has it
+    has_source = state.knows_members or state.node.id is not None or "observer" in around.sources
+    if state.inputs.up.get("node"):
+        yield Check("API", True, "connected")
+    elif "node" in around.sources:
+        yield Check("API", False, "no valid data", around.node_error or _rejected(state, "node"))
+        return  # the other hints are from its last answer
+    elif state.inputs.up.get("observer") or (_had_observer(state) and not not_found):
+        yield Check("API", None, NOT_USED)
+    elif has_source and (state.knows_members or not not_found):
+        yield Check("API", None, NOT_USED, not_found or _ADD_API)
+    else:
+        yield Check("API", False, "found no usable server on this host", not_found or _ADD_API)
     for field, reading in around.readings.items():
-        yield Check(f"field {field}", True, reading)
+        if f"node.api.fields.{field}" not in hints:
+            yield Check(f"field {field}", True, reading)
     if around.backing_off:
-        hint = "the sidecar sends fewer requests until this ends, so it can report a fault later"
+        hint = "the sidecar sends fewer requests until this ends, so it may report a fault later"
         yield Check("load", None, around.backing_off, hint)
-    for endpoint, hint in sorted(around.hints.items()):
+    for endpoint, hint in sorted(hints.items()):
         result = None if isinstance(hint, OptionalHint) else False
         yield Check(endpoint, result, "not available", str(hint))  # the API encodes no subclass of str
 
 
+def _had_observer(state: ClusterState) -> bool:
+    return state.node.status is not None and state.node.status.heartbeats
+
+
+def _source(source: str, state: ClusterState, around: DiagnosticsInput) -> Check:
+    """Return the check of the observer or the telemetry."""
+    up = state.inputs.up
+    if up.get(source):
+        return Check(source, True, "connected")
+    if source == "telemetry" and source in around.sources and up.get("node") is False:
+        return Check(source, None, _UNTIL_FIXED)
+    if source in around.sources:
+        return Check(source, False, "no valid data", _rejected(state, source) or _SILENT[source])
+    if source == "observer" and _had_observer(state):
+        hint = "the node has exited, or has stopped its observer: call Stop only when Raft shuts down"
+        return Check(source, False, "was connected, but is gone", hint)
+    is_useless = up.get("observer") or "API" in around.hints
+    return Check(source, None, NOT_USED, "" if is_useless else _how_to_add(source, around))
+
+
 def _how_to_add(source: str, around: DiagnosticsInput) -> str:
     """Return how to add a source, or an empty text if this program does not have it."""
-    if source == "node":
-        return _ADD_API
     if source == "observer":
         return "" if "node" in around.sources else _ADD_OBSERVER
     if around.kind in PROGRAMS:
         return PROGRAMS[around.kind].telemetry
     if around.kind in SYSTEMS:
-        return _ADD_STATSD if class_of(around.kind).metrics_path else ""
-    return ADD_TELEMETRY
+        return ADD_STATSD if class_of(around.kind).metrics_path else ""
+    return "" if around.kind is None and "node" in around.sources else ADD_TELEMETRY
 
 
 def _rejected(state: ClusterState, source: str) -> str:
@@ -157,7 +198,7 @@ def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Itera
     for peer, member in sorted(state.members.items(), key=lambda each: names[each[0]]):
         name = names[peer]
         if peer in state.identities.at_loopback:
-            hint = "the other hosts can't connect to it: raft-exporter health has the steps"
+            hint = "the other hosts can't connect to it: raft-exporter health shows the fix"
             yield Check(f"Raft port of {name}", False, f"{member.server.address} is a loopback address", hint)
             continue
         if other_id := state.identities.other_id(peer):
@@ -175,7 +216,7 @@ def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Itera
                     f"members for {name}",
                     False,
                     f"only one of its Raft configuration and ours contains {', '.join(sorted(different))}",
-                    "if this lasts, one of the two nodes no longer follows the leader",
+                    "if this persists, one of the two nodes no longer follows the leader",
                 )
         elif peer not in around.sidecars:
             yield Check(f"sidecar of {name}", None, "unknown address", "add --sidecars 'http://{host}:19641'")
@@ -187,7 +228,12 @@ def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Itera
         skew = around.clocks.get(peer, 0.0)
         if abs(skew) >= _MAX_SKEW:
             text = f"{duration(abs(skew))} {'ahead of' if skew > 0 else 'behind'} this host"
-            yield Check(f"clock of {name}", False, text, "synchronize the clocks: overrides expire by them")
+            yield Check(
+                f"clock of {name}",
+                False,
+                text,
+                "synchronize the clocks: the expiry of overrides depends on them",
+            )
 
 
 def _different_members(state: ClusterState, reporter: str, now: float) -> set[str]:
@@ -229,24 +275,41 @@ def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds
     if known.bad_answers:
         hint = class_of(around.kind).raft_port_hint
         return Check(name, False, "answers with another protocol", hint)
-    if known.refusals:
-        return Check(name, False, "refuses connections")
+    if known.refusals and not known.unanswered:  # a later timeout keeps the refusals
+        cause = "stopped or sealed" if profile_of(around.kind).has_seal else "stopped"
+        return Check(name, False, "refuses connections", f"the server is {cause}, or a firewall rejects it")
     if probe_unanswered(known, thresholds):
         return Check(name, False, "its host answers, but Raft does not")
-    return Check(name, False, "no answer", "check that it is reachable from here")
+    return Check(name, False, "no answer", "check that its host is up, and reachable from here")
 
 
-def _blind(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
+def _blind(state: ClusterState, around: DiagnosticsInput, now: float, *, api_fails: bool) -> Iterator[Check]:
+    """Yield a check for each missing setting. What no setting adds, or only the API, has one check in all."""
+    waiting: list[str] = []
+    unsupported: list[str] = []
     for need, checks in around.blind.items():
-        affected = ", ".join(check.name for check in checks)
-        yield Check(
-            "can't see", None, f"{need.text} (for {affected})", setting_for(need, state, around.advice)
-        )
+        setting, text = setting_for(need, state, around.advice), need.text
+        affected = [check.name for check in checks]
+        if need is MAIN_LOOPS and (unheard := unheard_main_loops(state, now)):
+            text = f"whether the main loop works on {state.names_of(unheard)}"
+            if (leader := leadership(state, now).id) and leader not in unheard:
+                affected = [each for each in affected if each != LEADER_STALLED.name] or affected
+        if setting == NO_SETTING:
+            unsupported += affected
+        elif setting == FIX_API or (api_fails and need is not WORKING_CODE):
+            waiting += affected
+        else:
+            yield Check("can't see", None, f"{text} (for {', '.join(affected)})", setting)
+    if waiting:
+        yield Check("health checks", None, f"{_UNTIL_FIXED}: {', '.join(dict.fromkeys(waiting))}")
+    if unsupported:
+        listed = ", ".join(dict.fromkeys(unsupported))
+        yield Check("not supported", None, f"the server does not report what these checks need: {listed}")
 
 
 def _sidecar(around: DiagnosticsInput) -> Iterator[Check]:
     if around.store is None:
-        yield Check("store", None, "not used", "add --store PATH to keep state and events across restarts")
+        yield Check("store", None, NOT_USED, "add --store PATH to keep state and events across restarts")
     elif around.store_errors:
         yield Check("store", False, f"{around.store_errors} errors: {around.store}", "see the log")
     else:

@@ -185,7 +185,7 @@ class Exposition:
         is_up, own = state.node_up(now), state.own
         version = state.recent_opinion(now).version
         yield metrics.NODE_VERSION, [((version,), 1)] if version else []
-        is_known = sidecar.has_seal and (is_up or sidecar.is_sealed)
+        is_known = sidecar.profile.has_seal and (is_up or sidecar.is_sealed)
         yield metrics.NODE_SEALED, _one(sidecar.is_sealed if is_known else None)
         ends = {"api": sidecar.certificate_end}
         if own and own.certificate_end and now - own.answered_at < state.thresholds.suspect_after:
@@ -215,7 +215,7 @@ class Exposition:
         zeros = {(NODE_ISOLATED.name, own): 0} if small else _inactive_checks(own, tuple(state.members))
         yield metrics.HEALTH_CHECK, (zeros | ones).items()
         yield metrics.HEALTH_CHECK_ACTIVE, ones.items()
-        yield metrics.HEALTH_CHECK_CAUSE, self._texts.causes(problems, now)
+        yield metrics.HEALTH_CHECK_CAUSE, self._texts.causes(problems, self._health.sidecar.profile, now)
         yield metrics.HEALTH_CHECK_SINCE, sorted(active.items())
         yield metrics.WRITES, _one(writes)
 

@@ -52,7 +52,7 @@ NODE_UP: Final = Metric(
 NODE_INFO: Final = Metric(
     "raft_node_info",
     _I,
-    "Information about the node beside this sidecar. Unknown labels are empty.",
+    "Information about the node next to this sidecar. Unknown labels are empty.",
     ("id", "address", "kind", "protocol_version"),
 )
 NODE_VERSION: Final = Metric(
@@ -86,10 +86,10 @@ NODE_SNAPSHOT_INDEX: Final = Metric(
     "raft_node_snapshot_index", _G, f"Index of the last entry in the node's latest snapshot. {_UNKNOWN}"
 )
 NODE_FSM_PENDING: Final = Metric(
-    "raft_node_fsm_pending", _G, f"Log entries that wait for the node's FSM. {_UNKNOWN}"
+    "raft_node_fsm_pending", _G, f"Log entries waiting for the node's FSM. {_UNKNOWN}"
 )
 NODE_DISK_FREE: Final = Metric(
-    "raft_node_disk_free_bytes", _G, f"Free space on the disk of the node's data. {_UNKNOWN}"
+    "raft_node_disk_free_bytes", _G, f"Free space on the node's data disk. {_UNKNOWN}"
 )
 NODE_DATA: Final = Metric(
     "raft_node_data_bytes",
@@ -139,7 +139,7 @@ NODE_LEADER_CHANGES: Final = Metric(
 NODE_ELECTIONS: Final = Metric(
     "raft_node_elections_total",
     _C,
-    "Times that the node became a candidate, pre-votes included. The API of a node can miss a candidacy that "
+    "Number of times the node became a candidate, pre-votes included. An API can miss a candidacy that "
     "fails within a second.",
 )
 
@@ -151,32 +151,32 @@ NODE_OPERATIONS: Final = Metric(
     ("operation",),
 )
 NODE_OPERATION_SECONDS: Final = Metric(
-    "raft_node_operation_seconds_total", _C, "Time that these operations took.", ("operation",)
+    "raft_node_operation_seconds_total", _C, "Total duration of these operations.", ("operation",)
 )
 NODE_OPERATION_P99: Final = Metric(
     "raft_node_operation_p99_seconds",
     _G,
-    f"99th percentile of the time of the latest operations. It needs telemetry. {_UNKNOWN}",
+    f"99th percentile duration of recent operations. Needs telemetry. {_UNKNOWN}",
     ("operation",),
 )
 NODE_THREAD_SATURATION: Final = Metric(
     "raft_node_thread_saturation",
     _G,
-    f"Share of time that a thread of hashicorp/raft works. main: main loop. fsm: state machine. {_UNKNOWN}",
+    f"Share of time that a hashicorp/raft thread is busy. main: main loop. fsm: state machine. {_UNKNOWN}",
     ("thread",),
 )
-# The alert rules read these five. Their labels have a prefix, so no label of a target collides with them.
+# The alert rules read these six. Their labels have a prefix, so no label of a target collides with them.
 ALERT: Final = Metric(
     "raft_cluster_alert",
     _G,
     "The weight of each problem that notifies. It raises its alert if the weight is above the highest "
-    "raft_cluster_witness of the cluster. It stays for 20 s after the problem, and for a minute at least, "
-    "and is then 0 for five minutes. raft_text says what is wrong. raft_step is the first step, which "
-    "continues in raft_more. raft_section is the anchor in the runbook. The texts can change in any "
-    "version.",
+    "raft_cluster_veto of the cluster. It stays for 20 s after the problem, and for a minute at least, "
+    "and is then 0 for five minutes. raft_title and raft_text say what is wrong. raft_step is the first "
+    "step, which continues in raft_more. raft_section is the anchor in the runbook. The texts can change in "
+    "any version.",
     (
         *("raft_check", "raft_peer", "raft_member", "raft_severity", "raft_section"),
-        *("raft_text", "raft_step", "raft_more", "raft_url"),
+        *("raft_title", "raft_text", "raft_step", "raft_more", "raft_url"),
     ),
 )
 WITNESS: Final = Metric(
@@ -191,7 +191,7 @@ PEER: Final = Metric(
     "raft_cluster_peer",
     _G,
     "1 for each member, or 0 if an override at any sidecar mutes it. raft_override is the state of its "
-    "override at this sidecar.",
+    "override at this sidecar. In a calm cluster, each sidecar lists only the next member.",
     ("raft_peer", "raft_member", "raft_override", "raft_url"),
 )
 LEADER_TERM: Final = Metric(
@@ -200,19 +200,23 @@ LEADER_TERM: Final = Metric(
     "The term of this node while it leads, and then 0 for five minutes.",
     ("raft_peer", "raft_member", "raft_url"),
 )
+VETO: Final = Metric(
+    "raft_cluster_veto",
+    _G,
+    "The value of raft_cluster_witness, for 65 minutes after a start, a missing report, or a problem at any "
+    "sidecar. A calm cluster has no series, so its alerts cost almost nothing to evaluate.",
+)
 SHARE: Final = Metric(
     "raft_cluster_share",
     _G,
-    "1 divided by the number of members, or 0 if this node is none. If the sum of a cluster is above 1, "
+    "1 divided by the number of members, or 0 if this node is not one. If the sum of a cluster is above 1, "
     "it has too many sidecars.",
 )
 
 CLUSTER_MEMBERS: Final = Metric(
     "raft_cluster_members", _G, f"Members of the cluster, by suffrage. {_UNKNOWN}", ("suffrage",)
 )
-CLUSTER_QUORUM: Final = Metric(
-    "raft_cluster_quorum", _G, f"Voters that are needed for a majority. {_UNKNOWN}"
-)
+CLUSTER_QUORUM: Final = Metric("raft_cluster_quorum", _G, f"Voters needed for a majority. {_UNKNOWN}")
 CLUSTER_VOTERS_ONLINE: Final = Metric(
     "raft_cluster_voters_online",
     _G,
@@ -242,7 +246,7 @@ HEALTH_CHECK: Final = Metric(
 HEALTH_CHECK_ACTIVE: Final = Metric(
     "raft_cluster_check_active",
     _G,
-    "1 for each active health check that is not muted. After its end, 0 for five minutes, and then no "
+    "1 for each active health check that is not muted. After it ends, 0 for five minutes, and then no "
     "series. With many clusters, a query reads it faster than raft_health_check.",
     ("check", "peer"),
 )
@@ -257,7 +261,7 @@ HEALTH_CHECK_CAUSE: Final = Metric(
 HEALTH_CHECK_SINCE: Final = Metric(
     "raft_health_check_since_timestamp_seconds",
     _G,
-    "Unix time since when each active health check has had its reason.",
+    "Unix time at which the condition of each active health check became true.",
     ("check", "peer"),
 )
 WRITES: Final = Metric(
@@ -398,7 +402,7 @@ PEER_OVERRIDE: Final = Metric(
 PEER_OVERRIDE_ACTIVE: Final = Metric(
     "raft_peer_override_active",
     _G,
-    "1 for the active override of the member. After its end, 0 for five minutes, and then no series.",
+    "1 for the active override of the member. After it ends, 0 for five minutes, and then no series.",
     ("peer", "state"),
 )
 PEER_OVERRIDE_EXPIRY: Final = Metric(
@@ -410,7 +414,7 @@ PEER_OVERRIDE_EXPIRY: Final = Metric(
 PEER_OVERRIDE_END: Final = Metric(
     "raft_peer_override_end_timestamp_seconds",
     _G,
-    "Unix time at which the active override expires. After its end, 0 for five minutes, and then no series.",
+    "Unix time at which the active override expires. After it ends, 0 for five minutes, and then no series.",
     ("peer",),
 )
 
@@ -459,7 +463,7 @@ OBSERVATIONS_DROPPED: Final = Metric(
     "Observations that the observer dropped because a queue was full.",
 )
 API_REQUESTS: Final = Metric(
-    "raft_exporter_api_requests_total", _C, "Requests with which the sidecar has polled the API of the node."
+    "raft_exporter_api_requests_total", _C, "Requests that the sidecar sent to the node's API."
 )
 REJECTED: Final = Metric(
     "raft_exporter_rejected_total", _C, "Rejected input, by source and reason.", ("source", "reason")
@@ -477,7 +481,7 @@ STORE_ERRORS: Final = Metric(
     "raft_exporter_store_errors_total", _C, "Database errors. The sidecar continues without the database."
 )
 SCRAPE_DURATION: Final = Metric(
-    "raft_exporter_scrape_duration_seconds", _G, "Time to create the metrics of this scrape."
+    "raft_exporter_scrape_duration_seconds", _G, "Time taken to generate this scrape."
 )
 
 METRICS: Final[tuple[Metric, ...]] = tuple(

@@ -9,6 +9,7 @@ from typing import Final
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.checks.check import Key, Problem
+from raft_exporter.health.profile import Profile
 from raft_exporter.views.text_format import Sample
 
 LENGTH: Final = 200
@@ -38,15 +39,17 @@ class SteadyTexts:
             self._shown[form] = (known, at) if now - at < _STEADY else (short(text), now)
         return {key: text for (key, _), (text, _) in self._shown.items()}
 
-    def causes(self, problems: Iterable[Problem], now: float) -> list[Sample]:
-        """Return a sample for each problem with a known cause, or with details in its summary."""
+    def causes(self, problems: Iterable[Problem], profile: Profile, now: float) -> list[Sample]:
+        """Return a sample for each problem with a known cause, or with details."""
         details, steps = {}, {}
         for each in problems:
-            usual = each.check.summary.format(
-                member=self._state.names().get(each.peer, each.peer) or "this node"
-            )
-            if (text := each.summary.removeprefix(usual).strip()) or each.cause:
-                details[each.key], steps[each.key] = text, each.cause.name if each.cause else ""
+            usual = each.check.summary.format(member=self._state.name_of(each.peer))
+            if (text := f"{each.summary.removesuffix(usual)} {each.detail}".strip()) or each.cause:
+                step = each.cause.name if each.cause else ""
+                details[each.key], steps[each.key] = (
+                    " ".join(text.split()),
+                    profile.released_steps.get(step, step),
+                )
         return [((*key, text, steps[key]), 1) for key, text in self.of(details, now).items()]
 
 

@@ -9,17 +9,24 @@ from pathlib import PurePosixPath
 from typing import Final, TypeAlias
 
 from raft_exporter.cluster.evidence import Suffrage
+from raft_exporter.cluster.names import listed, readable
 from raft_exporter.cluster.states import REASONS
+from raft_exporter.config.profiles import profile_of
+from raft_exporter.health.about import About
 from raft_exporter.health.checks import STOP_WRITES
+from raft_exporter.health.profile import Profile
 from raft_exporter.health.recovery import RecoveryPlan, Remedy, hangs, plan_recovery, runs
 from raft_exporter.runtime.text import one_line
-from raft_exporter.sources.node_api.registry import class_of
 from raft_exporter.views.cluster_view import ClusterView, MemberView, NodeView
 
 Plan: TypeAlias = RecoveryPlan[MemberView]
 
 _NOT_YET: Final = "Do not recover this cluster yet:"
 _AGAIN: Final = "Only if that is impossible, stop them, and run raft-exporter recovery-plan again."
+_OWN_LIST: Final = (
+    "The server does not report its members, so check the voters in the sidecar's settings: if some of them "
+    "do not vote, as with redundancy zones, the quorum may be lost."
+)
 _IDS_SINCE: Final = 3
 """The version of the Raft protocol since which servers have ids. Before it, peers.json lists addresses."""
 
@@ -40,11 +47,13 @@ def advice(plan: Plan, node: NodeView) -> tuple[str, list[str]]:
         case Remedy.NOTHING:
             return "The remaining members are a quorum. The cluster needs no recovery.", []
         case Remedy.REPAIR:
-            step = "Enough voters run, but the cluster may accept no writes. Solve the problem above."
+            step = "Enough voters are running, but writes may be blocked. Fix the problem above."
+            step += "" if node.reports_members else f" {_OWN_LIST}"
             return _NOT_YET, [step, f"Repair the voters that it names. {_AGAIN}"]
         case Remedy.UNSEAL:
-            sealed = _names(each for each in plan.survivors if each.sealed)
-            return _NOT_YET, [f"Unseal {sealed}. The cluster then recovers by itself, and nothing is lost."]
+            sealed = About([_name(each) for each in plan.survivors if each.sealed], profile=_profile(node))
+            step = sealed.step(_profile(node).unseal or "Unseal {member}.")
+            return _NOT_YET, [f"{step} The cluster then recovers by itself, and nothing is lost."]
         case Remedy.CLARIFY:
             return _NOT_YET, [one_line(each) for each in _first_checks(plan)]
         case Remedy.REPAIR_SURVIVORS:
@@ -78,20 +87,28 @@ def _first_checks(plan: Plan) -> list[str]:
 
 def _steps(plan: Plan, node: NodeView) -> list[str]:
     lost, survivors = _names(plan.lost), _names(plan.survivors)
-    system = class_of(node.system)
-    enough = "is" if plan.missing_voters == 1 else "are"
-    unseal = f" {system.unseal}" if system.unseal else ""
+    system = _profile(node)
+    unseal = f" {system.after_start}" if system.after_start else ""
+    enough = (
+        "" if len(plan.lost) == plan.missing_voters else f" The quorum needs {plan.missing_voters} of them."
+    )
+    first = (
+        f"Try to start {lost} with the old data.{unseal}{enough} The cluster then recovers by itself, and "
+        "nothing is lost. Continue only if that is impossible."
+    )
+    if not system.peers_file:
+        keep = f"Keep {survivors} running, and copy all data directories to a safe place."
+        return [first, f"{keep} This program does not read a peers.json.", system.other_recovery]
     promoted = _names(each for each in plan.voters if each.suffrage is not Suffrage.VOTER)
     promote = (
         f" No voter remains, so {promoted} must vote: remove {system.non_voter_setting}." if promoted else ""
     )
     return [
-        f"Try to start {lost} with the old data.{unseal} {plan.missing_voters} of them {enough} enough: the "
-        "cluster then recovers by itself, and nothing is lost. Continue only if that is impossible.",
-        f"Make sure that {lost} can't start again with the old data. Otherwise, there can be two clusters. "
-        "If their hosts run, disable the service, and move its data directory away. Stop the sidecars of "
-        f"{lost}, and remove them from the targets of Prometheus.",
-        f"Know what you lose. {_loss(plan)}",
+        first,
+        f"Make sure that {lost} can't start again with the old data. Otherwise, you may get two clusters. "
+        "On each host that is still up, disable the service, and move its data directory away. Stop the "
+        f"sidecars of {lost}, and remove them from the targets of Prometheus.",
+        f"Check what you will lose. {_loss(plan)}",
         f"Stop the service on {survivors}, and copy its data to a safe place.{promote}",
         _file_step(plan, node),
         f"Start the service on {survivors}.{unseal} Wait until raft-exporter status shows a leader.",
@@ -102,18 +119,19 @@ def _steps(plan: Plan, node: NodeView) -> list[str]:
 
 def _loss(plan: Plan) -> str:
     if plan.missing_entries is None:
-        return "This sidecar can't compare the logs. The last writes can be lost."
+        return "This sidecar can't compare the logs. The last writes may be lost."
     if plan.missing_entries:
         return (
             f"At their last answers, other members had up to {plan.missing_entries} entries more than "
-            f"{_names(plan.voters)}. These entries, and later writes, can be lost."
+            f"{_names(plan.voters)}. These entries, and later writes, may be lost."
         )
-    return "No remaining voter is known to lack an entry, but the last writes can be lost."
+    return "No remaining voter is known to lack an entry, but the last writes may be lost."
 
 
 def _file_step(plan: Plan, node: NodeView) -> str:
     """Return the step with the file. A file with a wrong id is accepted, and no leader is ever elected."""
-    system = class_of(node.system)
+    system = _profile(node)
+    on_each = "On each of them" if len(plan.survivors) > 1 else f"On {_names(plan.survivors)}"
     directory = PurePosixPath(one_line(node.server_dir or ""))
     path = str(directory / "raft/peers.json") if directory.is_absolute() else system.peers_file
     note = "The path is that of this host. " if directory.is_absolute() and len(plan.survivors) > 1 else ""
@@ -126,7 +144,7 @@ def _file_step(plan: Plan, node: NodeView) -> str:
         )
         return (
             "This sidecar has no token, so it does not know the ids of the servers. Read the id of each one "
-            f"on its host, from {system.id_file}. On each of them, write a JSON list to {path}. It has an "
+            f"on its host, from {system.id_file}. {on_each}, write a JSON list to {path}. It has an "
             "object for each of these servers, with the keys id, address and non_voter (false for a "
             "voter):\n\n" + "".join(f"{one_line(each)}\n" for each in entries)
         )
@@ -135,8 +153,16 @@ def _file_step(plan: Plan, node: NodeView) -> str:
             {"id": each.raft_id or each.id, "address": each.address, "non_voter": each not in plan.voters}
             for each in plan.survivors
         ]
-    return f"{note}On each of them, write this to {path}:\n\n{json.dumps(servers, indent=2)}\n"
+    return f"{note}{on_each}, write this to {path}:\n\n{json.dumps(servers, indent=2)}\n"
+
+
+def _profile(node: NodeView) -> Profile:
+    return profile_of(node.system, auto_unseal=node.auto_unseal)
+
+
+def _name(member: MemberView) -> str:
+    return one_line(readable(member.name, member.address))
 
 
 def _names(members: Iterable[MemberView]) -> str:
-    return ", ".join(one_line(each.name) for each in members)
+    return listed([*map(_name, members)])

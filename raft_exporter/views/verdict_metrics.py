@@ -8,11 +8,8 @@ from typing import Final
 
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import State
-from raft_exporter.health.alerts import Alert
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Subject
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.published import Sight
 from raft_exporter.health.verdict import Verdict
@@ -24,7 +21,6 @@ _DISSENT: Final = 0.5
 """The weight of a problem that the other sidecars do not confirm. It raises no alert of its check."""
 _DISSENT_AFTER: Final = 60.0
 """Seconds in which the other sidecars can still confirm it."""
-_DOWN: Final = {State.OFFLINE, State.STALLED, State.RECOVERING}
 
 
 class VerdictMetrics:
@@ -32,7 +28,7 @@ class VerdictMetrics:
 
     def __init__(self, state: ClusterState, health: HealthChecks) -> None:
         self._state, self._health = state, health
-        self._texts = SteadyTexts(state)
+        self._titles, self._texts = SteadyTexts(state), SteadyTexts(state)
         self._ended_alerts, self._ended_terms = EndedSeries(), EndedSeries()
 
     def collect(self, verdict: Verdict, term: int | None, url: str, now: float) -> Iterator[Family]:
@@ -43,10 +39,13 @@ class VerdictMetrics:
         members = {} if sight is Sight.NO_MEMBER else state.members
         present = [peer for peer, each in members.items() if not each.removed]
         muted = state.muted(now)
+        is_watchful = self._health.published.is_watchful(sight, now)
+        listed = present if is_watchful else sorted({_next(own, present), *muted.intersection(present)})
         peers: list[Sample] = [
-            ((peer, short(names[peer]), self._override(peer)), peer not in muted) for peer in present
+            ((peer, short(state.name_of(peer)), self._override(peer)), peer not in muted) for peer in listed
         ]
-        terms = [(node, term)] if own and term and state.role(now) is Role.LEADER else []
+        leads = own and state.role(now) is Role.LEADER
+        terms = [((own, short(state.name_of(own))), term)] if leads and term else []
         if sight <= Sight.ALONE:  # a 0 would say that the problem is solved
             self._ended_alerts.keep(lambda labels: BY_NAME[labels[0]].subject is Subject.NODE)
         for metric, samples in (
@@ -56,32 +55,21 @@ class VerdictMetrics:
             (metrics.LEADER_TERM, self._ended_terms.added_to(terms, now)),
         ):
             yield metric, [((*labels, url), value) for labels, value in samples]
+        yield metrics.VETO, [((), int(sight))] if is_watchful else []
         yield metrics.SHARE, [((), 1 / len(present) if present else 0)]
 
     def _alerts(self, sight: Sight, now: float) -> Iterator[Sample]:
         published = self._health.published.problems
-        texts = self._texts.of({key: each.alert.summary for key, each in published.items()}, now)
+        titles = self._titles.of({key: each.alert.title for key, each in published.items()}, now)
+        texts = self._texts.of({key: each.alert.text for key, each in published.items()}, now)
         for key, (alert, weight, *_) in published.items():
             step, *rest = textwrap.wrap(alert.step, LENGTH, break_on_hyphens=False)
-            more = short(" ".join([*rest, self._where(alert)]).strip())
-            yield (*_about(alert.check, alert.peer, short(alert.name)), texts[key], step, more), weight
+            words = titles[key], texts[key], step, short(" ".join(rest))
+            yield (*_about(alert.check, alert.peer, short(alert.name)), *words), weight
         agreed = {*published, *self._health.history.active}
         for each in self._health.active if sight >= Sight.FEW_REPORTS else ():
             if each.key not in agreed and now - each.since >= each.raise_after + _DISSENT_AFTER:
-                yield (*_about(each.check, each.peer, self._name(each.peer)), "", "", ""), _DISSENT
-
-    def _where(self, alert: Alert) -> str:
-        """Return the address to go to, or the members that are down."""
-        members = self._state.members
-        if alert.peer in members:
-            return f"Address: {members[alert.peer].server.address}."
-        if alert.check in {QUORUM_LOST, QUORUM_AT_RISK}:
-            # An isolated sidecar can't tell that a member is down.
-            for word, states in (("Down", _DOWN), ("Unreachable", {State.UNKNOWN})):
-                found = (peer for peer in sorted(members) if members[peer].detected.state in states)
-                if listed := [f"{self._name(peer)} at {members[peer].server.address}" for peer in found]:
-                    return f"{word}: {', '.join(listed)}."
-        return ""
+                yield (*_about(each.check, each.peer, self._name(each.peer)), "", "", "", ""), _DISSENT
 
     def _name(self, peer: str) -> str:
         return short(self._state.names().get(peer, peer))
@@ -89,6 +77,11 @@ class VerdictMetrics:
     def _override(self, peer: str) -> str:
         override = self._state.overrides.get(peer)
         return override.state if override else ""
+
+
+def _next(own: str, members: list[str]) -> str:
+    """Return the member after this one in a ring. So the sidecars together list each member once."""
+    return min((each for each in members if each > own), default=min(members))
 
 
 def _about(check: HealthCheck, peer: str, name: str) -> tuple[str, ...]:

@@ -18,28 +18,39 @@ def doctor(requests_mock, *checks):
     return run("doctor", COLUMNS="80")
 
 
-def test_each_check_has_a_line_and_its_hint_and_the_problems_follow(requests_mock):
+def check(name, ok, text="text", hint=""):
+    return {"name": name, "ok": ok, "text": text, "hint": hint}
+
+
+def test_what_to_fix_comes_first_then_what_to_add_then_the_rest_and_the_problems(requests_mock):
     result = doctor(
         requests_mock,
-        {"name": "node", "ok": True, "text": "n1 at a:1, vault", "hint": ""},
-        {"name": "store", "ok": None, "text": "nothing outlives a restart", "hint": "--store PATH"},
+        check("node", True),
+        check("store", None, "not used", "--store PATH"),
+        check("API", False, hint="add a token"),
     )
-    assert result.exit_code == 0
-    lines = [line.rstrip() for line in result.stdout.splitlines()]
-    assert lines == [
-        "ok  node   n1 at a:1, vault",
-        "-   store  nothing outlives a restart",
-        "           --store PATH",
-        "",
-        "warning: n3 is offline. Writes continue. (peer_offline, for 1m15s)",
-        "  Start the node.",
-    ]
-
-
-def test_a_failed_check_sets_the_exit_code(requests_mock):
-    result = doctor(requests_mock, {"name": "API", "ok": False, "text": "silent", "hint": "is it there?"})
     assert result.exit_code == 1
-    assert result.stdout.startswith("FAIL")
+    parts = ["FAIL  API", "add a token", "store", "--store PATH", "ok  node", "n3 is offline"]
+    assert sorted(parts, key=result.stdout.index) == parts
+    assert result.stdout.splitlines()[1].startswith("FAIL")
+
+
+def test_the_first_line_says_that_no_check_fails(requests_mock):
+    result = doctor(requests_mock, check("node", True), check("store", None, hint="--store PATH"))
+    assert result.exit_code == 0
+    assert "No check fails" in result.stdout.splitlines()[0]
+
+
+def test_a_hint_is_shown_once_and_a_source_that_the_system_lacks_never(requests_mock):
+    result = doctor(
+        requests_mock,
+        check("telemetry", None, "not used", "add statsd"),
+        check("observer", None, "not used"),
+        check("can't see", None, "commits", "add statsd"),
+    )
+    assert result.stdout.count("add statsd") == 1
+    assert "commits" in result.stdout
+    assert "observer" not in result.stdout
 
 
 def test_lines_are_wrapped_to_the_width_of_the_terminal(requests_mock):
@@ -54,7 +65,7 @@ def test_the_checks_are_shown_also_if_the_request_for_the_problems_fails(request
     answer(requests_mock, "checkup", {"checks": [{"name": "node", "ok": True, "text": "n1"}]})
     requests_mock.get(f"{API}/health", status_code=404)
     lines = printed("doctor").splitlines()
-    assert lines == ["ok  node  n1", "", f"unknown: {API}/health: expected status 200, got 404"]
+    assert lines[-3:] == ["ok  node  n1", "", f"unknown: {API}/health: expected status 200, got 404"]
 
 
 @pytest.mark.parametrize("adapter", SYSTEMS.values(), ids=list(SYSTEMS))

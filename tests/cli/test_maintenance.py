@@ -58,7 +58,7 @@ def by_bob(duration):
 def test_it_mutes_the_alerts_until_the_member_is_back(sidecar, clock):
     assert printed(*START).splitlines() == [
         "n2 can be restarted now.",
-        f"Its alerts are muted until it is back, at the latest until {local_time(AT + 1500)}.",
+        f"Its alerts are muted until it is back, or until {local_time(AT + 1500)} at the latest.",
     ]
     assert active(sidecar) == [("ignore", "ann", "maintenance", 1500, True)]
 

@@ -44,14 +44,14 @@ def test_the_defaults_are_one_hour_and_the_current_user(sidecar):
     assert result.stdout == f"n2 is ignored until {local_time(AT + 3600)} by me: r\n"
 
 
-def test_the_author_is_required_if_the_user_has_no_name(sidecar, monkeypatch):
+@pytest.mark.parametrize("error", [KeyError, OSError], ids=["Python 3.11", "Python 3.13"])
+def test_the_author_is_the_uid_if_the_user_has_no_name(sidecar, monkeypatch, error):
     def no_user():
-        raise KeyError("getpwuid(): uid not found: 4711")
+        raise error
 
     monkeypatch.setattr("getpass.getuser", no_user)
-    result = run(*SET)
-    assert result.exit_code == 2
-    assert "expected a name, because the current user has none" in result.stderr
+    monkeypatch.setattr("os.getuid", lambda: 4711)
+    assert " by uid 4711: " in run(*SET).stdout
     assert " by bob: " in run(*SET, RAFT_EXPORTER_OVERRIDE_SET_AUTHOR="bob").stdout
 
 

@@ -293,7 +293,7 @@ def test_impossible_evidence_is_replayed_or_a_one_line_error(records):
 
 
 def test_evidence_out_of_order_is_an_error():
-    with pytest.raises(StoreError, match="expected evidence in the order of time"):
+    with pytest.raises(StoreError, match="expected evidence in chronological order"):
         replay([BEGAN, Detection(2.0, WALL), Detection(1.0, WALL)])
     with pytest.raises(StoreError, match="from the start of a recording"):
         replay([Restored(1.0, Memory(None, ()), 1.0)])

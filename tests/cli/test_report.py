@@ -77,7 +77,7 @@ def test_the_time_of_a_bundle_without_an_index_is_that_of_its_files(bundle, tmp_
     assert f"to {local_time(WALL)}" in printed("report", shell("rm x/bundle.json; tar czf again x", tmp_path))
     shutil.rmtree(tmp_path / "x")
     copied = shell("rm x/bundle.json; touch x/*/*; tar czf again x", tmp_path)
-    assert f"The latest event is of {local_time(WALL - 40)}." in printed("report", copied)
+    assert f"The latest event is from {local_time(WALL - 40)}." in printed("report", copied)
 
 
 def test_the_files_of_one_sidecar_are_enough(bundle, tmp_path):
@@ -160,8 +160,8 @@ def test_the_report_says_what_the_file_lacks(path):
     sidecars = {"n1": files_of("n1", first=7), "n2": files_of("n2"), "n3": {"error.txt": b"refused"}}
     write(path, sidecars, WALL)
     assert printed("report", path).partition("## Not in this report\n\n")[2].splitlines() == [
-        f"- The file has no events of the sidecar of n1 before {local_time(WALL - 60)}.",
-        "- The file has no events of the sidecar of n3.",
+        f"- The file has no events from the sidecar of n1 before {local_time(WALL - 60)}.",
+        "- The file has no events from the sidecar of n3.",
     ]
     assert "n1 before" not in printed("report", path, "--last", "50s")
 
@@ -193,3 +193,10 @@ def test_an_older_sidecar_gives_the_files_that_it_has(requests_mock, path):
     assert run("bundle", "--to", path).exit_code == 0
     assert event_ids(path) == list(range(501, 1501))
     assert [each.content for each in read(path, {"metrics.txt"})] == [b"up 1"]
+
+
+def test_a_directory_that_is_not_writable_is_reported_with_an_alternative(path, monkeypatch):
+    monkeypatch.setattr("os.access", lambda *_: False)  # root can write everywhere
+    result = run("bundle", "--to", path)
+    assert result.exit_code == 1
+    assert all(each in result.stderr for each in (str(path), "--to", "/dev/shm"))

@@ -175,7 +175,7 @@ def test_missing_files_in_the_installation_are_an_error(monkeypatch, tmp_path, c
         ("--selector", 'job="a" team="b"', "expected label matchers"),
         ("--selector", 'job=~"("', "expected a regular expression"),
         ("--runbook-url", "wiki.example/raft", "expected an http or https URL"),
-        ("--selector", 'job=~"(?!a)"', "no lookarounds"),
+        ("--selector", 'job=~"(?!a)"', "lookarounds"),
         ("--selector", r'job=~"a\.b"', "write a backslash twice"),
         ("--selector", '__name__="up"', "expected target labels"),
         ("--keep-label", "raft_text", "the rules use the label 'raft_text' themselves"),

@@ -20,7 +20,6 @@ def advise(requests_mock, peer, *reasons, path=None, **facts):
         "away_seconds": None,
     }
     answer(requests_mock, f"safe-to-restart/{peer if path is None else path}", advice | facts)
-    answer(requests_mock, "health", HealthView("ok", ()))
 
 
 def ask(*arguments):
@@ -49,10 +48,10 @@ def test_a_stalled_leader_is_the_next_and_urgent(requests_mock, clock):
     advise(requests_mock, "n1", "The leader n2 is stalled. Restart it first.")
     advise(requests_mock, "n2", leader=True, urgent="Run kill -9 on the process of n2.")
     assert ask("--next").output == "n2\n"
-    assert ask("n2").output == "n2 comes before all other members. Run kill -9 on the process of n2.\n"
+    assert ask("n2").output == "Restart n2 first. Run kill -9 on the process of n2.\n"
 
 
-def test_an_unsafe_restart_has_reasons(requests_mock, clock):
+def test_an_unsafe_restart_shows_its_reasons_and_no_other_problems(requests_mock, clock):
     advise(requests_mock, "n2", "n3 is offline.", "While n2 restarts, the cluster has no quorum.")
     answer(requests_mock, "health", HealthView("warning", (offline_check("n3"),)))
     result = ask("n2")
@@ -61,8 +60,6 @@ def test_an_unsafe_restart_has_reasons(requests_mock, clock):
         "n2 can't be restarted now:",
         "- n3 is offline.",
         "- While n2 restarts, the cluster has no quorum.",
-        "warning: n3 is offline. Writes continue. (peer_offline, for 1m15s)",
-        "  Start the node.",
     ]
     assert clock.now == 100.0
 

@@ -9,6 +9,7 @@ import pytest
 import requests
 import yaml
 
+from raft_exporter.cli.alert_path.prometheus import Prometheus
 from tests.cli.commands import failure, run
 
 pytestmark = pytest.mark.usefixtures("clock")
@@ -172,7 +173,7 @@ def test_each_stage_is_shown_when_it_has_the_alert(way):
     [
         ("nothing", {}, "the sidecar does not raise it"),
         ("health", {}, f"Prometheus does not scrape this sidecar. See {PROMETHEUS}/targets"),
-        ("health", {"muted": True}, "an override or a maintenance mutes the alerts of this node"),
+        ("health", {"muted": True}, "an override or maintenance mutes this node's alerts"),
         ("scrape", {"rules": []}, "a rule file is missing in Prometheus"),
         (
             "scrape",
@@ -182,7 +183,7 @@ def test_each_stage_is_shown_when_it_has_the_alert(way):
         ("scrape", {}, "the rule does not fire"),
         ("rule", {}, "Alertmanager does not receive it"),
         ("rule", {"managers": []}, "Prometheus has no Alertmanager"),
-        ("manager", {}, "Alertmanager sends no notification (webhook)"),
+        ("manager", {}, "Alertmanager has not sent a notification (webhook)"),
     ],
 )
 def test_the_stage_at_which_it_is_stuck_is_named(way, reached, change, reason):
@@ -197,15 +198,15 @@ def test_the_stage_at_which_it_is_stuck_is_named(way, reached, change, reason):
         ({"test": alert("RaftTestAlert", "pager", state="suppressed")}, "a silence or another alert"),
         ({"fails": Counter(webhook=1)}, "the receiver fails (webhook)"),
         ({"test": alert("RaftTestAlert", "null")}, "routes it only to null (sends no notifications)"),
-        ({"test": alert("RaftTestAlert", "mail")}, "sends no notification (email)"),
-        ({"test": alert("RaftTestAlert", "pager", "mail")}, "sends no notification (email)"),
-        ({"test": alert("RaftTestAlert", "pager", "heartbeat")}, "sends no notification (webhook)"),
+        ({"test": alert("RaftTestAlert", "mail")}, "a notification (email)"),
+        ({"test": alert("RaftTestAlert", "pager", "mail")}, "a notification (email)"),
+        ({"test": alert("RaftTestAlert", "pager", "heartbeat")}, "a notification (webhook)"),
         (
             {"test": alert("RaftTestAlert", "pager", generator="")},
             "from the sidecar, but not from Prometheus",
         ),
         ({"test": alert("RaftTestAlert", "added")}, "the receiver added is new in its configuration"),
-        ({"restarts": True}, "another process answers"),
+        ({"restarts": True}, "a different process"),
     ],
 )
 def test_a_successful_request_is_not_enough(way, change, reason):
@@ -295,9 +296,9 @@ TWIN = [target(each, f"other-{each}:19641") for each in ("n1", "n2", "n3")]
         ),
         ([*OWN[:2], target("n3", cluster="order")], 'n3 has the labels {cluster="order"}, and this one has'),
         ([*OWN[:2], *(each | {"cluster": "twin"} for each in TWIN)], "the sidecar of n3 runs, but"),
-        ([*OWN, target("m1")], "also on sidecars of nodes that are no members: m1:19641. Give each cluster"),
+        ([*OWN, target("m1")], "also on sidecars of nodes that are not members: m1:19641. Give each cluster"),
         ([*OWN, *(target(f"m{each}") for each in range(7))], "m4:19641 and 2 more"),
-        ([*OWN, target("m1", "\x1b[2J")], r"no members: \x1b[2J"),
+        ([*OWN, target("m1", "\x1b[2J")], r"not members: \x1b[2J"),
         (OWN + TWIN, "have the node n2: n2:19641, other-n2:19641. Give each cluster its own label"),
         (OWN + [each | {"namespace": "staging"} for each in TWIN], "have the node n2"),
         (OWN + [each | {"namespace": "staging"} for each in OWN], "have the node n2"),
@@ -329,7 +330,7 @@ def test_the_labels_of_the_rules_distinguish_clusters(way, targets, labels):
 @pytest.mark.parametrize(
     ("targets", "change", "warning"),
     [
-        (OWN[:2], {"reporters": []}, "Prometheus has no sidecar of n3"),
+        (OWN[:2], {"reporters": []}, "Prometheus scrapes no sidecar for n3"),
         ([*OWN, target("n2", job="pods")], {}, "n2 has a vote for each of the jobs pods, raft"),
         ([*OWN, target("", "new:19641")], {}, "can't tell the cluster of new:19641"),
         (OWN, {"members": []}, "this sidecar does not know the members"),
@@ -356,12 +357,12 @@ def test_a_new_target_has_time_for_its_first_scrape(way, clock):
 @pytest.mark.parametrize("reached", ["scrape", "rule"])
 def test_a_second_test_waits_for_the_end_of_the_first_one(way, reached):
     way.active, way.reached = True, reached
-    assert "the previous test alert has not ended yet" in error(send())
+    assert "the previous test alert has not resolved yet" in error(send())
 
 
 def test_a_test_alert_of_another_prometheus_is_not_taken_for_this_one(way, requests_mock):
     requests_mock.get(f"{MANAGER}/api/v2/alerts", json=[way.manager.test])
-    assert "the previous test alert has not ended yet" in error(send())
+    assert "the previous test alert has not resolved yet" in error(send())
 
 
 @pytest.mark.parametrize(
@@ -390,3 +391,26 @@ def test_an_invalid_url_is_one_line_without_its_password(requests_mock, url):
     line = failure("test-alert", "--url", SIDECAR, "--prometheus", url)
     assert "expected a" in line
     assert "hush" not in line
+
+
+def test_the_test_waits_for_a_prometheus_that_was_just_reloaded(requests_mock, monkeypatch):
+    monkeypatch.setattr("raft_exporter.cli.test_alert._INTERVAL", 0.0)
+    way = Way(requests_mock)
+    found = [{"json": {"data": {"activeAlertmanagers": []}}}, {"json": way.discovered()}]
+    requests_mock.get(f"{PROMETHEUS}/api/v1/alertmanagers", found)
+    assert run("test-alert", "--url", SIDECAR, "--prometheus", PROMETHEUS).exit_code == 0
+
+
+@pytest.mark.parametrize(
+    ("prometheus", "listed", "asked"),
+    [
+        ("http://10.0.0.9:9090", "http://localhost:9093", "http://10.0.0.9:9093"),
+        ("http://[fd00::9]:9090", "https://127.0.0.1:9093/am", "https://[fd00::9]:9093/am"),
+        ("http://10.0.0.9:9090", "http://localhost.example:9093", "http://localhost.example:9093"),
+        ("http://127.0.0.1:9090", "http://[::1]:9093", "http://[::1]:9093"),
+    ],
+)
+def test_an_alertmanager_at_loopback_is_on_the_host_of_prometheus(prometheus, listed, asked, requests_mock):
+    active = {"activeAlertmanagers": [{"url": f"{listed}/api/v2/alerts"}]}
+    requests_mock.get(f"{prometheus}/api/v1/alertmanagers", json={"data": active})
+    assert Prometheus(prometheus).alertmanagers() == [asked]

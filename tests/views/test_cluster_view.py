@@ -67,7 +67,7 @@ def test_a_check_of_this_sidecar_names_this_node_while_its_id_is_unknown():
     health.update(state, 0.0)
     health.update(state, 60.0)
     (check,) = cluster_view(state, 60.0, 0.0, health).health.checks
-    assert "on the host of this node" in check.action
+    assert "this node" in check.action
 
 
 def test_each_problem_links_to_its_section_in_the_runbook():

@@ -19,7 +19,8 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.checks import needs
-from raft_exporter.health.checks.members import TERM_TOO_HIGH
+from raft_exporter.health.checks.members import PEER_STALLED, TERM_TOO_HIGH
+from raft_exporter.health.checks.quorum import LEADER_STALLED
 from raft_exporter.sources.node_api.adapter import OptionalHint
 from raft_exporter.sources.node_api.vault import VaultAdapter
 from raft_exporter.views.api_responses import Check
@@ -63,12 +64,61 @@ def probed(of, peer, outcome, kind=ProbeKind.RAFT):
     of.take(ProbeResult(peer, kind, outcome, round_trip=trip), NOW - 0.5)
 
 
-def test_without_sources_each_check_has_a_hint():
+def failed(found):
+    return [name for name, check in found.items() if check.ok is False]
+
+
+def test_without_sources_only_the_search_for_a_server_fails():
     found = checks(table())
-    assert found["node"].ok is False
-    assert found["node"].hint == "set node.id, or configure a source that reports it"
-    assert (found["members"].ok, found["members"].text) == (False, "no known members")
-    assert all(found[name].ok is None and found[name].hint for name in ("observer", "API", "telemetry"))
+    assert failed(found) == ["API"]
+    assert all(found[name].hint for name in ("observer", "API", "telemetry"))
+    assert not found["node"].hint + found["members"].hint
+
+
+def test_a_server_that_was_found_but_is_not_usable_has_one_line():
+    found = checkup(table(), around(hints={"API": "set ca_file"}), NOW).checks
+    assert [(each.ok, each.hint) for each in found if each.name == "API"] == [(False, "set ca_file")]
+
+
+def test_a_server_that_is_not_usable_is_no_fault_if_the_members_are_known():
+    found = checks(table("n1"), hints={"API": "set ca_file"})
+    assert (found["API"].ok, found["API"].hint) == (None, "set ca_file")
+
+
+def test_a_missing_token_is_the_only_advice():
+    made = table()
+    made.inputs.up["node"] = True
+    blind = {needs.LEADER: [LEADER_STALLED], needs.MAIN_LOOPS: [LEADER_STALLED]}
+    found = checks(made, sources=("node",), hints={"/x": "needs a token"}, blind=blind)
+    assert failed(found) == ["/x"]
+    assert "can't see" not in found
+    assert found["health checks"].text.count("leader_stalled") == 1
+
+
+def test_the_ids_to_choose_from_are_in_the_line_of_the_node():
+    made = table()
+    made.inputs.up["node"] = True
+    found = checks(made, sources=("node",), hints={"id": "set node.id to one of a, b"})
+    assert "a, b" in found["node"].hint
+    assert "id" not in found
+
+
+def test_a_server_that_is_down_has_no_failures_of_its_endpoints_and_telemetry():
+    made = table()
+    made.inputs.up |= {"node": False, "telemetry": False}
+    found = checks(made, sources=("node", "telemetry"), node_error="sealed", hints={"/x": "needs a token"})
+    assert failed(found) == ["API"]
+
+
+def test_the_members_without_a_known_main_loop_are_named_and_a_known_leader_is_not():
+    made = table("n1", "n2")
+    for at in (NOW - 3, NOW - 2, NOW - 1):
+        made.take(NodeStatus(Role.LEADER, leader_id="n1"), at)
+        made.take(ProbeResult("n1", ProbeKind.RAFT, Outcome.OK, round_trip=0.001), at)
+        made.take(ProbeResult("n2", ProbeKind.TLS, Outcome.OK, round_trip=0.001), at)
+        made.detect(at)
+    text = checks(made, blind={needs.MAIN_LOOPS: [LEADER_STALLED, PEER_STALLED]})["can't see"].text
+    assert [word in text for word in ("n1", "n2", "leader_stalled", "peer_stalled")] == [False, True] * 2
 
 
 def test_one_connected_source_is_enough():
@@ -127,6 +177,8 @@ def test_the_latest_answer_of_a_raft_port_counts():
     probed(made, "n2", Outcome.BAD_ANSWER, ProbeKind.RAFT)
     probed(made, "n2", Outcome.REFUSED, ProbeKind.RAFT)
     assert checks(made)["Raft port of n2"].text == "refuses connections"
+    probed(made, "n2", Outcome.TIMEOUT, ProbeKind.RAFT)
+    assert checks(made)["Raft port of n2"].text == "no answer"
 
 
 def test_a_member_that_answers_with_another_id_is_named():
@@ -211,7 +263,8 @@ def test_an_endpoint_that_no_check_needs_is_no_fault():
 
 def test_no_setting_is_advised_for_what_the_system_does_not_report():
     found = checks(table(), advice=VaultAdapter().advice(), blind={needs.TERMS: [TERM_TOO_HIGH]})
-    assert found["can't see"].hint == "no setting adds it: the server does not report it"
+    assert "can't see" not in found
+    assert (found["not supported"].hint, "term_too_high" in found["not supported"].text) == ("", True)
 
 
 @pytest.mark.parametrize(

@@ -290,9 +290,9 @@ def test_a_cause_has_the_details_and_is_no_new_series_for_each_number() -> None:
         return [labels[2] for labels, _ in dict(exposition.collect())[HEALTH_CHECK_CAUSE]]
 
     assert causes("n3 is offline.") == []
-    assert causes("n3 is offline. It lacks 5 entries.") == ["It lacks 5 entries."]
-    assert causes("n3 is offline. It lacks 80 entries.", later=599) == ["It lacks 5 entries."]
-    assert causes("n3 is offline. It lacks 90 entries.") == ["It lacks 90 entries."]
+    assert causes("n3 lacks 5 entries.") == ["n3 lacks 5 entries."]
+    assert causes("n3 lacks 80 entries.", later=599) == ["n3 lacks 5 entries."]
+    assert causes("n3 lacks 90 entries.") == ["n3 lacks 90 entries."]
     assert causes("n3 is offline: it is sealed.") == ["n3 is offline: it is sealed."]
     for text in (
         "Lost: vault-{}.",

@@ -2,12 +2,14 @@
 
 import pytest
 
+from raft_exporter.config.profiles import profile_of
+from raft_exporter.health.about import About
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.views import metrics
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.views.problem_labels import LENGTH, SteadyTexts
 from tests.cluster.sidecars import Sidecars
-from tests.cluster.story import N1, Server, Story, unreachable
+from tests.cluster.story import N1, Server, Story, names_all, unreachable
 
 URL = "http://sidecar:19641"
 
@@ -30,12 +32,9 @@ def test_the_gauge_has_each_problem_with_its_texts_and_then_is_0():
     sidecars.dead = {"n3"}
     sidecars.run(20)
     at_risk, offline = sorted(scrape(metrics.ALERT), reverse=True)
-    assert offline == (
-        *("peer_offline", "n3", "n3", "warning", "raftpeeroffline"),
-        "n3 is offline: the Raft port refuses connections.",
-        *("Start n3. If it does not stay up, read the end of its log.", "Address: 10.0.0.3:7000.", URL),
-    )
-    assert at_risk[-2].endswith("Down: n3 at 10.0.0.3:7000.")
+    assert (*offline[:5], offline[-1]) == ("peer_offline", "n3", "n3", "warning", "raftpeeroffline", URL)
+    for labels in (at_risk, offline):
+        assert names_all(" ".join(labels), "n3 is down.", "Start n3 (10.0.0.3).")
     assert scrape(metrics.ALERT)[offline] == 4.4
     sidecars.dead = set()
     sidecars.run(70)
@@ -72,7 +71,7 @@ def test_a_sidecar_that_becomes_alone_calls_no_problem_solved_and_names_the_unre
     sidecars.run(30)
     assert weights(scrape) == {("node_isolated", "n3"): 4.3, ("quorum_lost", ""): 1.3}
     (lost,) = (labels for labels in scrape(metrics.ALERT) if labels[0] == "quorum_lost")
-    assert "at 10.0.0." in lost[-2]
+    assert "(10.0.0." in " ".join(lost)
 
 
 def test_a_sidecar_that_is_alone_keeps_its_own_view_for_the_released_rules():
@@ -96,7 +95,9 @@ def test_a_problem_that_the_others_do_not_confirm_weighs_less_than_any_witness()
 @pytest.mark.parametrize("check", CHECKS, ids=lambda check: check.name)
 def test_each_first_step_fits_into_two_labels_with_room_for_an_address(check):
     name = "consul-server-12.eu-central-1.internal"
-    assert max(len(check.step(cause, name)) for cause in (None, *check.causes)) <= 2 * LENGTH - 70
+    for system in ("vault", "consul", "nomad", "rqlite", "weaviate", ""):
+        about = About([name], profile=profile_of(system))
+        assert max(len(check.step_for(cause, about)) for cause in (None, *check.causes)) <= 2 * LENGTH - 70
 
 
 def test_a_name_that_is_a_number_is_no_figure():

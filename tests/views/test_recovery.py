@@ -101,7 +101,7 @@ def test_a_sealed_server_is_not_lost(requests_mock):
     sealed = replace(lost("n2"), sealed=True)
     found = view(member("n1"), sealed, lost("n3"), system="vault")
     result = command(requests_mock, found)
-    assert "1. Unseal n2." in result.stdout
+    assert "1. Unseal n2" in result.stdout
     assert "peers.json" not in result.stdout
     assert "n2 still answers" in command(requests_mock, found, "n2").stderr
     alone = view(sealed, lost("n1"), lost("n3"), system="vault")
@@ -117,7 +117,7 @@ def test_a_stalled_voter_is_no_basis_for_a_recovery():
 def test_stalled_voters_need_a_repair(requests_mock):
     stalled = [member(peer, State.STALLED, Reason.MAIN_LOOP_SILENT) for peer in ("n2", "n3")]
     output = command(requests_mock, view(member("n1"), *stalled)).stdout
-    assert "Enough voters run" in output
+    assert "Enough voters" in output
     assert "needs no recovery" not in output
 
 
@@ -177,7 +177,7 @@ def test_an_isolated_sidecar_gives_a_plan_only_for_the_members_that_are_named_as
     isolated = view(member("n1"), lost("n2"), unclear("n 3"))
     result = command(requests_mock, isolated)
     assert "Do not recover this cluster yet" in result.stdout
-    assert "(n 3: this node does not reach a majority of the voters)" in result.stdout
+    assert "(n 3: this node can't reach a majority of the voters)" in result.stdout
     assert "raft-exporter recovery-plan n2 'n 3'" in result.stdout
     assert "peers.json" not in result.stdout
     assert "peers.json" in command(requests_mock, isolated, "n 3").stdout

@@ -450,7 +450,7 @@ def test_events_are_dropped_first_and_members_never():
 def test_missing_lines_are_counted_if_the_members_do_not_fit():
     lines = watched(troubled(PLAIN[:5]), 8, some_events(3))
     assert len(lines) == 8
-    assert re.fullmatch(r"\d+ more lines: increase the height of the terminal", lines[-1])
+    assert re.fullmatch(r"\d+ more lines: make the terminal taller", lines[-1])
 
 
 def test_latest_events_fill_the_remaining_height():

@@ -118,7 +118,9 @@ class _Peer(HttpServer):
     def requests(self) -> _Counters:
         now = self._counters()
         if now.started != self._first.started:
-            raise ClientError(f"{self.url}: another process answers: try again, without a load balancer")
+            raise ClientError(
+                f"{self.url}: a different process responded: try again, without a load balancer"
+            )
         return now._replace(sent=now.sent - self._first.sent, failed=now.failed - self._first.failed)
 
     def _counters(self) -> _Counters:
@@ -152,7 +154,7 @@ class Alertmanagers:
             else:
                 peers.setdefault(peer.cluster.name or peer.url, peer)
         if not peers:
-            raise ClientError(f"{self.errors[0]}. --alertmanager sets another URL of Alertmanager")
+            raise ClientError(f"{self.errors[0]}. Use --alertmanager to set a different URL")
         self._peers = list(peers.values())
         self._unseen = {each.name for peer in self._peers for each in peer.cluster.peers or ()} - peers.keys()
 
@@ -196,12 +198,12 @@ class Alertmanagers:
                 return f"a silence or another alert suppresses it. See {peer.url}/#/alerts"
         wanted = _sum(self._receivers().values())
         if not wanted:
-            return "Alertmanager has lost the alert. See its log"
+            return "Alertmanager no longer has the alert. See its log"
         # In this order, a request that fails in between is not taken for a success.
         missing = ", ".join(sorted(wanted - _sum(each.requests().sent for each in self._peers)))
         if failing := self.failing():
             whose = ", or that of another alert" if self.rivals() else ""
-            return f"the receiver fails ({', '.join(failing)}){whose}. See the log of Alertmanager"
+            return f"the receiver fails ({', '.join(failing)}){whose}. See the Alertmanager log"
         if not missing:
             return self._why_uncertain()
         if self._unseen or self.errors:
@@ -210,7 +212,7 @@ class Alertmanagers:
                 "Repeat --alertmanager with the URL of each one"
             )
         return (
-            f"Alertmanager sends no notification ({missing}). Check its route: the time intervals, "
+            f"Alertmanager has not sent a notification ({missing}). Check its route: the time intervals, "
             "a group_wait above --patience, or a group_interval that has not passed since the last test"
         )
 

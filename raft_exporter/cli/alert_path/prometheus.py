@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from typing import Final, Generic, TypeVar
+from urllib.parse import urlsplit
 
 from msgspec import Struct
 
@@ -19,6 +20,7 @@ _RAISED: Final = " or ".join(
 )
 _GROUPING: Final = re.compile(r"\bby ?\(([\w, ]+?)(?:, raft_peer)?\)")
 """The first list of labels in the rule of the test alert: those by which the rules distinguish clusters."""
+_LOOPBACK: Final = re.compile(r"\A(https?://)(?:localhost|127\.[0-9.]+|\[::1\])(?=[:/]|\Z)")
 _EARLIER_GROUPING: Final = "cluster:raft_voting_sidecar:count"
 """The rule that has this list in earlier releases."""
 
@@ -82,7 +84,12 @@ class Prometheus(HttpServer):
     def alertmanagers(self) -> list[str]:
         """Return the base URLs of the Alertmanagers that it sends alerts to."""
         active = self.json("/api/v1/alertmanagers", _Answer[_Alertmanagers]).data.active_alertmanagers
-        return [re.sub(r"/api/v\d+/alerts$", "", each.url) for each in active]
+        urls = [re.sub(r"/api/v\d+/alerts$", "", each.url) for each in active]
+        if _LOOPBACK.match(self.url):
+            return urls
+        host = urlsplit(self.url).hostname or ""  # a loopback address means the host of Prometheus
+        host = f"[{host}]" if ":" in host else host
+        return [_LOOPBACK.sub(lambda url: url[1] + host, each) for each in urls]
 
     def targets(self) -> list[Target]:
         """Return the sidecars that answered their last scrape."""

@@ -45,9 +45,9 @@ def findings(view: ClusterView, targets: Sequence[Target]) -> list[Finding]:
     members = {each.id: each for each in view.members if not each.removed}
     clusters = own_clusters(view, targets)
     if not clusters:
-        return [Finding("can't check the targets: Prometheus has no raft_node_info of this sidecar")]
+        return [Finding("can't check the targets: Prometheus has no raft_node_info from this sidecar")]
     if view.node.removed or view.node.id not in members:
-        return [Finding("can't check the targets: this sidecar does not know the members. Run its doctor")]
+        return [Finding("can't check the targets: this sidecar does not know the members. Run doctor there")]
     found: list[Finding] = []
     for cluster in clusters:
         found += _strangers(view, [each for each in targets if each.cluster == cluster])
@@ -64,7 +64,7 @@ def _strangers(view: ClusterView, targets: Sequence[Target]) -> Iterator[Finding
     known = {id_ for each in view.members for id_ in (each.id, each.address, each.raft_id)}
     if others := [each for each in targets if each.node and each.node not in known]:
         yield Finding(
-            f"the labels {written(targets[0].cluster)} are also on sidecars of nodes that are no members: "
+            f"the labels {written(targets[0].cluster)} are also on sidecars of nodes that are not members: "
             f"{_listed(others)}. Give each cluster its own label, or remove the targets of former members",
             is_mistake=True,
         )
@@ -108,7 +108,7 @@ def _of_member(
             can_end=True,
         )
     else:
-        yield Finding(f"Prometheus has no sidecar of {member.name}. Check that it runs, and is a target")
+        yield Finding(f"Prometheus scrapes no sidecar for {member.name}. Check that it runs, and is a target")
 
 
 def _listed(targets: Sequence[Target]) -> str:

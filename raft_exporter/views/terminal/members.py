@@ -121,7 +121,7 @@ def member_notes(view: ClusterView, names: Mapping[str, str]) -> Iterator[Text]:
     for member in view.members:
         name = names[member.id]
         if member.flapping:
-            yield Text(f"{name} is flapping: it goes offline again and again", "bold yellow")
+            yield Text(f"{name} is flapping: it keeps going offline", "bold yellow")
         elif member.cause and member.reason is Reason.FRESH:
             yield Text(f"{name} {member.cause}", "yellow")
         if member.restored:

@@ -125,7 +125,7 @@ class _Layout:
         lines = self._top(*hidden) + self._members + body + events
         if len(lines) <= height:
             return lines
-        rest = Text(f"{len(lines) - height + 1} more lines: increase the height of the terminal", "bold")
+        rest = Text(f"{len(lines) - height + 1} more lines: make the terminal taller", "bold")
         return lines[: height - 1] + self._lines(rest)
 
     def _lines(self, *parts: RenderableType) -> _Lines:
