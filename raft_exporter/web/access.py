@@ -141,7 +141,7 @@ class Access:
             raise web.HTTPForbidden(
                 reason="changes over TCP need a token: set web.token_file, or use the sidecar's Unix socket"
             )
-        raise self._refusal(request, "wrong_token", "expected the bearer token of this sidecar", "Bearer")
+        raise self._refusal(request, "wrong_token", "expected this sidecar's bearer token", "Bearer")
 
     def close(self) -> None:
         """Stop the thread that compares passwords."""
@@ -192,7 +192,7 @@ class Access:
             raise self._too_many(1.0)
         if not right:
             challenge = 'Basic realm="raft-exporter", charset="UTF-8"'
-            expected = "expected the name and password of a user"
+            expected = "expected a user name and password"
             raise self._refusal(request, "wrong_password", expected, challenge)
 
     def _has_token(self, request: web.Request) -> bool:

@@ -1,4 +1,4 @@
-"""Sends the problems of the verdict to Alertmanager, also while Prometheus is down.
+"""Sends the problems of the verdict to Alertmanager, even while Prometheus is down.
 
 The alerts have the same labels as those of the Prometheus rules, so that Alertmanager merges them. They are
 never resolved by a message: they end five minutes after the last one.
@@ -98,12 +98,11 @@ def alert(
         "peer": problem.peer,
         "severity": check.severity,
     }
-    address = f" Address: {member.address}." if member else ""
     return {
         "labels": origin.labels | {label: value for label, value in labels.items() if value},
         "annotations": {
             "summary": f"{origin.place}: {problem.title}",
-            "description": f"{problem.summary} {problem.step}{address} Cluster: {origin.place}.",
+            "description": f"{problem.text} {problem.step}".strip(),
             **origin.links(check.alert),
         },
         "startsAt": _rfc3339(wall - age),

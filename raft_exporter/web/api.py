@@ -251,7 +251,7 @@ class Handlers:
         own = next((each.id for each in view.members if each.own), None)
         if own is None:
             causes = (f"{each.summary} {each.action}" for each in view.health.checks)
-            expected = "expected a member of the cluster beside this sidecar, found none."
+            expected = "expected a member of the cluster next to this sidecar, found none."
             raise web.HTTPNotFound(reason=one_line(" ".join([expected, *causes])))
         return own
 

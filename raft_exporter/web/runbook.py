@@ -29,8 +29,9 @@ _PAGE: Final = """\
 <link rel="icon" href="icon.svg" type="image/svg+xml">
 <link rel="stylesheet" href="page.css">
 </head>
-<body>
-<main class="text">
+<body class="manual">
+<header><nav aria-label="Links"><a href="../">Status page</a><a href="runbook.html">Runbook</a></nav></header>
+<main class="text panel">
 {body}</main>
 </body>
 </html>
@@ -68,11 +69,20 @@ def runbook_page(markdown: str) -> str:
     for heading, text in headings:
         heading.attrSet("id", re.sub(r"[^\w\- ]", "", text.lower()).replace(" ", "-"))
     for token in tokens:
+        _adapt(token)
         token.children = token.children and [each for each in token.children if each.type != "image"]
         for link in (each for each in token.children or () if each.type == "link_open"):
             _redirect(link)
     title = html.escape(headings[0][1]) if headings else "Runbook"
     return _PAGE.format(title=title, body=parser.renderer.render(tokens, parser.options, {}))
+
+
+def _adapt(token: Token) -> None:
+    """Replace the inline style of a cell, which the policy blocks. Let the keyboard scroll a wide table."""
+    if style := token.attrs.pop("style", None):
+        token.attrSet("class", str(style).removeprefix("text-align:"))
+    if token.type == "table_open":
+        token.attrSet("tabindex", "0")
 
 
 def _redirect(link: Token) -> None:

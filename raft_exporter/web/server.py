@@ -75,7 +75,7 @@ class WebServer:
             try:
                 self._sockets += await _bind(EARLIER_LISTEN)
             except StartError as error:
-                event(_log, logging.INFO, "not listening on the earlier default port", error=error)
+                event(_log, logging.INFO, "not listening on the old default port", error=error)
         if path is None:
             try:
                 self._sockets.append(_bind_path(unix_socket.SOCKET))

@@ -108,8 +108,11 @@ def cell(reporter, member):
 
 
 def event_texts(page):
-    """Return the texts of the events on the page, newest first, without their symbols."""
-    return [re.sub(r"^\W ", "", text) for text in page.locator("#events li span").all_inner_texts()]
+    """Return the texts of the events on the page, newest first."""
+    more = page.locator("#more-events")
+    while more.is_visible():
+        more.click()
+    return page.locator("#events li span").all_inner_texts()
 
 
 def focus_button(page, name):
@@ -127,13 +130,14 @@ def test_the_page_shows_a_healthy_cluster(leader, status_page):
     assert response.headers["content-security-policy"] == POLICY
     assert "unsafe" not in POLICY
     expect(page.locator("#tolerance")).to_have_text("1")
-    expect(page.locator("#voters")).to_have_text("3 of 3 voters online, quorum 2. 1 more voter can fail.")
+    expect(page.locator("#voters")).to_have_text("3 of 3 voters online, quorum 2")
     expect(page.locator("#leader")).to_have_text(leader)
     expect(page.locator("#members tbody .state")).to_have_text(["● online"] * 3)
     expect(page.locator("#writes")).to_have_text("accepted")
-    expect(page.locator("#problems")).to_have_text("All reporting nodes reach all members.")
+    expect(page.locator("#problems")).to_have_text("No sidecar reports a broken link.")
     expect(page.locator("#connectivity tbody td[data-contact=ok]")).to_have_count(9)
-    expect(page).to_have_title(f"{leader}: failure tolerance 1")
+    expect(page).to_have_title("Healthy: Raft cluster")
+    expect(page.locator("#drawing [data-link=ok]")).to_have_count(3)
     expect(page.locator("#stale")).to_be_hidden()
 
 
@@ -198,8 +202,11 @@ def test_an_offline_member_is_shown_within_two_seconds_of_its_detection(
             re.compile(rf"{victim} is unreachable from n\d and n\d\.")
         )
         expect(page.locator("#tolerance")).to_have_text("0")
+        expect(page.locator("#checks > li strong")).to_contain_text([victim])
+        expect(page.locator("#checks > li")).to_have_count(1)
     expect(row(page, victim).locator(".state")).to_have_text("● online")
-    expect(page.locator("#problems")).to_have_text("All reporting nodes reach all members.")
+    expect(row(page, victim).locator(".strip [data-state=offline]")).to_have_count(1)
+    expect(page.locator("#problems")).to_have_text("No sidecar reports a broken link.")
     expect(page.locator("#tolerance")).to_have_text("1")
 
 
@@ -265,9 +272,7 @@ def test_overrides_can_be_set_and_cleared_with_the_keyboard(victim, other_sideca
     keys.press("Tab")
     keys.type("wrong")
     keys.press("Enter")
-    expect(page.locator("#change-error[role=alert]")).to_have_text(
-        "expected the bearer token of this sidecar"
-    )
+    expect(page.locator("#change-error[role=alert]")).to_have_text("expected this sidecar's bearer token")
     expect(page.get_by_role("dialog")).to_be_visible()
     assert other_sidecar.client.overrides().overrides == ()
     page.get_by_label("Token").fill("wr\u00f6ng \u2713")
@@ -302,6 +307,7 @@ def test_the_page_reconnects_after_a_restart_of_the_sidecar(cluster, sidecar, st
     try:
         expect(page.locator("#stale[role=alert]")).to_contain_text("Stale: the sidecar is unreachable.")
         expect(page.locator("#live")).to_have_text("stale")
+        expect(page.locator("#status")).to_have_text("Unknown")
         expect(page.locator("#members tbody .state")).to_have_text(["● online"] * 3)
         expect(page.locator("#events li")).not_to_have_count(0)
     finally:

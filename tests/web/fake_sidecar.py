@@ -92,6 +92,8 @@ def offline_check(peer: str) -> CheckView:
         muted=False,
         runbook_url="https://example.com/alerts.md#raftpeeroffline",
         effect="Writes continue.",
+        title=f"{peer} is offline.",
+        text="Writes continue.",
     )
 
 
@@ -139,6 +141,7 @@ def cluster(*members: MemberView) -> ClusterView:
         ),
         thresholds_seconds=_THRESHOLDS,
         health=HealthView("ok", (), leader=own.id, has_leader=True),
+        at=time.time(),
     )
 
 

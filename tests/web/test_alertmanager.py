@@ -64,7 +64,8 @@ async def sending(alerts, *urls, token_file=None):
 
 
 def test_an_alert_has_the_labels_of_the_prometheus_rules():
-    assert alert(OFFLINE, MEMBERS, ORIGIN, age=30.0, wall=1_800_000_000.0) == {
+    problem = OFFLINE._replace(text="Writes still work.", step="Start web-3.")
+    assert alert(problem, MEMBERS, ORIGIN, age=30.0, wall=1_800_000_000.0) == {
         "labels": {
             "alertname": "RaftPeerOffline",
             "check": "peer_offline",
@@ -75,9 +76,7 @@ def test_an_alert_has_the_labels_of_the_prometheus_rules():
         },
         "annotations": {
             "summary": "orders: web-3 is offline.",
-            "description": "web-3 is offline: the Raft port refuses connections. "
-            "Check whether the host of web-3 answers, and read the end of the log of web-3. Start it if it "
-            "does not run. Address: 10.0.0.3:7000. Cluster: orders.",
+            "description": "Writes still work. Start web-3.",
             "runbook_url": "http://10.0.0.1:19641/page/runbook.html#raftpeeroffline",
             "dashboard_url": "http://10.0.0.1:19641/",
         },
@@ -97,7 +96,7 @@ def test_an_alert_has_the_labels_and_links_of_the_site():
     added = {"raft_cluster": "a&b", "namespace": "shop", "team": "a=b", "external_cluster": "west"}
     assert found["labels"] == alert(LOST, {}, Origin(), age=0.0, wall=0.0)["labels"] | added
     texts = found["annotations"]
-    assert texts["summary"].startswith("west/shop/a&b: The cluster has lost")
+    assert texts["summary"] == f"west/shop/a&b: {LOST.title}"
     assert texts["runbook_url"] == "https://wiki.example/raft#raftquorumlost"
     assert (
         texts["dashboard_url"]

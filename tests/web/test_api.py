@@ -91,7 +91,7 @@ async def test_the_report_is_served_unchanged(sidecar, client):
     assert response.headers["Cache-Control"] == "no-store"
     assert decode(await response.read(), WALL).report == sidecar.report
     sidecar.report = None
-    assert await client.get("report") == (503, {"error": "the id of the node is not known yet"})
+    assert await client.get("report") == (503, {"error": "the node's id is not known yet"})
 
 
 async def test_diagnostics_are_served_unchanged(client):
@@ -320,7 +320,7 @@ async def test_without_a_name_the_restart_of_the_own_node_is_checked(sidecar, cl
     status, advice = await client.get("safe-to-restart/")
     assert (status, advice["id"]) == (200, "n1")
     sidecar.view = replace(sidecar.view, members=())
-    error = "expected a member of the cluster beside this sidecar, found none."
+    error = "expected a member of the cluster next to this sidecar, found none."
     assert await client.get("safe-to-restart/") == (404, {"error": error})
 
 
@@ -362,7 +362,7 @@ async def test_changes_without_the_token_are_rejected(sidecar, authorization):
     sidecar.access.take(Secret("hush"), None)
     assert (
         await changes(sidecar, authorization)
-        == [(401, {"error": "expected the bearer token of this sidecar"})] * 3
+        == [(401, {"error": "expected this sidecar's bearer token"})] * 3
     )
     assert (sidecar.overrides.entries(), sidecar.reload.call_count) == ((), 0)
 

@@ -227,4 +227,4 @@ def test_a_state_has_the_same_colour_on_the_page_as_on_the_dashboards() -> None:
         state: palette.STATES[state] for state in State
     }
     for state in State:
-        assert f'[data-state="{state}"] {{ border-left-color: var(--{state}); }}' in style
+        assert f'[data-state="{state}"] {{ --fill: var(--{state}); }}' in style

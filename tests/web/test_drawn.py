@@ -12,11 +12,12 @@ from raft_exporter.cluster.evidence import Role, Suffrage
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.config import Config
 from raft_exporter.config.schema import ClusterConfig
-from raft_exporter.storage.events import EntryKind, EventLog
-from raft_exporter.views.cluster_view import BlindSpot, HealthView
+from raft_exporter.storage.events import Entry, EntryKind, EventLog
+from raft_exporter.views.cluster_view import BlindSpot, HealthView, SightView
 from raft_exporter.views.discovery import TargetGroup
 from raft_exporter.views.wording import duration, margin
 from raft_exporter.web import stream
+from raft_exporter.web.runbook import runbook_routes
 from tests.e2e.browser import CONNECTION_ERRORS, appearance_faults
 from tests.web.fake_sidecar import TOKEN, cluster, member, offline_check, overridden, quorum_view
 
@@ -71,7 +72,7 @@ def empty():
 def unhealthy():
     """Return a cluster with problems in all stages."""
     checks = (offline_check("n3"), replace(offline_check("n2"), muted=True))
-    confirming = replace(offline_check("n1"), since_seconds=6.0, active_in_seconds=9.0, effect="No writes.")
+    confirming = replace(offline_check("n1"), since_seconds=6.0, active_in_seconds=9.0, text="No writes.")
     ending = replace(offline_check("n1"), ends_in_seconds=90.0)
     return replace(THREE, health=HealthView("warning", checks, confirming=(confirming,), ending=(ending,)))
 
@@ -83,10 +84,10 @@ def test_the_page_starts_with_the_problems_and_what_to_do(show):
         [
             re.compile(pattern)
             for pattern in (
-                r"^n3 is offline\. Writes continue\.Start the node\. RunbookSince \d\d:\d\d, for 1m15s\.$",
-                r"^n2 is offline\. .*RunbookSince .*, for 1m15s, muted by an override\.$",
-                r"^n1 is offline\. No writes\.Start .*, for 6s\. Confirming: an alert follows in 9s\.$",
-                r"^Solved: n1 is offline\. .*Its alert ends in 1m30s\.$",
+                r"^Warning .*\d\d:\d\d.*1m15s.*n3 is offline\. Writes continue\. Start the node\. Runbook",
+                r"^Confirming .*6s.*9s n1 is offline\. No writes\.",
+                r"^Muted .*override.*n2 is offline\.",
+                r"^Resolved .*1m30s n1 is offline\.",
             )
         ]
     )
@@ -96,7 +97,163 @@ def test_the_page_starts_with_the_problems_and_what_to_do(show):
     expect(problems.last.get_by_text("Start the node.")).to_be_hidden()
     assert status_page.page.locator("main h2").first.inner_text() == "Health"
     sidecar.view = THREE
-    expect(problems).to_have_text(["No problem."])
+    expect(problems).to_contain_text(["No problems."])
+
+
+def test_one_incident_is_one_block_that_starts_with_its_critical_problem(show):
+    offline = replace(offline_check("n3"), incident="quorum_at_risk")
+    at_risk = replace(offline, check="quorum_at_risk", peer=None, severity="critical", title="At risk.")
+    disk = replace(offline, check="disk_full_soon", title="The disk fills.", incident="disk_full_soon n3")
+    view = cluster(member("n1"), member("n2"), member("n3", State.OFFLINE, Reason.REFUSED))
+    sidecar, status_page = show(replace(view, health=HealthView("critical", (offline, disk, at_risk))))
+    page = status_page.page
+    expect(page.locator("#checks li strong")).to_have_text(["At risk.", "The disk fills."])
+    expect(page.locator("#checks .related p")).to_contain_text(["n3 is offline."])
+    expect(page.locator("#tolerance")).to_have_attribute("data-level", "bad")
+    both = replace(at_risk, title="n2 and n3 are down.")
+    sidecar.view = replace(view, health=HealthView("critical", (offline, both)))
+    expect(page.locator("#checks .related p")).to_have_count(0)
+    sidecar.view = replace(view, health=HealthView("warning", (offline,), confirming=(at_risk,)))
+    expect(page.locator("#checks li strong")).to_have_text(["n3 is offline."])
+    expect(page.locator("#tolerance")).to_have_attribute("data-level", "danger")
+
+
+def test_the_head_names_the_system_and_is_only_healthy_without_any_problem(show):
+    sidecar, status_page = show(replace(THREE, node=replace(THREE.node, system="openbao")))
+    page, offline = status_page.page, offline_check("n3")
+    expect(page).to_have_title("Healthy: OpenBao cluster")
+    for health, severity in (
+        (HealthView("ok", (), confirming=(offline,)), "confirming"),
+        (HealthView("ok", (replace(offline, muted=True),)), "muted"),
+        (HealthView("unknown", (), "It can't tell."), "unknown"),
+    ):
+        sidecar.view = replace(THREE, health=health)
+        expect(page.locator("#status")).to_have_attribute("data-severity", severity)
+        expect(page.locator("#status")).to_contain_text(severity, ignore_case=True)
+
+
+def drawn_links(page, view):
+    """Draw a cluster, and return the state of each link."""
+    draw = """async (view) => {
+        (await import("/page/topology.js")).drawTopology(view);
+        const links = document.querySelectorAll("#drawing [data-link]");
+        return Object.fromEntries(Array.from(links, ({ dataset }) => [dataset.key, dataset.link]));
+    }"""
+    return page.evaluate(draw, msgspec.to_builtins(view))
+
+
+def test_a_link_is_only_drawn_as_connected_with_evidence(show):
+    page = show(THREE)[1].page
+    first, second, third = THREE.reporters
+    cut = replace(second, sees=second.sees | {"n3": SightView(False, 30.0, False)})
+    old = replace(cut, credible=False, age_seconds=90.0)
+    dead = cluster(member("n1"), member("n2"), member("n3", State.OFFLINE, Reason.REFUSED))
+    for view, expected in (
+        (THREE, ["ok", "ok", "ok"]),
+        (replace(THREE, reporters=(first, cut, third)), ["ok", "ok", "broken"]),
+        (replace(THREE, reporters=(first,)), ["ok", "ok", "unknown"]),
+        (replace(THREE, reporters=(first, old)), ["ok", "ok", "unknown"]),
+        (dead, ["ok", "down", "down"]),
+        (lone(), ["broken", "broken", "unknown"]),
+    ):
+        assert drawn_links(page, view) == dict(zip(("n1 n2", "n1 n3", "n2 n3"), expected, strict=True))
+
+
+def test_the_names_in_the_drawing_differ_and_fit(show):
+    page = show(THREE)[1].page
+    measure = """async (view) => {
+        (await import("/page/topology.js")).drawTopology(view);
+        const frame = document.getElementById("drawing").getBoundingClientRect();
+        const names = [...document.querySelectorAll("#drawing .name")];
+        const box = (text) => text.getBoundingClientRect();
+        const apart = (a, b) => a.right <= b.left || a.bottom <= b.top;
+        const meet = (a, b) => a !== b && !apart(box(a), box(b)) && !apart(box(b), box(a));
+        const outside = ({ left, right, top, bottom }) =>
+          left < frame.left || right > frame.right || top < frame.top || bottom > frame.bottom;
+        const bad = names.filter((a) => outside(box(a)) || names.some((b) => meet(a, b)));
+        return [new Set(names.map((name) => name.textContent)).size, bad.map((text) => text.textContent)];
+    }"""
+    for count, name in itertools.product(
+        range(1, 10), ("vault-prod-{}.vault.svc.cluster.local", LONG + "{}")
+    ):
+        view = cluster(*(member(name.format(each)) for each in range(count)))
+        assert page.evaluate(measure, msgspec.to_builtins(view)) == [count, []], (count, name)
+
+
+def change(at, before, after, seconds):
+    return {"at": at, "peer": "n1", "before": before, "after": after, "before_for": seconds}
+
+
+def test_a_strip_has_only_the_time_that_the_sidecar_saw(show):
+    page = show(THREE)[1].page
+    history = """async ([view, events]) => {
+        const { start, spans } = (await import("/page/history.js")).historyOf(view, events);
+        return [start, spans.get("n1").map(({ state, start, end }) => [state, start, end])];
+    }"""
+    first = change(100, "unknown", "online", 1)
+    for since, resumed, events, expected in (
+        # Online for a day.
+        (86_400, None, [], [400, [["online", 400, 4000]]]),
+        # The sidecar has run for 100 s, so the strip has two minutes.
+        (100, None, [], [3880, [["online", 3900, 4000]]]),
+        # The time of a recovering member includes the time offline.
+        (
+            1000,
+            None,
+            [
+                change(2000, "online", "offline", 5000),
+                change(2900, "offline", "recovering", 900),
+                change(3000, "recovering", "online", 1000),
+            ],
+            [
+                400,
+                [
+                    ["online", 400, 2000],
+                    ["offline", 2000, 2900],
+                    ["recovering", 2900, 3000],
+                    ["online", 3000, 4000],
+                ],
+            ],
+        ),
+        # The sidecar stopped at an unknown time, and started again.
+        (499, None, [first, change(3501, "unknown", "online", 1)], [400, [["online", 3501, 4000]]]),
+        # The sidecar was paused for ten minutes.
+        (3300, 3000, [first], [400, [["online", 400, 2400], ["online", 3000, 4000]]]),
+        # A new leader is no change of its state.
+        (
+            3900,
+            None,
+            [first, change(3000, "online", "online", 9) | {"leads": True}],
+            [400, [["online", 400, 4000]]],
+        ),
+    ):
+        view = replace(cluster(replace(member("n1"), since_seconds=since)), at=4000.0, resumed_at=resumed)
+        assert page.evaluate(history, [msgspec.to_builtins(view), events]) == expected, events
+
+
+def test_a_strip_has_events_that_are_older_than_those_of_the_stream(show):
+    sidecar, status_page = show(THREE)
+    at = THREE.at - 600
+    sidecar.event_log.add(Entry(0, at, EntryKind.STATE, "n2", State.OFFLINE, State.ONLINE, before_for=120.0))
+    for _ in range(stream.SHOWN_EVENTS):
+        sidecar.event_log.add(Entry(0, at, EntryKind.JOINED, "n9"))
+    status_page.open()
+    page = status_page.page
+    strip = page.locator('#members [data-key="n2"] .strip')
+    expect(strip).to_have_attribute("aria-label", re.compile(r"12 minutes: offline for 2m00s"))
+    before = page.locator("#events li").count()
+    page.get_by_role("button", name="older events").click()
+    assert page.locator("#events li").count() > before
+
+
+def test_the_manual_fits_a_phone_and_its_policy_blocks_nothing(show):
+    sidecar, status_page = show(THREE)
+    page = status_page.page
+    status_page.allow(r"icon\.svg: net::ERR_ABORTED")  # the next page can open before the icon has loaded
+    page.set_viewport_size({"width": 390, "height": 800})
+    for route in runbook_routes():
+        page.goto(sidecar.url + route.path)
+        assert page.evaluate("document.documentElement.scrollWidth") <= 390, route.path
 
 
 def test_a_solved_problem_does_not_hide_that_the_state_is_unknown(show):
@@ -161,17 +318,17 @@ def test_every_problem_has_a_text(show):
     expect(bars.first).to_have_attribute(
         "aria-label", "last contact with n3: 3.00s ago, above the suspect threshold"
     )
-    expect(page.locator('#members [data-key="n8"] th')).to_have_text("n8 (nonvoter)")
+    expect(page.locator('#members [data-key="n8"] th')).to_contain_text("non-voter")
 
 
 def test_an_isolated_node_is_shown_with_the_ignored_reporters(show):
     page = show(lone())[1].page
     expect(page.locator("#leader")).to_have_text("unknown")
     expect(page.locator("#tolerance")).to_have_text("unknown")
-    expect(page.locator("#voters")).to_have_text("1 of 3 voters online, 2 unknown, quorum 2.")
+    expect(page.locator("#voters")).to_have_text("1 of 3 voters online, 2 unknown, quorum 2")
     for sentence in (
-        "Reports of n1 are ignored: it is isolated.",
-        "Reports of n2 are ignored: the last one is 1m30s old.",
+        "Reports from n1 are ignored: it is isolated.",
+        "Reports from n2 are ignored: the last one is 1m30s old.",
         "No reports from n3.",
     ):
         expect(page.locator("#problems")).to_contain_text(sentence)
@@ -180,7 +337,7 @@ def test_an_isolated_node_is_shown_with_the_ignored_reporters(show):
 def test_ignored_reports_do_not_have_the_colour_of_a_contact(show):
     reporters = (THREE.reporters[0], replace(THREE.reporters[1], credible=False, age_seconds=90.0))
     page = show(replace(THREE, reporters=reporters))[1].page
-    colour = "(cell) => getComputedStyle(cell).borderLeftColor"
+    colour = "(cell) => getComputedStyle(cell).color"
     fresh, stale = (page.locator(f'[data-contact="{each}"]').first for each in ("ok", "ok ignored"))
     assert fresh.evaluate(colour) != stale.evaluate(colour)
 
@@ -236,7 +393,7 @@ def test_the_page_links_the_pages_of_the_other_members(show):
     ]
     status_page.open()
     page = status_page.page
-    expect(page.locator("#cluster")).to_have_text("cluster orders")
+    expect(page.locator("#cluster")).to_have_text("orders")
     expect(page.get_by_role("link", name="n2")).to_have_attribute("href", "https://10.0.0.2:19641/")
     expect(page.locator("#members th a[href]")).to_have_count(1)
 
@@ -274,9 +431,8 @@ def test_markup_is_shown_as_text(show):
     expect(page.locator("#announcement")).to_contain_text(MARKUP)
     for place in (
         "#node",
-        "#leader",
+        "#drawing",
         "#members",
-        "#connectivity",
         "#problems",
         "#last-contact",
         "#overrides",
@@ -301,6 +457,7 @@ def test_without_a_token_the_page_explains_how_to_set_overrides(show):
     sidecar.access.take(None, None)
     expect(status_page.page.locator("#no-changes")).to_contain_text("To change overrides, set web.token_file")
     expect(status_page.page.get_by_role("button", name="override")).to_have_count(0)
+    expect(status_page.page.get_by_role("columnheader", name="Override")).to_have_count(0)
 
 
 def test_the_page_adds_and_removes_members(show):
@@ -312,7 +469,9 @@ def test_the_page_adds_and_removes_members(show):
         for selector in drawn:
             expect(page.locator(selector)).to_have_count(len(names))
         assert page.locator("#connectivity thead th").all_inner_texts() == names
-        assert page.locator("#connectivity tbody th").all_inner_texts() == names
+        assert page.locator("#connectivity tbody th").all_inner_texts() == [
+            f"{each}'s sidecar" for each in names
+        ]
         assert page.locator("#last-contact h3").all_text_contents() == names
 
 
@@ -355,7 +514,7 @@ def test_a_large_cluster_fits_on_two_screens(show):
     rows = page.locator("#members tbody tr")
     expect(rows).to_have_count(11)
     expect(rows.first.locator("th a")).to_have_text("n99")
-    assert page.evaluate("document.documentElement.scrollHeight") <= 1600
+    assert page.evaluate("document.documentElement.scrollHeight") <= 1800
     page.get_by_role("button", name="Show all 50 members").click()
     expect(rows).to_have_count(50)
 
@@ -386,7 +545,8 @@ def test_the_page_shows_the_versions_only_while_they_differ(show):
         return replace(THREE, members=tuple(members))
 
     sidecar, status_page = show(running("1.20.1", "1.21.0", "1.20.1"))
-    line = status_page.page.locator("#versions")
-    expect(line).to_have_text("The versions differ: 1.20.1 on n1, n3; 1.21.0 on n2.")
+    cells = status_page.page.locator("#members td.version")
+    expect(cells).to_have_text(["1.20.1", "1.21.0", "1.20.1"])
+    expect(cells.first).to_be_visible()
     sidecar.view = running("1.21.0", "1.21.0", "")
-    expect(line).to_be_hidden()
+    expect(cells.first).to_be_hidden()

@@ -16,7 +16,7 @@ def test_links_lead_to_served_pages_and_never_to_a_copy_of_the_repository():
     page = runbook_page(
         "[a](operations.md#x) [b](#raftnoleader) [c](https://example.com/) [d](alerts.md) [e](../x.yml)"
     )
-    assert re.findall(r"<a ([^>]+)>", page) == [
+    assert re.findall(r"<a ([^>]+)>", page.partition("<main")[2]) == [
         'href="operations.html#x"',
         'href="#raftnoleader"',
         'href="https://example.com/"',
@@ -36,6 +36,12 @@ def test_a_page_has_its_title_and_no_pictures():
     page = runbook_page("# A & B\n\n![x](pictures/x.png) text")
     assert "<title>A &amp; B</title>" in page
     assert "<img" not in page
+
+
+def test_a_table_is_aligned_without_inline_styles():
+    page = runbook_page("| a | b |\n|---|--:|\n| 1 | 2 |")
+    assert '<td class="right">2</td>' in page
+    assert "style=" not in page
 
 
 def test_html_in_the_text_stays_text():

@@ -1,7 +1,7 @@
 // Which sidecar reaches which member: a table, and the problems in sentences.
 
 import { byId, create, setAttribute, setText, updateChildren } from "./dom.js";
-import { duration, list, nameOf, wholeDuration } from "./words.js";
+import { duration, list, nameOf, shortNameOf, wholeDuration } from "./words.js";
 
 const MAX_MEMBERS = 7;
 
@@ -28,13 +28,14 @@ export function drawConnectivity(view, reasons) {
     ...ids.map((id) => ignored(id, reporters.get(id))),
     noReports(ids.filter((id) => !reporters.has(id))),
   ].filter(Boolean);
-  const lines = problems.length ? problems : ["All reporting nodes reach all members."];
+  const lines = problems.length ? problems : ["No sidecar reports a broken link."];
   updateChildren(byId("problems"), ids.length ? lines : [], (_, index) => String(index), () => create("li"), setText);
 }
 
 function drawHeader(cell, scope, id) {
   setAttribute(cell, "scope", scope);
-  setText(cell, nameOf(id));
+  setText(cell, scope === "row" ? `${shortNameOf(id)}'s sidecar` : shortNameOf(id));
+  setAttribute(cell, "title", nameOf(id));
 }
 
 /** Update one cell. `detected` is the member if this sidecar is the reporter: its detected state is in the tooltip. */
@@ -44,8 +45,8 @@ function drawCell(cell, from, reporter, to, detected, reasons) {
   setAttribute(cell, "data-contact", reporter && !reporter.credible ? `${contact} ignored` : contact);
   setText(cell, sight ? contactText(sight) : "-");
   const sentences = [
-    sight ? `Last contact of ${nameOf(from)} with ${nameOf(to)}: ${duration(sight.silence_seconds)} ago.`
-      : `${nameOf(from)} does not report ${nameOf(to)}.`,
+    sight ? `${nameOf(from)}'s sidecar last reached ${nameOf(to)} ${duration(sight.silence_seconds)} ago.`
+      : `${nameOf(from)}'s sidecar has no data about ${nameOf(to)}.`,
     sight?.refused ? "The Raft port refuses connections." : "",
     detected ? `Detected state: ${detected.judged_state}, ${reasons[detected.reason] ?? detected.reason}.` : "",
     ignored(from, reporter),
@@ -55,8 +56,8 @@ function drawCell(cell, from, reporter, to, detected, reasons) {
 
 function contactText(sight) {
   const age = duration(sight.silence_seconds);
-  if (sight.refused) return `refused ${age}`;
-  return sight.seen ? age : `timeout ${age}`;
+  if (sight.refused) return `${age}, refused`;
+  return sight.seen ? age : `${age}, no answer`;
 }
 
 /** Return which nodes do not reach a member, as a sentence. It is empty if all reach it. */
@@ -74,5 +75,5 @@ const noReports = (ids) => (ids.length ? `No reports from ${list(ids.map(nameOf)
 function ignored(id, reporter) {
   if (!reporter || reporter.credible) return "";
   const why = reporter.isolated ? "it is isolated" : `the last one is ${wholeDuration(reporter.age_seconds)} old`;
-  return `Reports of ${nameOf(id)} are ignored: ${why}.`;
+  return `Reports from ${nameOf(id)} are ignored: ${why}.`;
 }

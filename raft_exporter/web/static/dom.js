@@ -22,6 +22,14 @@ export function create(tag, className = "", text = "") {
   return element;
 }
 
+/** Create an SVG element. */
+export const createSvg = (tag) => document.createElementNS("http://www.w3.org/2000/svg", tag);
+
+/** Set several attributes. Their values can be numbers. */
+export function setAttributes(element, values) {
+  for (const [name, value] of Object.entries(values)) setAttribute(element, name, value === null ? null : String(value));
+}
+
 /**
  * Make the children of an element match `items`. `key(item, index)` identifies a child across updates,
  * `build(item)` creates it, and `update(child, item)` sets its content.

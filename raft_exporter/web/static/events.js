@@ -1,34 +1,55 @@
-// The latest events, newest first.
+// The event log: the latest events as a list, and those of the last hour for the strips.
 
 import { byId, create, setAttribute, setText, updateChildren } from "./dom.js";
-import { glyph, time } from "./words.js";
+import { json } from "./sidecars.js";
+import { time } from "./words.js";
 
-const MAX_SHOWN = 200;
+const FIRST_SHOWN = 8;
+const MORE_SHOWN = 50;
+const MAX_KEPT = 2000;
+const MAX_FETCHED = 1000;
 const MAX_ANNOUNCED = 5;
 let entries = [];
+let shown = FIRST_SHOWN;
+let fetched = false;
 
 /** Replace all events. A restarted sidecar may number its events from the beginning. */
 export function resetEvents(events) {
   entries = events.entries;
+  fetched = false;
   draw();
 }
 
 /** Add new events, and announce them to screen readers. */
 export function addEvents(events) {
-  entries = [...entries, ...events.entries].slice(-MAX_SHOWN);
+  entries = [...entries, ...events.entries].slice(-MAX_KEPT);
   draw();
   const latest = events.entries.slice(-MAX_ANNOUNCED).map((entry) => entry.text.replace(/\.?$/, "."));
   if (latest.length) setText(byId("announcement"), latest.join(" "));
 }
 
+/** Return the known events, oldest first. If they begin after this Unix time, fetch older ones for the next call. */
+export function eventsSince(since) {
+  const [oldest] = entries;
+  if (!fetched && oldest?.id > 1 && oldest.at > since) {
+    fetched = true;
+    json(`api/v1/events?before=${oldest.id}&limit=${MAX_FETCHED}`).then((older) => {
+      if (older && entries[0] === oldest) entries = [...older.entries, ...entries];
+    });
+  }
+  return entries;
+}
+
 function draw() {
-  const items = entries.length ? entries.toReversed() : [null];
+  const items = entries.length ? entries.slice(-shown).reverse() : [null];
+  byId("more-events").hidden = entries.length <= shown;
   updateChildren(byId("events"), items, (entry) => String(entry?.id ?? ""), newItem, (item, entry) => {
     if (!entry) return;
     const [at, text] = item.children;
     setText(at, time(entry.at));
     setAttribute(at, "datetime", new Date(entry.at * 1000).toISOString());
-    setText(text, entry.after ? `${glyph(entry.after)} ${entry.text}` : entry.text);
+    setText(text, entry.text);
+    setAttribute(text, "data-state", entry.after ?? null);
   });
 }
 
@@ -37,3 +58,8 @@ function newItem(entry) {
   if (entry) item.append(create("time"), create("span"));
   return item;
 }
+
+byId("more-events").addEventListener("click", () => {
+  shown += MORE_SHOWN;
+  draw();
+});

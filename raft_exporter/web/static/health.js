@@ -2,22 +2,56 @@
 
 import { unreachable } from "./connectivity.js";
 import { byId, create, setAttribute, setText, updateChildren } from "./dom.js";
-import { list } from "./words.js";
-import { drawProblem, newProblem, problemKey, staged } from "./problem.js";
+import { drawProblem, newProblem, problemKey } from "./problem.js";
+import { list, nameOf } from "./words.js";
 
 const sentence = (text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+const inStage = (stage, checks) => checks.map((check) => ({ ...check, stage }));
 
-/** Update the list of problems. */
-export function drawHealth({ health, reporters }) {
-  setAttribute(byId("health"), "data-status", health.status);
-  const problems = staged(health);
-  // A solved problem does not mean that nothing is wrong, or that the sidecar knows it.
-  const items = problems.every(({ stage }) => stage === "ending") ? [null, ...problems] : problems;
+/** Return the most urgent problem of each incident, with those that its title omits as `related`. */
+function incidents({ checks, confirming }) {
+  const rank = ({ muted, stage, severity }) => 4 * muted + 2 * (stage !== "active") + (severity !== "critical");
+  const problems = [...inStage("active", checks), ...inStage("confirming", confirming)];
+  problems.sort((one, other) => rank(one) - rank(other) || Boolean(one.part_of) - Boolean(other.part_of));
+  const groups = Map.groupBy(problems, (problem) => problem.incident || problemKey(problem));
+  return Array.from(groups.values(), ([first, ...others]) => (
+    { ...first, related: others.filter((other) => !isIn(first.title, other)) }
+  ));
+}
+
+const isIn = (title, { check, peer, summary }) => (
+  title.includes(summary) || (check === "peer_offline" && title.split(/,? /).includes(nameOf(peer)))
+);
+
+function newVerdict() {
+  const item = create("li", "verdict");
+  item.append(create("strong"), " ", create("p", "note"));
+  return item;
+}
+
+/** Say that nothing is wrong, or why the sidecar can't tell. */
+function drawVerdict(item, { health, quorum }) {
+  const [title, note] = item.children;
+  const left = quorum.failure_tolerance;
+  const spare = left > 0 ? `The cluster keeps its quorum if ${left} ${left === 1 ? "voter fails" : "voters fail"}.` : "";
+  setAttribute(item, "data-severity", health.status === "ok" ? "ok" : "unknown");
+  setText(title, health.unknown || "No problems.");
+  setText(note, health.unknown ? "" : spare);
+}
+
+/** Update the list of problems: one block for each incident, and one for those that are resolved. */
+export function drawHealth(view) {
+  const { health, reporters } = view;
+  const current = incidents(health);
+  const [resolved, ...related] = inStage("ending", health.ending);
+  // Neither a warning nor a resolved problem means that the sidecar knows the state of the cluster.
+  const verdict = current.length === 0 || (health.unknown && !health.unknown_check);
+  const items = [...current, ...(verdict ? [null] : []), ...(resolved ? [{ ...resolved, related }] : [])];
   updateChildren(byId("checks"), items, (problem) => (problem ? problemKey(problem) : ""),
-    (problem) => (problem ? newProblem(problem) : create("li")),
+    (problem) => (problem ? newProblem(problem) : newVerdict()),
     (item, problem) => {
-      if (problem) drawProblem(item, problem, unreachable(problem.peer, reporters));
-      else setText(item, health.unknown || "No problem.");
+      if (!problem) drawVerdict(item, view);
+      else drawProblem(item, problem, problem.check.startsWith("peer_") ? unreachable(problem.peer, reporters) : "");
     });
   byId("blind").hidden = health.blind.length === 0;
   updateChildren(byId("blind-spots"), health.blind, ({ name }) => name, () => create("li"),

@@ -11,8 +11,9 @@ const LEVELS = [
 export function drawLastContact(view) {
   const { suspect_after: suspect, gone_after: gone, alone_after: alone } = view.thresholds_seconds;
   const thresholds = [suspect, gone, alone];
-  setText(byId("thresholds"), `Marks: suspect after ${duration(suspect)}, offline after ${duration(gone)} if other ` +
-    `sidecars confirm it, otherwise after ${duration(alone)}. The scale is not linear.`);
+  setText(byId("thresholds"), `How long ago each member last answered. A member is suspect after ${duration(suspect)} ` +
+    `(first mark). It is offline after ${duration(gone)} (second mark) if other sidecars confirm it, otherwise after ` +
+    `${duration(alone)}. The scale is not linear.`);
   updateChildren(byId("last-contact"), view.members, (member) => member.id, newBars, (group, member) => {
     const [, process, mainLoop] = group.children;
     drawBar(process, `last contact with ${member.name}`, member.silence_seconds.any, thresholds);
@@ -42,7 +43,7 @@ function drawBar(line, label, seconds, thresholds) {
   track.firstElementChild.style.width = `${known ? 100 * filled(seconds, thresholds) : 0}%`;
   setAttribute(track, "data-exceeded", String(level));
   setAttribute(track, "aria-label", `${label}: ${known ? `${duration(seconds)} ago, ${LEVELS[level]}` : "unknown"}`);
-  setText(value, known ? `${duration(seconds)}${level ? " !" : ""}` : "unknown");
+  setText(value, known ? `${duration(seconds)} ago${level ? " !" : ""}` : "unknown");
 }
 
 /** Return the filled part of the bar. The thresholds divide it into equal sections. */

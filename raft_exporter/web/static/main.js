@@ -2,14 +2,17 @@
 
 import { drawConnectivity } from "./connectivity.js";
 import { byId, setAttribute, setText } from "./dom.js";
-import { addEvents, resetEvents } from "./events.js";
+import { addEvents, eventsSince, resetEvents } from "./events.js";
+import { drawHead, showStale } from "./head.js";
 import { drawHealth } from "./health.js";
+import { HOUR, historyOf } from "./history.js";
 import { drawLastContact } from "./last_contact.js";
 import { drawMembers } from "./members.js";
 import { change, drawOverrides, setUpOverrides } from "./overrides.js";
 import { findSidecars } from "./sidecars.js";
 import { follow } from "./stream.js";
 import { drawSummary } from "./summary.js";
+import { drawTopology } from "./topology.js";
 import { setNames, wholeDuration } from "./words.js";
 
 let reasons = {};
@@ -17,9 +20,11 @@ let version = null;
 
 function draw(view) {
   setNames(view.members);
+  drawHead(view, cluster);
   drawHealth(view);
   drawSummary(view);
-  drawMembers(view, reasons, change);
+  drawTopology(view);
+  drawMembers(view, historyOf(view, eventsSince(view.at - HOUR)), reasons, change);
   drawConnectivity(view, reasons);
   drawLastContact(view);
   drawOverrides(view);
@@ -39,9 +44,10 @@ function showConnection(live, age, problem) {
   setAttribute(byId("live"), "data-live", state);
   setText(byId("live"), state);
   byId("stale").hidden = live;
+  if (!live) showStale();
   if (live) setText(byId("stale"), "");
   else if (age === null) setText(byId("stale"), `Not connected: the sidecar ${problem}.`);
-  else setText(byId("stale"), `Stale: the sidecar ${problem}. This is its state of ${coarse(age)} ago.`);
+  else setText(byId("stale"), `Stale: the sidecar ${problem}. This data is ${coarse(age)} old.`);
 }
 
 // In steps of 5 s, then of 1 min: screen readers announce each change.
@@ -54,5 +60,4 @@ change.done = async () => {
 };
 
 const cluster = await findSidecars();
-setText(byId("cluster"), cluster && `cluster ${cluster}`);
 follow("api/v1/stream", { hello: start, cluster: draw, journal: resetEvents, news: addEvents, state: showConnection });

@@ -1,14 +1,15 @@
 // The table of members.
 
 import { byId, create, setAttribute, setText, updateChildren } from "./dom.js";
+import { drawLegend, drawStrip, newStrip } from "./history.js";
 import { pageOf } from "./sidecars.js";
-import { duration, glyph, index, list, wholeDuration } from "./words.js";
+import { glyph, index, wholeDuration } from "./words.js";
 
 const MAX_ONLINE = 10;
 let all = false;
 
 /** Update the table, failing members first. `change` opens the dialog for overrides. */
-export function drawMembers(view, reasons, change) {
+export function drawMembers(view, history, reasons, change) {
   const sorted = view.members.toSorted((one, other) => (one.state === "online") - (other.state === "online"));
   const failing = sorted.filter(({ state }) => state !== "online").length;
   const members = all ? sorted : sorted.slice(0, failing + MAX_ONLINE);
@@ -17,74 +18,82 @@ export function drawMembers(view, reasons, change) {
   setText(more, `Show all ${sorted.length} members`);
   more.onclick = () => {
     all = true;
-    drawMembers(view, reasons, change);
+    drawMembers(view, history, reasons, change);
   };
+  const versions = new Set(sorted.map((member) => member.server_version).filter(Boolean));
+  byId("members").toggleAttribute("data-versions-differ", versions.size > 1);
   updateChildren(byId("members").tBodies[0], members, (member) => member.id, newRow,
-    (row, member) => drawRow(row, member, reasons, change));
-  drawVersions(view.members);
-}
-
-/** Show the versions of the servers while they differ. */
-function drawVersions(members) {
-  const versions = [...new Set(members.map((member) => member.server_version).filter(Boolean))];
-  const names = (version) => members.filter((member) => member.server_version === version).map(({ name }) => name);
-  const listed = versions.map((version) => `${version} on ${names(version).join(", ")}`);
-  byId("versions").hidden = versions.length < 2;
-  setText(byId("versions"), versions.length < 2 ? "" : `The versions differ: ${listed.join("; ")}.`);
+    (row, member) => drawRow(row, member, history, reasons, change));
+  drawLegend(history);
 }
 
 /** Return why a member has its detected state. */
-export function reasonText(member, reasons) {
-  const reason = reasons[member.reason] ?? member.reason;
-  return `${reason}${member.flapping ? "; flapping" : ""}${member.restored ? "; not confirmed since the restart" : ""}`;
+function reasonText(member, reasons) {
+  const cause = member.reason === "fresh" && !member.flapping && member.cause;
+  return [
+    member.sealed ? "sealed" : reasons[member.reason] ?? member.reason,
+    member.flapping && "flapping",
+    member.restored && "not confirmed since the restart",
+    cause && `it ${cause}`,
+  ].filter(Boolean).join("; ");
 }
 
 function newRow(member) {
-  const row = create("tr");
-  const head = create("th");
-  head.scope = "row";
-  head.append(create("a"), create("span"));
-  row.append(head, create("td", "state"), create("td", "reason"), create("td", "number since"), create("td"));
-  row.querySelector(".reason").append(create("span"), create("span", "note"));
-  row.append(create("td", "number extra"), create("td", "number extra"), create("td", "extra"), create("td", "override"));
-  // On narrow screens CSS changes the display of rows, and browsers then drop the table semantics.
-  row.role = "row";
-  for (const cell of row.children) cell.role = cell === head ? "rowheader" : "cell";
+  const cell = (tag, className, ...children) => {
+    const element = create(tag, className);
+    // On narrow screens CSS changes the display of rows, and browsers then drop the table semantics.
+    element.role = tag === "th" ? "rowheader" : "cell";
+    element.append(...children);
+    return element;
+  };
   const button = create("button", "", "Override");
   button.type = "button";
   button.setAttribute("aria-label", `Override ${member.name}`);
-  row.lastElementChild.append(button);
+  const row = create("tr");
+  row.role = "row";
+  row.append(
+    cell("th", "", create("a"), " ", create("span", "role"), create("span", "note")),
+    cell("td", "since", create("span", "state chip"), create("span", "note")),
+    cell("td", "reason", create("span"), create("span", "note")),
+    cell("td", "history", newStrip()),
+    cell("td", "number extra"),
+    cell("td", "number extra"),
+    cell("td", "version"),
+    cell("td", "override", button),
+  );
+  row.firstElementChild.scope = "row";
   return row;
 }
 
-function drawRow(row, member, reasons, change) {
-  const [head, state, reason, since, role, term, logIndex, address, button] = row.children;
-  const suffrage = member.removed ? "removed" : member.suffrage !== "voter" && member.suffrage;
-  const notes = [member.own && "this node", suffrage].filter(Boolean);
-  const [name, note] = head.children;
+function drawRow(row, member, history, reasons, change) {
+  const [head, status, reason, strip, term, logIndex, version, button] = row.children;
+  const [name, role, address] = head.children;
   setText(name, member.name);
   setAttribute(name, "href", member.own ? null : pageOf(member.id));
-  setText(note, notes.length ? ` (${list(notes)})` : "");
   setAttribute(head, "title", member.name === member.id ? null : member.id);
+  const known = member.judged_state !== "offline" && member.role !== "unknown";
+  const suffrage = member.removed ? "removed" : member.suffrage !== "voter" && "non-voter";
+  setText(role, [known && member.role, suffrage, member.own && "this node"].filter(Boolean).join(", "));
+  setText(address, member.address);
 
   const { override } = member;
+  const [state, since] = status.children;
   const mark = override ? (override.state === "ignore" ? " (ignored)" : " (override)") : "";
   setAttribute(state, "data-state", member.state);
   setText(state, `${glyph(member.state)} ${member.state}${mark}`);
-  const cause = member.reason === "fresh" && !member.flapping && member.cause;
-  const detected = reasonText(member, reasons) + (cause ? `; it ${cause}` : "");
+  setText(since, member.state === member.judged_state ? `for ${wholeDuration(member.since_seconds)}` : "");
+
+  const detected = reasonText(member, reasons);
   const [why, consequence] = reason.children;
   setText(why, override
     ? `override by ${override.author}, expires in ${wholeDuration(override.expires_in_seconds)}: ${override.reason}. ` +
       `Detected state: ${member.judged_state}, ${detected}`
     : detected);
+  setText(consequence, member.if_it_fails && `If it fails: ${member.if_it_fails}`);
 
-  setText(consequence, member.if_it_fails && `If it fails now: ${member.if_it_fails}`);
-
-  setText(since, duration(member.since_seconds));
-  setText(role, member.judged_state === "offline" ? "" : member.role);
+  drawStrip(strip.firstElementChild, member, history);
   setText(term, index(member.term));
   setText(logIndex, index(member.last_log_index));
-  setText(address, member.address);
+  setText(version, member.server_version || "-");
   button.firstElementChild.onclick = () => change.set(member.id);
 }

@@ -1,13 +1,9 @@
-// One problem: what is wrong, its effect, and what to do. The sidecar writes these texts.
+// One block: what is wrong, its effect, what to do, and the related problems. The sidecar writes these texts.
 
-import { create, setAttribute, setText } from "./dom.js";
+import { create, setAttribute, setText, updateChildren } from "./dom.js";
 import { time, wholeDuration } from "./words.js";
 
-/** Return the problems of a health view, each with its stage, the solved ones last. */
-export function staged({ checks, confirming, ending }) {
-  const stages = Object.entries({ active: checks, confirming, ending });
-  return stages.flatMap(([stage, found]) => found.map((check) => ({ ...check, stage })));
-}
+const LABELS = { critical: "Critical", warning: "Warning", confirming: "Confirming", muted: "Muted", ending: "Resolved" };
 
 /** Return the section of the runbook: under the address of this page, or else at the sidecar. */
 function runbookOf({ runbook_url: url }) {
@@ -21,31 +17,58 @@ export const problemKey = ({ stage, check, peer }) => `${stage} ${check} ${peer 
 /** Create the list item of a problem. */
 export function newProblem({ stage }) {
   const item = create("li");
-  const action = create("p");
-  const runbook = create("a", "", "Runbook");
-  runbook.rel = "noreferrer";
-  action.append(create("span"), " ", runbook);
+  const top = create("p", "top");
+  const action = create("p", "action");
+  top.append(create("span", "label"), " ", create("span", "note"));
+  action.append(create("span"), " ", newLink());
   action.hidden = stage !== "active"; // until it is confirmed, it can end by itself
-  item.append(create("strong"), " ", create("span"), action, create("p", "note"));
+  item.append(top, " ", create("strong"), " ", create("p", "effect"), " ", action, " ", create("div", "related"));
   return item;
+}
+
+function newLink() {
+  const link = create("a", "", "Runbook");
+  link.rel = "noreferrer";
+  return link;
 }
 
 /** Update the list item. `seen` is a sentence about who sees the problem. */
 export function drawProblem(item, problem, seen) {
-  const [summary, effect, action, note] = item.children;
-  const [text, runbook] = action.children;
-  const solved = problem.stage === "ending";
-  setAttribute(item, "data-severity", problem.muted || solved ? null : problem.severity);
-  setText(summary, solved ? `Solved: ${problem.summary}` : problem.summary);
-  setText(effect, solved ? "" : problem.effect);
-  setText(text, problem.action);
-  setAttribute(runbook, "href", runbookOf(problem));
-  setText(note, solved ? `Its alert ends in ${wholeDuration(problem.ends_in_seconds)}.` : `${since(problem)} ${seen}`.trim());
+  const [top, title, text, action, related] = item.children;
+  const kind = kindOf(problem);
+  setAttribute(item, "data-severity", kind);
+  setText(top.firstElementChild, LABELS[kind] ?? kind);
+  setText(top.lastElementChild, times(problem));
+  setText(title, problem.title || problem.summary);
+  setText(text, kind === "ending" ? "" : `${problem.text} ${seen}`.trim());
+  drawLine(action, problem.action, problem);
+  updateChildren(related, problem.related ?? [], problemKey, newLine, (line, each) => {
+    const differs = kindOf(each) !== kind && (each.muted || each.stage === "confirming");
+    drawLine(line, differs ? `${each.summary} (${kindOf(each)})` : each.summary, each);
+  });
 }
 
-function since(problem) {
-  const start = time(Date.now() / 1000 - problem.since_seconds, "short");
-  const muted = problem.muted ? ", muted by an override" : "";
-  const wait = problem.stage === "confirming" ? ` Confirming: an alert follows in ${wholeDuration(problem.active_in_seconds)}.` : "";
-  return `Since ${start}, for ${wholeDuration(problem.since_seconds)}${muted}.${muted ? "" : wait}`;
+function kindOf({ stage, muted, severity }) {
+  if (stage === "ending") return stage;
+  if (muted) return "muted";
+  return stage === "active" ? severity : stage;
+}
+
+function newLine({ stage }) {
+  const line = create("p");
+  line.append(create("span"), " ", newLink());
+  line.lastElementChild.hidden = stage !== "active";
+  return line;
+}
+
+function drawLine(line, text, problem) {
+  setText(line.firstElementChild, text);
+  setAttribute(line.lastElementChild, "href", runbookOf(problem));
+}
+
+function times(problem) {
+  if (problem.stage === "ending") return `alert ends in ${wholeDuration(problem.ends_in_seconds)}`;
+  const since = `since ${time(Date.now() / 1000 - problem.since_seconds, "short")} (${wholeDuration(problem.since_seconds)})`;
+  if (problem.muted) return `by an override, ${since}`;
+  return problem.stage === "confirming" ? `${since}, alert in ${wholeDuration(problem.active_in_seconds)}` : since;
 }

@@ -13,7 +13,8 @@ export async function findSidecars() {
   return configuration?.cluster.name ?? "";
 }
 
-async function json(url) {
+/** Return the JSON at a URL, null if the request fails. */
+export async function json(url) {
   try {
     const response = await fetch(url, { cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MS) });
     return response.ok ? await response.json() : null;

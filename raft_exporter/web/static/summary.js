@@ -1,7 +1,7 @@
-// The header, and the cards: failure tolerance, leader, writes.
+// The cards: writes, failure tolerance and leader.
 
 import { byId, setAttribute, setText } from "./dom.js";
-import { duration, nameOf, tolerance, voters } from "./words.js";
+import { duration, nameOf, shortNameOf, tolerance, voters } from "./words.js";
 
 /** By the state of the leader. In all other states, the page does not know whether it works. */
 const LEVELS = { online: "good", stalled: "bad", offline: "bad" };
@@ -10,28 +10,23 @@ const MIN_RATE_SECONDS = 3;
 const MAX_RATE_SECONDS = 10;
 let commits = [];
 
-/** Update the header and the cards. */
-export function drawSummary(view) {
-  const { node, quorum, members, health } = view;
-  const name = nameOf(node.id) ?? "unknown node";
-  const term = node.term === null ? [] : [`term ${node.term}`];
-  setText(byId("node"), name);
-  setText(byId("role"), [node.role === "unknown" ? "role unknown" : node.role, ...term].join(", "));
-  setText(byId("version"), `raft-exporter ${view.version}`);
-  document.title = `${name}: ${quorum.lost ? "" : "failure tolerance "}${tolerance(quorum)}`;
-
+/** Update the cards. */
+export function drawSummary({ node, quorum, members, health }) {
   setText(byId("tolerance"), tolerance(quorum));
-  setAttribute(byId("tolerance"), "data-level", toleranceLevel(quorum));
-  setText(byId("voters"), `${voters(quorum)}.${spare(quorum)}`);
+  setAttribute(byId("tolerance"), "data-level", toleranceLevel(quorum, health));
+  setText(byId("voters"), voters(quorum));
 
   // An override does not change whether the leader works.
   const leading = members.find((member) => member.id === health.leader);
   const state = health.writes || !leading ? "online" : leading.judged_state;
   const level = health.has_leader === false ? "bad" : leading ? LEVELS[state] ?? "unknown" : "unknown";
-  const leader = nameOf(health.leader) ?? (level === "bad" ? "none" : "unknown");
+  const leader = shortNameOf(health.leader) ?? (level === "bad" ? "none" : "unknown");
   setText(byId("leader"), state === "online" ? leader : `${leader} (${state})`);
   setAttribute(byId("leader"), "data-level", level);
-  const silence = node.leader === health.leader ? node.leader_silence_seconds : null;
+  setAttribute(byId("leader"), "title", nameOf(health.leader));
+  const term = node.term === null ? [] : [`term ${node.term}`];
+  const follows = leading && !leading.own && node.leader === health.leader;
+  const silence = follows ? node.leader_silence_seconds : null;
   const contact = silence === null ? [] : [`last contact ${duration(silence)} ago`];
   setText(byId("leader-contact"), [...term, ...contact].join(", "));
 
@@ -41,14 +36,14 @@ export function drawSummary(view) {
   setText(byId("commits"), health.writes ? commitRate(node.commit_index) : "");
 }
 
-function toleranceLevel(quorum) {
-  if (quorum.lost) return "bad";
-  if (quorum.failure_tolerance === null) return "unknown";
-  return quorum.failure_tolerance > 0 ? "good" : "danger";
+/** A failure tolerance of 0 has the colour of its problem. None is green while writes are blocked. */
+function toleranceLevel({ lost, voters: count, failure_tolerance: left }, { checks, writes }) {
+  if (lost) return "bad";
+  if (left === null) return "unknown";
+  if (checks.some(({ check, severity, muted }) => check === "quorum_at_risk" && severity === "critical" && !muted)) return "bad";
+  if (left > 0) return writes === false ? "neutral" : "good";
+  return count === 1 ? "neutral" : "danger";
 }
-
-const spare = ({ lost, failure_tolerance: left }) =>
-  (lost || !(left > 0) ? "" : ` ${left} more ${left === 1 ? "voter" : "voters"} can fail.`);
 
 /** Return how many log entries were committed per second lately. It is empty until the page knows. */
 function commitRate(index) {

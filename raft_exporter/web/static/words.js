@@ -32,15 +32,36 @@ export function list(names) {
   return `${names.slice(0, -1).join(", ")} and ${names[names.length - 1]}`;
 }
 
+/** Shorten names to `max` characters. Omit first what they share, such as the domain, and then their middle. */
+export function shortened(names, max) {
+  let parts = names.map((name) => name.split(/(?=[-._:])/));
+  const tooLong = () => parts.some((each) => each.join("").length > max);
+  const shared = (at) => parts.length > 1 && parts.every((each) => each.length > 1 && each.at(at) === parts[0].at(at));
+  while (tooLong() && shared(-1)) parts = parts.map((each) => each.slice(0, -1));
+  while (tooLong() && shared(0)) parts = parts.map((each) => each.slice(1));
+  return parts.map((each) => {
+    const name = each.join("").replace(/^[-._:]/, "…");
+    const head = Math.floor((max - 1) / 2);
+    return name.length > max ? `${name.slice(0, head)}…${name.slice(head + 1 - max)}` : name;
+  });
+}
+
+const MAX_SHORT = 16;
 let names = new Map();
+let shortNames = new Map();
 
 /** Store the display names of the members. */
 export function setNames(members) {
   names = new Map(members.map((member) => [member.id, member.name]));
+  const short = shortened(members.map(({ name }) => name), MAX_SHORT);
+  shortNames = new Map(members.map((member, at) => [member.id, short[at]]));
 }
 
 /** Return the display name of a member. */
 export const nameOf = (id) => names.get(id) ?? id;
+
+/** Return the name of a member for a narrow place. */
+export const shortNameOf = (id) => shortNames.get(id) ?? id;
 
 /** Return the failure tolerance as text. */
 export function tolerance(quorum) {
