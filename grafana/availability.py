@@ -77,8 +77,8 @@ def of_cluster() -> tuple[Built, ...]:
     history = panels.timeline(
         Words(
             "Writes over time",
-            "A step is blocked, or else unknown, if that was so at any time in it. An election is usually "
-            "unknown. Point at an outage for its start and its duration.",
+            "A step is blocked, or else unknown, if that was true at any time in it. An election is usually "
+            "unknown. Hover over an outage to see its start and duration.",
             _NOT_KNOWN,
         ),
         Size(24, 4),
@@ -94,7 +94,7 @@ def of_fleet() -> Table:
         Words(
             "Availability of each cluster",
             "Share of the known time in which each cluster accepted writes, in the time range. It has one "
-            f"sample every {_FLEET_STEP} s. For a long time range, select few clusters.",
+            f"sample every {_FLEET_STEP} s. For a long time range, select only a few clusters.",
             _NOT_KNOWN,
         ),
         Size(24, tables.HEIGHT),

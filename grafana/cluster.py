@@ -42,7 +42,9 @@ def build() -> Dashboard:
 def _writes() -> Built:
     minutes = f"clamp_min(floor((time() - ({promql.BLOCKED_SINCE})) / 60), 0) or 0 * {promql.KNOWN}"
     return panels.number(
-        Words("Writes", "Whether the cluster accepts writes, and for how long it has not.", _NO_SIDECAR),
+        Words(
+            "Writes", "Whether the cluster accepts writes, or how long they have been blocked.", _NO_SIDECAR
+        ),
         Size(4, 3),
         f"max((1 - {promql.WRITES}) * (1 + ({minutes})) - 1) or vector(-2)",
         unit="suffix: min blocked",
@@ -69,7 +71,7 @@ def _voters() -> Built:
     return panels.number(
         Words(
             "Voters online",
-            "As the best-informed sidecars count them. It is unknown while the state of a voter is unknown.",
+            "As the best-informed sidecars count them. Unknown while any voter's state is unknown.",
             _NO_SIDECAR,
         ),
         Size(4, 3),
@@ -85,7 +87,7 @@ def _leader() -> Built:
     return panels.number(
         Words(
             "Leader",
-            "The leader of the highest term. Red: all writes block, because it is stalled or missing.",
+            "The leader with the highest term. Red: it is stalled or missing, so writes are blocked.",
             _NO_SIDECAR,
         ),
         Size(7, 3),

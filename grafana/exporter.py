@@ -142,7 +142,7 @@ def _of_observer(title: str, metric: str, description: str) -> Built:
 
 
 def _database_errors() -> Built:
-    words = Words("Database errors", "Failed reads and writes of the database.", _NO_SIDECAR)
+    words = Words("Database errors", "Failed database reads and writes.", _NO_SIDECAR)
     return _rates(words, each_node(_rate("raft_exporter_store_errors_total")))
 
 

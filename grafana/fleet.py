@@ -53,7 +53,7 @@ def _numbers() -> Iterator[Built]:
         ),
         (
             "At risk",
-            "Clusters of more than one voter that lose the quorum with the next failure.",
+            "Clusters with several voters in which one more failure stops writes.",
             f"sum(({tolerance} == bool 0) * ({promql.VOTERS} > bool 1))",
             palette.IN_DANGER,
         ),
@@ -142,7 +142,7 @@ def _leader_changes() -> Built:
     return panels.bars(
         Words(
             "Leader changes",
-            "Number of new leaders per cluster, as the sidecar of each new leader counts them.",
+            "Number of new leaders per cluster, as counted by each new leader's sidecar.",
             "No selected sidecar reported that its node became the leader.",
         ),
         Size(12, 8),

@@ -36,8 +36,8 @@ def free_space() -> Built:
     return panels.lines(
         Words(
             "Free disk space",
-            "On the disk with the data of each node.",
-            "Needs the data directory of the node on the host of the sidecar. Name it with --data-dir.",
+            "Free space on each node's data disk.",
+            "Needs the node's data directory on the sidecar's host. Specify it with --data-dir.",
         ),
         Size(24, 8),
         (each_node(of("raft_node_disk_free_bytes")), _BY_NODE),
@@ -63,7 +63,7 @@ def _failed_heartbeats() -> Built:
     return panels.lines(
         Words(
             "Failed heartbeats",
-            "Failed heartbeats of the leader. hashicorp/raft retries less often after each failure, so a low "
+            "The leader's failed heartbeats. hashicorp/raft retries less often after each failure, so a low "
             "rate can be a long outage.",
             "Only the Go observer counts failed heartbeats. Consul, Nomad, Vault, OpenBao and rqlite have "
             "none: see Failed probes.",
@@ -82,7 +82,7 @@ def _failed_probes() -> Built:
     return panels.lines(
         Words(
             "Failed probes",
-            "Share of the probes that fail, by kind and reason. refused: the process does not run. "
+            "Share of the probes that fail, by kind and reason. refused: the process is down. "
             "timeout: no answer from the process or its host.",
             "No failed probes were reported.",
         ),

@@ -147,12 +147,12 @@ def _members() -> Built:
             "Flapping",
             texts=states.plain({"1": "yes", "0": "no"}),
         ),
-        Column(f"1000 * min {_BY_MEMBER} {expiry}", "Certificate until", unit=tables.DATE, width=155),
+        Column(f"1000 * min {_BY_MEMBER} {expiry}", "Certificate expires", unit=tables.DATE, width=155),
         Column(f'count_values {_BY_MEMBER} ("autopilot", {healthy})', ""),
     )
     table = tables.rows(
         Words(
-            "Details of each member",
+            "Member details",
             "State since and last contact: the latest of all informed sidecars. Certificate: the first to "
             "expire of those that the member's sidecar verifies. Autopilot: what the active Vault or OpenBao "
             "node reports.",

@@ -46,7 +46,7 @@ def build() -> Dashboard:
         _last_contact(
             Words(
                 "Last contact with the leader",
-                "Time since the last contact of the node with the leader.",
+                "Time since the node last heard from the leader.",
                 "No source reports these contacts. Add a token or telemetry.",
             ),
             "raft_node_leader_silence_seconds",
@@ -56,7 +56,7 @@ def build() -> Dashboard:
         _last_contact(
             Words(
                 "Last contact with the main loop",
-                "Time since the last sign that the main loop of the node works: an answered probe, or its "
+                "Time since the last sign that the node's main loop works: an answered probe, or its "
                 "telemetry. If the disk hangs, this time grows while heartbeats continue.",
                 "Needs Raft probes or telemetry. Vault and OpenBao answer no Raft probes.",
             ),
@@ -77,8 +77,10 @@ def build() -> Dashboard:
     return begun.with_row(
         collapsed(
             "Commits and writes",
-            *_operation("commit", "Commits", "Time of a commit on the leader."),
-            *_operation("store_logs", "Writes to the log", "Time of a write to the log store, with fsync."),
+            *_operation("commit", "Commits", "Commit latency on the leader."),
+            *_operation(
+                "store_logs", "Writes to the log", "Write latency of the log store, including fsync."
+            ),
         )
     )
 
@@ -169,7 +171,7 @@ def _elections() -> Built:
 def _leader_changes() -> Built:
     words = Words(
         "Leader changes",
-        "Number of new leaders, as the sidecar of each new leader counts them.",
+        "Number of new leaders, as counted by each new leader's sidecar.",
         "No selected sidecar reported that its node became the leader.",
     )
     return panels.bars(words, Size(12, 8), (promql.LEADER_CHANGES, "cluster {{cluster}}"), unit="none")
@@ -190,7 +192,7 @@ def _indices() -> list[Built]:
         ),
         "raft_node_applied_index": Words(
             "Applied index",
-            "If the committed index grows but this one does not, the state machine of the node is stalled.",
+            "If the committed index grows but this one does not, the node's state machine is stalled.",
             _FROM_STATUS,
         ),
     }
@@ -208,7 +210,7 @@ def _lag() -> Built:
             "Entries behind the leader",
             "How many entries each member is behind the leader. The variables must include the sidecar "
             "of the leader.",
-            "Needs the sidecar of the leader, and the last index of the members.",
+            "Needs the leader's sidecar, and each member's last index.",
         ),
         Size(8, 8),
         (each_member(promql.LOG_LAG, promql.LEADS), _BY_NODE),
@@ -221,7 +223,7 @@ def _fsm_queue() -> Built:
     return panels.lines(
         Words(
             "FSM queue",
-            "Committed entries that the FSM of the node has not applied yet.",
+            "Committed entries that the node's FSM has not applied yet.",
             "No node reports it. With ACLs, the sidecar needs a token. On Vault and OpenBao, it reads this "
             "only without telemetry.",
         ),

@@ -54,6 +54,7 @@ def _classified(rows: str) -> str:
 def _of_verdict() -> str:
     rows = _classified(f"topk by (cluster, raft_check, raft_peer) (1, {promql.problems()})")
     rows = copied(f'label_join({rows}, "problem", " ", "raft_check", "member")', "raft_text", "problem")
+    rows = copied(rows, "raft_title", "problem")  # older sidecars have only the text
     # One column: Grafana measures only one wrapped cell of a row, and cuts off the others.
     rows = f'label_join({rows}, "step", " ", "raft_step", "raft_more")'
     rows = rf'label_replace({rows}, "advice", "\nFirst step: $1", "step", "([^ ].*?) *")'

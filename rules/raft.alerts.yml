@@ -1,101 +1,46 @@
-# The alerts of raft-exporter. They need no other rules, and work at intervals up to 60s.
-# critical pages, warning opens a ticket. See docs/alerts.md and docs/development/rules.md.
-# The labels `cluster` and `namespace` identify a cluster. Requires Prometheus 2.42.
+# The alerts of raft-exporter. They need no other rules, and also work at 60s.
+# `cluster` and `namespace` identify a cluster. Requires Prometheus 2.42.
+# See docs/development/rules.md.
 groups:
-# What only Prometheus knows.
 - name: raft.targets
-  interval: 30s
+  interval: 1m
   rules:
-  # A sidecar that answers under other labels has only moved.
+  # A sidecar with other labels has only moved.
   - alert: RaftNoReporters
-    expr: >
-      group by (cluster, namespace) (last_over_time(raft_cluster_witness[1d]) > 0 unless on (instance, raft_url) raft_cluster_witness)
+    expr: group by (cluster, namespace) (last_over_time(raft_cluster_witness[1d]) > 0 unless on (instance, raft_url) raft_cluster_witness)
       unless on (cluster, namespace) raft_cluster_witness > 0
     for: 1m
     keep_firing_for: 45s
     labels:
       severity: critical
-      # Other alerts reuse these labels. An empty value removes a label, so a new text is not a new alert.
-      <<: &cluster
-        external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
-        raft_check: ""
-        raft_peer: ""
-        raft_member: ""
-        raft_override: ""
-        raft_text: ""
-        raft_step: ""
-        raft_more: ""
-        raft_url: ""
+      # An empty value removes a label, so a new text is not a new alert.
+      <<: &cluster {raft_check: "", raft_peer: "", raft_member: "", raft_override: "", raft_title: "", raft_text: "", raft_step: "", raft_more: "", raft_url: "",
+        external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"}
     annotations:
       dashboard_url: &page "{{with $labels.raft_url}}{{.}}/{{end}}"
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: No sidecar of the cluster answers Prometheus."
-      description: "The state of the cluster is unknown. Check whether its hosts or pods run, then the network of Prometheus. If the cluster was removed or renamed on purpose, silence its alerts for 25 hours."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Prometheus can't scrape any sidecar."
+      description: "The cluster's state is unknown. Check that its hosts or pods are up, and that Prometheus can reach them. If it was removed or renamed on purpose, silence its alerts for 25 hours."
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnoreporters{{end}}"
 
-  # A target is down, and a member without an override has no sidecar. One that never answered has no `peer`.
+  # A target is down, and a member without an override has no sidecar.
   - alert: RaftExporterDown
-    expr: >
-      group by (cluster, namespace, job, instance, raft_peer) (last_over_time(raft_cluster_witness[1d]) and on(instance) up == 0)
+    expr: group by (cluster, namespace, job, instance, raft_peer) (last_over_time(raft_cluster_witness[1d]) and on(instance) up == 0)
       * on(cluster, namespace, raft_peer) group_left(raft_member, raft_url) topk by (cluster, namespace, raft_peer) (1, raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness)
       or on(instance) group by (cluster, namespace, job, instance) (up == 0) and on (cluster, namespace, job)
-      (raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness or max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:1m]) > 1.5)
+      (raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness or max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:5m]) > 1.5)
     for: 1m
     keep_firing_for: 15s
     labels: {<<: *cluster, severity: warning, peer: "{{or $labels.raft_peer ``}}"}
     annotations:
       dashboard_url: *page
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The sidecar of {{or $labels.raft_member `a member`}} does not answer Prometheus."
-      description: "Check whether the sidecar {{$labels.instance}} runs."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Prometheus can't scrape the sidecar on {{or $labels.raft_member $labels.instance}}."
+      description: "Check that it is running at {{$labels.instance}}."
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterdown{{end}}"
 
-  - alert: RaftReporterMissing
-    expr: >
-      topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_url) (raft_cluster_peer))
-      unless on (cluster, namespace, raft_peer) last_over_time(raft_cluster_witness[1h])
-    for: 10m
-    labels: {<<: *cluster, severity: info, peer: "{{$labels.raft_peer}}"}
-    annotations:
-      dashboard_url: *page
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Prometheus scrapes no sidecar of {{or $labels.raft_member $labels.raft_peer}}."
-      description: "Add the sidecar to the targets."
-      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftreportermissing{{end}}"
-
-  - alert: RaftExporterOutdated
-    expr: >
-      group by (cluster, namespace, job, instance) (
-      raft_exporter_build_info unless on (cluster, namespace, job, instance) raft_cluster_witness
-      or raft_exporter_build_info{version="0.1.0", exported_version=""} or raft_exporter_build_info{exported_version="0.1.0"})
-    for: 4m
-    labels: {<<: *cluster, severity: warning}
-    annotations:
-      dashboard_url: *page
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The sidecar {{$labels.instance}} is old. Its problems raise alerts late, or not at all."
-      description: "Upgrade the sidecar. Until then, load raft.rules.yml too, or the rules of its version."
-      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporteroutdated{{end}}"
-
-- name: raft.prometheus
-  interval: 15s
-  rules:
-  # The shares of the sidecars of one cluster add up to 1.
-  - alert: RaftTooManyReporters
-    expr: >
-      group by (cluster, namespace) (sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
-      or max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:1m]) > 1.5 and on (cluster, namespace, job) up == 0)
-      * on (cluster, namespace) group_left (raft_url) topk by (cluster, namespace) (1, raft_cluster_witness) ^ 0
-    for: 5m
-    keep_firing_for: 45s
-    labels: {<<: *cluster, severity: warning}
-    annotations:
-      dashboard_url: *page
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: More sidecars answer than the cluster has members. Its alerts are not reliable."
-      description: "If several Raft clusters have the same label, give the targets of each its own. If a host was replaced, stop its old sidecar."
-      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttoomanyreporters{{end}}"
-
-  # One cluster hides that the sidecars of the other are alone or silent.
+  # With a shared label, one cluster hides the other.
   - alert: RaftQuorumUnknown
-    expr: >
-      topk by (cluster, namespace) (1, max by (cluster, namespace, raft_url) (raft_cluster_witness)) >= 3
-      and on (cluster, namespace) (max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:1m]) > 1.5
+    expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_url) (raft_cluster_witness)) >= 3
+      and on (cluster, namespace) (max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:5m]) > 1.5
       and on (cluster, namespace, job) (raft_cluster_alert{raft_check=~"quorum_lost|node_isolated"} > 1 or count by (cluster, namespace, job) (up == 0) > 1))
       unless on (cluster, namespace) raft_cluster_alert{raft_check="quorum_lost"} > 4
     for: 5s
@@ -103,456 +48,486 @@ groups:
     labels: {<<: *cluster, severity: critical}
     annotations:
       dashboard_url: *page
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: A cluster may have lost its quorum. The rules can't tell, because several Raft clusters have the same label."
-      description: "Run raft-exporter health on a host of each cluster. Later, give the targets of each cluster their own label."
-      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumunknown{{end}}"
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: One of the clusters that share this label may have lost its quorum."
+      description: "Run raft-exporter health on a host of each cluster. Later, give each cluster its own label."
+      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftquorumunknown"
 
+  - alert: RaftStaleLeader
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_url) (raft_cluster_leader_term > 0))
+      < on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_leader_term)
+      unless on (cluster, namespace) sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
+    for: 1m
+    keep_firing_for: 45s
+    labels: {<<: *cluster, severity: warning, peer: "{{$labels.raft_peer}}"}
+    annotations:
+      dashboard_url: *page
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_member $labels.raft_peer}} is still leader of an older term."
+      description: "It may serve stale data. Restart it if raft-exporter safe-to-restart allows it."
+      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftstaleleader"
+
+- name: raft.prometheus
+  interval: 30s
+  rules:
   - alert: RaftReportersDisagree
-    expr: >
-      topk by (cluster, namespace, raft_check, raft_peer) (1, max by (cluster, namespace, raft_check, raft_peer, raft_url)
+    expr: topk by (cluster, namespace, raft_check, raft_peer) (1, max by (cluster, namespace, raft_check, raft_peer, raft_url)
       (raft_cluster_alert{raft_check!~"quorum_.+|leader_unstable|peer_flapping"} > 0))
-      < on (cluster, namespace) group_left () max by (cluster, namespace) (raft_cluster_witness)
+      < on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
     for: 4m
     labels: {<<: *cluster, severity: info, check: "{{$labels.raft_check}}", peer: "{{or $labels.raft_peer ``}}"}
     annotations:
       dashboard_url: *page
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Only some sidecars report the problem {{$labels.raft_check}}."
       description: "Compare raft-exporter status --details on two hosts."
-      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftreportersdisagree{{end}}"
+      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftreportersdisagree"
 
   - alert: RaftOverrideActive
-    expr: >
-      topk by (cluster, namespace, raft_peer, raft_override) (1, group by (cluster, namespace, raft_peer, raft_override, raft_member, raft_url)
+    expr: topk by (cluster, namespace, raft_peer, raft_override) (1, group by (cluster, namespace, raft_peer, raft_override, raft_member, raft_url)
       (raft_cluster_peer{raft_override!=""}))
     labels: {<<: *cluster, severity: info, peer: "{{$labels.raft_peer}}", state: "{{$labels.raft_override}}"}
     annotations:
       dashboard_url: *page
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_member $labels.raft_peer}} has an override."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{$labels.raft_member}} has an override."
       description: "The override {{$labels.raft_override}} mutes its alerts."
-      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftoverrideactive{{end}}"
+      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftoverrideactive"
 
-  # last_over_time: a restart of a sidecar must not restart the 24 hours.
-  - alert: RaftOverrideTooOld
-    expr: >
-      topk by (cluster, namespace, raft_peer) (1, group by (cluster, namespace, raft_peer, raft_member, raft_url)
-      (last_over_time(raft_cluster_peer{raft_override!=""}[5m])))
-    for: 24h
-    labels: {<<: *cluster, severity: warning, peer: "{{$labels.raft_peer}}"}
-    annotations:
-      dashboard_url: *page
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_member $labels.raft_peer}} has had an override for more than a day."
-      description: "It mutes the alerts of this member. Clear it, if the work is done."
-      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftoverridetooold{{end}}"
-
-  # Two clusters with one label have two leaders. That is known after a minute.
+  # A shared label shows after a minute.
   - alert: RaftSplitBrain
-    expr: >
-      (count_values by (cluster, namespace) ("term", max by (cluster, namespace, raft_peer) (raft_cluster_leader_term > 0)) > 1)
-      * on (cluster, namespace) group_left (raft_url) topk by (cluster, namespace) (1, raft_cluster_witness) ^ 0
+    expr: (count_values by (cluster, namespace) ("term", max by (cluster, namespace, raft_peer) (raft_cluster_leader_term > 0)) > 1)
+      * on (cluster, namespace) group_left (raft_url) topk by (cluster, namespace) (1, raft_cluster_leader_term) ^ 0
       unless on (cluster, namespace) sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
-      and on (cluster, namespace) raft_cluster_share offset 1m
+      and on (cluster, namespace) raft_cluster_leader_term offset 1m
       unless on (cluster, namespace) raft_cluster_alert{raft_check="two_clusters"} > 0
     for: 10s
     keep_firing_for: 45s
     labels: {<<: *cluster, severity: critical}
     annotations:
       dashboard_url: *page
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Two nodes lead in the same term."
-      description: "Check whether two clusters have the same label. Otherwise, stop all writes."
-      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftsplitbrain{{end}}"
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Two nodes are leader in the same term."
+      description: "Check whether two clusters share this label. If not, stop all writes."
+      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftsplitbrain"
 
-  - alert: RaftStaleLeader
-    expr: >
-      topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_url) (raft_cluster_leader_term > 0))
-      < on (cluster, namespace) group_left () max by (cluster, namespace) (raft_cluster_leader_term)
-      unless on (cluster, namespace) sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
-      and on (cluster, namespace) raft_cluster_share offset 1m
-    for: 1m
+- name: raft.setup
+  interval: 2m
+  rules:
+  - alert: RaftReporterMissing
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_url) (raft_cluster_peer))
+      unless on (cluster, namespace, raft_peer) last_over_time(raft_cluster_witness[1h])
+    for: 10m
+    labels: {<<: *cluster, severity: info, peer: "{{$labels.raft_peer}}"}
+    annotations:
+      dashboard_url: *page
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{$labels.raft_member}} has no sidecar in Prometheus."
+      description: "Add its sidecar to the scrape targets."
+      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftreportermissing"
+
+  - alert: RaftExporterOutdated
+    expr: group by (cluster, namespace, job, instance) (
+      raft_exporter_build_info unless on (cluster, namespace, job, instance) raft_cluster_witness
+      or raft_exporter_build_info{version="0.1.0", exported_version=""} or raft_exporter_build_info{exported_version="0.1.0"})
+    for: 4m
+    labels: {<<: *cluster, severity: warning}
+    annotations:
+      dashboard_url: *page
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The sidecar {{$labels.instance}} is outdated. Its alerts come late, or not at all."
+      description: "Upgrade it. Until then, also load raft.rules.yml."
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporteroutdated{{end}}"
+
+  # The shares of one cluster add up to 1.
+  - alert: RaftTooManyReporters
+    expr: group by (cluster, namespace) (sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
+      or max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:5m]) > 1.5 and on (cluster, namespace, job) up == 0)
+      * on (cluster, namespace) group_left (raft_url) topk by (cluster, namespace) (1, raft_cluster_witness) ^ 0
+    for: 5m
     keep_firing_for: 45s
+    labels: {<<: *cluster, severity: warning}
+    annotations:
+      dashboard_url: *page
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: There are more sidecars than members. Alerts are unreliable."
+      description: "If several clusters share this label, give each its own. Stop the sidecars of replaced hosts."
+      runbook_url: "{{$labels.raft_url}}/page/runbook.html#rafttoomanyreporters"
+
+  # A restart of a sidecar must not reset the 24 hours.
+  - alert: RaftOverrideTooOld
+    expr: topk by (cluster, namespace, raft_peer) (1, group by (cluster, namespace, raft_peer, raft_member, raft_url)
+      (last_over_time(raft_cluster_peer{raft_override!=""}[5m])))
+    for: 24h
     labels: {<<: *cluster, severity: warning, peer: "{{$labels.raft_peer}}"}
     annotations:
       dashboard_url: *page
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_member $labels.raft_peer}} still leads in an older term."
-      description: "It may serve old data. Restart {{or $labels.raft_member $labels.raft_peer}}."
-      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftstaleleader{{end}}"
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{$labels.raft_member}} has had an override for more than a day."
+      description: "It mutes its alerts. Clear it if the work is done."
+      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftoverridetooold"
 
-# The verdict of the sidecars. It has its own timeouts; add `for` to wait longer.
-# A problem counts if it weighs more than the best witness of its cluster, and topk picks the best text.
+# The sidecars' verdict has its own timeouts; add `for` to wait longer.
+# A problem counts if it outweighs each veto. topk picks the best text.
 # After `or`, an alert stays for an hour while no sidecar can tell.
 # Generated by `make rules`.
 - name: raft.pager
-  interval: 4s
+  interval: 5s
   rules:
   - alert: RaftQuorumLost
-    expr: >
-      topk by (cluster, namespace) (1, max by (cluster, namespace, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="quorum_lost"}))
-      > on (cluster, namespace) group_left () max by (cluster, namespace) (raft_cluster_witness)
+    expr: (topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="quorum_lost"}))
+      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
       or on (cluster, namespace) last_over_time(max by (cluster, namespace) (max_over_time(raft_cluster_alert{raft_check="quorum_lost"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_witness >= 3
+      unless on (cluster, namespace) raft_cluster_veto >= 3)
+      unless on (cluster, namespace) (raft_cluster_witness >= 3 unless on (cluster, namespace) raft_cluster_alert{raft_check="quorum_lost"} > 3)
     keep_firing_for: 60s
     labels: {<<: *cluster, severity: critical, check: quorum_lost}
     annotations:
       <<: &texts
         dashboard_url: *page
         description: >-
-          {{or $labels.raft_text `No sidecar gives details.`}}
-          {{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}
-          {{with $labels.raft_more}}{{.}} {{end}}Cluster: {{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}.
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The cluster has lost its quorum. No writes are possible."
+          {{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health
+          on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The quorum is lost. No writes are possible.`}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumlost{{end}}"
 
   - alert: RaftTwoClusters
-    expr: >
-      topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="two_clusters"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="two_clusters"})) > 0
       or on (cluster, namespace, raft_peer) last_over_time(max by (cluster, namespace, raft_peer, raft_member) (max_over_time(raft_cluster_alert{raft_check="two_clusters"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_witness >= 3
+      unless on (cluster, namespace) raft_cluster_veto >= 3
     keep_firing_for: 45s
-    labels: {<<: &member {<<: *cluster, peer: "{{or $labels.raft_peer ``}}", name: "{{or $labels.raft_member ``}}"}, severity: critical, check: two_clusters}
+    labels: {<<: &critical {<<: &member {<<: *cluster, peer: "{{or $labels.raft_peer ``}}", name: "{{or $labels.raft_member ``}}"}, severity: critical}, check: two_clusters}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: There are two clusters, and their data diverges: {{$labels.raft_member}} is not in the same one as the other servers."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is in a separate cluster, and the data diverges.`)}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttwoclusters{{end}}"
 
   - alert: RaftNoLeader
-    expr: >
-      topk by (cluster, namespace) (1, max by (cluster, namespace, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="no_leader"}))
-      > on (cluster, namespace) group_left () max by (cluster, namespace) (raft_cluster_witness)
+    expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="no_leader"}))
+      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
       or on (cluster, namespace) last_over_time(max by (cluster, namespace) (max_over_time(raft_cluster_alert{raft_check="no_leader"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_witness >= 3
+      unless on (cluster, namespace) raft_cluster_veto >= 3
     keep_firing_for: 45s
     labels: {<<: *cluster, severity: critical, check: no_leader}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The cluster has no leader. Without a leader, no writes are possible."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The cluster has no leader. No writes are possible.`}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnoleader{{end}}"
 
   - alert: RaftLeaderStalled
-    expr: >
-      topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="leader_stalled"}))
-      > on (cluster, namespace) group_left () max by (cluster, namespace) (raft_cluster_witness)
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="leader_stalled"}))
+      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
       or on (cluster, namespace, raft_peer) last_over_time(max by (cluster, namespace, raft_peer, raft_member) (max_over_time(raft_cluster_alert{raft_check="leader_stalled"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_witness >= 3
+      unless on (cluster, namespace) raft_cluster_veto >= 3
     keep_firing_for: 45s
-    labels: {<<: *member, severity: critical, check: leader_stalled}
+    labels: {<<: *critical, check: leader_stalled}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The leader {{$labels.raft_member}} is stalled. No writes are possible."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is stalled. No writes are possible.`)}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderstalled{{end}}"
 
   - alert: RaftLeaderUnresponsive
-    expr: >
-      topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="leader_unresponsive"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="leader_unresponsive"})) > 0
       or on (cluster, namespace, raft_peer) last_over_time(max by (cluster, namespace, raft_peer, raft_member) (max_over_time(raft_cluster_alert{raft_check="leader_unresponsive"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_witness >= 3
+      unless on (cluster, namespace) raft_cluster_veto >= 3
     keep_firing_for: 45s
-    labels: {<<: *member, severity: critical, check: leader_unresponsive}
+    labels: {<<: *critical, check: leader_unresponsive}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The leader {{$labels.raft_member}} answers no requests, although its Raft works. Writes may be blocked."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is not serving requests. Writes may be blocked.`)}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderunresponsive{{end}}"
 
   - alert: RaftApplyStalled
-    expr: >
-      topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="apply_stalled"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="apply_stalled"})) > 0
       or on (cluster, namespace, raft_peer) last_over_time(max by (cluster, namespace, raft_peer, raft_member) (max_over_time(raft_cluster_alert{raft_check="apply_stalled"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_witness >= 3
+      unless on (cluster, namespace) raft_cluster_veto >= 3
     keep_firing_for: 45s
-    labels: {<<: *member, severity: critical, check: apply_stalled}
+    labels: {<<: *critical, check: apply_stalled}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The leader {{$labels.raft_member}} commits entries, but does not apply them. Writes get no answer."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is not applying entries. Writes hang.`)}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftapplystalled{{end}}"
 
   - alert: RaftLeaderDeposed
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="leader_deposed"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="leader_deposed"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: critical, check: leader_deposed}
+    labels: {<<: *critical, check: leader_deposed}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_member `a node without id`}} is not the leader, but still tells clients that it is active. Their writes fail."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` wrongly claims to be active. Writes to it fail.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftleaderdeposed"
 
   - alert: RaftQuorumAtRisk
-    expr: >
-      topk by (cluster, namespace) (1, max by (cluster, namespace, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="quorum_at_risk"}))
-      > on (cluster, namespace) group_left () max by (cluster, namespace) (raft_cluster_witness)
+    expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="quorum_at_risk"}))
+      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
       or on (cluster, namespace) last_over_time(max by (cluster, namespace) (max_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_witness >= 3
+      unless on (cluster, namespace) raft_cluster_veto >= 3
     keep_firing_for: 45s
     labels: {<<: *cluster, severity: critical, check: quorum_at_risk}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The next failure loses the quorum."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `One more failure stops writes.`}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumatrisk{{end}}"
 
   - alert: RaftTestAlert
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="test_alert"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="test_alert"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: critical, check: test_alert}
+    labels: {<<: *critical, check: test_alert}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: This is a test. Nothing is wrong."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `This is a test. Nothing is wrong.`}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#rafttestalert"
 
 - name: raft.health
-  interval: 4s
+  interval: 5s
   rules:
   - alert: RaftPeerOffline
-    expr: >
-      topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="peer_offline"}))
-      > on (cluster, namespace) group_left () max by (cluster, namespace) (raft_cluster_witness)
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="peer_offline"}))
+      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
       or on (cluster, namespace, raft_peer) last_over_time(max by (cluster, namespace, raft_peer, raft_member) (max_over_time(raft_cluster_alert{raft_check="peer_offline"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_witness >= 3
+      unless on (cluster, namespace) raft_cluster_veto >= 3
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: peer_offline}
+    labels: {<<: &warning {<<: *member, severity: warning}, check: peer_offline}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{$labels.raft_member}} is offline."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is offline.`)}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftpeeroffline{{end}}"
 
   - alert: RaftNodeStalled
-    expr: >
-      topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="peer_stalled"}))
-      > on (cluster, namespace) group_left () max by (cluster, namespace) (raft_cluster_witness)
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="peer_stalled"}))
+      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: peer_stalled}
+    labels: {<<: *warning, check: peer_stalled}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{$labels.raft_member}} runs, but its Raft main loop does not answer."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but its Raft is stalled.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftnodestalled"
 
   - alert: RaftReplicationStalled
-    expr: >
-      topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="replication_stalled"}))
-      > on (cluster, namespace) group_left () max by (cluster, namespace) (raft_cluster_witness)
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="replication_stalled"}))
+      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: replication_stalled}
+    labels: {<<: *warning, check: replication_stalled}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{$labels.raft_member}} answers, but receives no log entries."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is not receiving log entries.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftreplicationstalled"
 
   - alert: RaftCommitStalled
-    expr: >
-      topk by (cluster, namespace) (1, max by (cluster, namespace, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="commit_stalled"})) > 0
+    expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="commit_stalled"})) > 0
       or on (cluster, namespace) last_over_time(max by (cluster, namespace) (max_over_time(raft_cluster_alert{raft_check="commit_stalled"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_witness >= 3
+      unless on (cluster, namespace) raft_cluster_veto >= 3
     keep_firing_for: 45s
     labels: {<<: *cluster, severity: warning, check: commit_stalled}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The leader appends entries but commits none. No writes are possible."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The leader can't commit entries. No writes are possible.`}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftcommitstalled{{end}}"
 
   - alert: RaftCommitSlow
-    expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="commit_slow"})) > 0
+    expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="commit_slow"})) > 0
     keep_firing_for: 45s
     labels: {<<: *cluster, severity: warning, check: commit_slow}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Commits take much longer than usual."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `Commits are much slower than usual.`}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftcommitslow"
 
   - alert: RaftVotersMissing
-    expr: >
-      topk by (cluster, namespace) (1, max by (cluster, namespace, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="voters_missing"}))
-      > on (cluster, namespace) group_left () max by (cluster, namespace) (raft_cluster_witness)
+    expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="voters_missing"}))
+      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
     keep_firing_for: 45s
     labels: {<<: *cluster, severity: warning, check: voters_missing}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The cluster has fewer voters than expected."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The cluster has fewer voters than expected.`}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftvotersmissing"
 
   - alert: RaftPeerFlapping
-    expr: >
-      topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="peer_flapping"}))
-      > on (cluster, namespace) group_left () max by (cluster, namespace) (raft_cluster_witness)
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="peer_flapping"}))
+      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: peer_flapping}
+    labels: {<<: *warning, check: peer_flapping}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{$labels.raft_member}} goes offline again and again."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` keeps going offline.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftpeerflapping"
 
   - alert: RaftPartialPartition
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="peer_unreachable"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="peer_unreachable"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: peer_unreachable}
+    labels: {<<: *warning, check: peer_unreachable}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{$labels.raft_member}} is unreachable from another node, but not from all."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but not all nodes can reach it.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftpartialpartition"
 
   - alert: RaftFollowerLagging
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="follower_lagging"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="follower_lagging"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: follower_lagging}
+    labels: {<<: *warning, check: follower_lagging}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{$labels.raft_member}} lags behind the leader and does not catch up."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is lagging behind the leader.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftfollowerlagging"
 
   - alert: RaftTermRunaway
-    expr: >
-      topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="term_too_high"}))
-      > on (cluster, namespace) group_left () max by (cluster, namespace) (raft_cluster_witness)
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="term_too_high"}))
+      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: term_too_high}
+    labels: {<<: *warning, check: term_too_high}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The term of {{$labels.raft_member}} is higher than the leader's."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` keeps starting elections that it can't win.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#rafttermrunaway"
 
   - alert: RaftLeaderChurn
-    expr: >
-      topk by (cluster, namespace) (1, max by (cluster, namespace, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="leader_unstable"}))
-      > on (cluster, namespace) group_left () max by (cluster, namespace) (raft_cluster_witness)
+    expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="leader_unstable"}))
+      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
     keep_firing_for: 45s
     labels: {<<: *cluster, severity: warning, check: leader_unstable}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The leader changes again and again."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The leader keeps changing.`}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftleaderchurn"
 
   - alert: RaftCertificateExpiring
-    expr: >
-      topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="certificate_expiring"}))
-      > on (cluster, namespace) group_left () max by (cluster, namespace) (raft_cluster_witness)
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="certificate_expiring"}))
+      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: certificate_expiring}
+    labels: {<<: *warning, check: certificate_expiring}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The certificate of {{$labels.raft_member}} expires soon, or has expired."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member `'s certificate expires soon, or has expired.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftcertificateexpiring"
 
 - name: raft.nodes
-  interval: 4s
+  interval: 5s
   rules:
   - alert: RaftNodeIsolated
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="node_isolated"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="node_isolated"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: node_isolated}
+    labels: {<<: *warning, check: node_isolated}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_member `a node without id`}} does not reach a majority of the voters."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` can't reach a majority of the voters.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftnodeisolated"
 
   - alert: RaftNotInConfiguration
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="node_removed"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="node_removed"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: node_removed}
+    labels: {<<: *warning, check: node_removed}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_member `a node without id`}} runs, but it is not a member of the cluster."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but is not a member of the cluster.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftnotinconfiguration"
 
   - alert: RaftAddressChanged
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="address_changed"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="address_changed"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: address_changed}
+    labels: {<<: *warning, check: address_changed}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_member `a node without id`}} has another address than in the Raft configuration."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running at a new address.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftaddresschanged"
 
   - alert: RaftLogGrowing
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="log_growing"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="log_growing"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: log_growing}
+    labels: {<<: *warning, check: log_growing}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_member `a node without id`}} takes no snapshots, and its log grows."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is not taking snapshots.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftloggrowing"
 
   - alert: RaftDiskFull
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="disk_full"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="disk_full"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: disk_full}
+    labels: {<<: *warning, check: disk_full}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The disk of {{or $labels.raft_member `a node without id`}} is full."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member `'s disk is full.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftdiskfull"
 
   - alert: RaftDiskFullSoon
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="disk_full_soon"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="disk_full_soon"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: disk_full_soon}
+    labels: {<<: *warning, check: disk_full_soon}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The disk of {{or $labels.raft_member `a node without id`}} will soon be full."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running out of disk space.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftdiskfullsoon"
 
-  - alert: RaftSourceDown
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="source_down"})) > 0
+  - alert: RaftSealFailing
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="seal_failing"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: source_down}
+    labels: {<<: *warning, check: seal_failing}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The sidecar of {{or $labels.raft_member `a node without id`}} is not connected to one of its sources."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` can't use its auto-unseal backend.`)}}"
+      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftsealfailing"
+
+  - alert: RaftSourceDown
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="source_down"})) > 0
+    keep_firing_for: 45s
+    labels: {<<: *warning, check: source_down}
+    annotations:
+      <<: *texts
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` (or $labels.raft_member `a node`) ` gets no data from a source.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftsourcedown"
 
   - alert: RaftTokenRefused
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="token_refused"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="token_refused"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: token_refused}
+    labels: {<<: *warning, check: token_refused}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The API of {{or $labels.raft_member `a node without id`}} refuses the token of its sidecar."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print (or $labels.raft_member `a node`) ` rejects its sidecar's token.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#rafttokenrefused"
 
   - alert: RaftTokenExpiring
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="token_expiring"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="token_expiring"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: token_expiring}
+    labels: {<<: *warning, check: token_expiring}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The token of the sidecar of {{or $labels.raft_member `a node without id`}} ends soon, and can't be renewed."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar's token on ` $labels.raft_member ` expires soon.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#rafttokenexpiring"
 
   - alert: RaftStateUnknown
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="state_unknown"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="state_unknown"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: state_unknown}
+    labels: {<<: *warning, check: state_unknown}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The sidecar of {{or $labels.raft_member `a node without id`}} can't tell the state of all members."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` (or $labels.raft_member `a node`) ` can't see all members.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftstateunknown"
 
   - alert: RaftClockDiffers
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="clock_differs"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="clock_differs"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: clock_differs}
+    labels: {<<: *warning, check: clock_differs}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The clock of {{or $labels.raft_member `a node without id`}} differs from those of the other hosts."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The clock on ` $labels.raft_member ` is out of sync.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftclockdiffers"
 
   - alert: RaftObservationsDropped
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="observations_dropped"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="observations_dropped"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: observations_dropped}
+    labels: {<<: *warning, check: observations_dropped}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The observer of {{or $labels.raft_member `a node without id`}} drops observations."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The observer on ` $labels.raft_member ` is dropping observations.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftobservationsdropped"
 
   - alert: RaftExporterReloadFailed
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="reload_failed"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="reload_failed"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: reload_failed}
+    labels: {<<: *warning, check: reload_failed}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The sidecar of {{or $labels.raft_member `a node without id`}} could not load its new configuration."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` $labels.raft_member ` failed to reload its configuration.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftexporterreloadfailed"
 
   - alert: RaftExporterStoreFailing
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="store_failing"})) > 0
+    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="store_failing"})) > 0
     keep_firing_for: 45s
-    labels: {<<: *member, severity: warning, check: store_failing}
+    labels: {<<: *warning, check: store_failing}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The sidecar of {{or $labels.raft_member `a node without id`}} can't read or write its database."
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` $labels.raft_member ` can't use its database.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftexporterstorefailing"
 
 # End of the generated rules.

@@ -3,7 +3,7 @@
 # docs/development/rules.md describes each series.
 groups:
 - name: raft.rules
-  interval: 2s
+  interval: 5s
   rules:
   - record: instance_peer:raft_override_expiry:last
     expr: >
@@ -12,13 +12,15 @@ groups:
       unless on (cluster, namespace, peer, exported_peer) last_over_time(raft_peer_override_end_timestamp_seconds[1h]) == 0
       or last_over_time(raft_peer_override_end_timestamp_seconds[15s]) > time(),
       "peer", "$1", "exported_peer", "(.+)"))
+  - record: instance:raft_health_check:timestamp
+    expr: >
+      max by (cluster, namespace, job, instance, check, peer) (label_replace(label_replace(label_replace(time() * raft_cluster_check_active,
+      "check", "$1", "exported_check", "(.+)"), "peer", "$1", "exported_peer", "(.+)"),
+      "peer", "", "check", "quorum_.+|no_leader|commit_.+|voters_missing|leader_unstable"))
   - record: instance:raft_health_check:last
     expr: >
-      max by (cluster, namespace, job, instance, check, peer) (label_replace(label_replace(label_replace(time() * raft_cluster_check_active
-      or last_over_time(raft_cluster_check_active[1h]) * max_over_time(timestamp(raft_cluster_check_active)[1h:15s])
-      and on (cluster, namespace, job, instance) instance:raft_target_down:group,
-      "check", "$1", "exported_check", "(.+)"), "peer", "$1", "exported_peer", "(.+)"),
-      "peer", "", "check", "quorum_.+|no_leader|commit_.+|voters_missing|leader_unstable")) > 0
+      (instance:raft_health_check:timestamp
+      or last_over_time(instance:raft_health_check:timestamp[1h]) and on (cluster, namespace, job, instance) instance:raft_target_down:group) > 0
       unless on (cluster, namespace, job, instance) instance:raft_former_member:group
   - record: cluster:raft_all_isolated:group
     expr: >
@@ -82,7 +84,7 @@ groups:
       "raft_check", "quorum_lost", "", ""), "raft_peer", "", "", "")
 
 - name: raft.sidecars
-  interval: 5s
+  interval: 10s
   rules:
   - record: instance:raft_target_down:group
     expr: group by (cluster, namespace, job, instance) (up == 0)
@@ -90,12 +92,6 @@ groups:
     expr: max by (cluster, namespace, job, instance) (raft_node_in_configuration == 0 or raft_node_isolated == 1)
   - record: cluster:raft_voting_sidecar:count
     expr: sum by (cluster, namespace) (raft_cluster_quorum > bool 0 unless on (cluster, namespace, job, instance) instance:raft_voteless_sidecar:max)
-  - record: instance:raft_voteless_node:last
-    expr: >
-      group by (cluster, namespace, job, instance, peer) (label_replace(label_replace(last_over_time(raft_node_info{id!=""}[5m])
-      and on (cluster, namespace, job, instance) (instance:raft_target_down:group or instance:raft_voteless_sidecar:max),
-      "id", "$1", "exported_id", "(.+)"), "peer", "$1", "id", "(.+)")
-      or instance:raft_sidecar:last == 0 and on (cluster, namespace, job, instance) instance:raft_target_down:group)
   - record: instance:raft_older_sidecar:http
     expr: >
       label_replace(label_replace(label_replace(label_replace(raft_node_info and on (cluster, namespace, job, instance)
@@ -106,15 +102,25 @@ groups:
     expr: >
       label_replace(instance:raft_older_sidecar:http and on (cluster, namespace, job, instance) instance:raft_older_https:group,
       "raft_url", "https$1", "raft_url", "http(.+)") or on (cluster, namespace, job, instance) instance:raft_older_sidecar:http
-  - record: raft_cluster_witness
+  - record: instance:raft_older_sidecar:sight
     expr: >
       instance:raft_older_sidecar:info * on (cluster, namespace, job, instance) group_left () max by (cluster, namespace, job, instance)
       (instance:raft_voteless_sidecar:max) or 3 * instance:raft_older_sidecar:info and on (cluster, namespace) cluster:raft_voting_sidecar:count > 0
       or 2 * instance:raft_older_sidecar:info
+  - record: raft_cluster_witness
+    expr: instance:raft_older_sidecar:sight
+  - record: raft_cluster_veto
+    expr: instance:raft_older_sidecar:sight
 
 - name: raft.leaders
-  interval: 15s
+  interval: 30s
   rules:
+  - record: instance:raft_voteless_node:last
+    expr: >
+      group by (cluster, namespace, job, instance, peer) (label_replace(label_replace(last_over_time(raft_node_info{id!=""}[5m])
+      and on (cluster, namespace, job, instance) (instance:raft_target_down:group or instance:raft_voteless_sidecar:max),
+      "id", "$1", "exported_id", "(.+)"), "peer", "$1", "id", "(.+)")
+      or instance:raft_sidecar:last == 0 and on (cluster, namespace, job, instance) instance:raft_target_down:group)
   - record: instance:raft_leader_term:max
     expr: >
       max by (cluster, namespace, job, instance) (raft_node_term and on (cluster, namespace, job, instance)
@@ -132,7 +138,7 @@ groups:
       or cluster:raft_voting_sidecar:count > 1 unless cluster:raft_expected_sidecar:count)
 
 - name: raft.former_members
-  interval: 30s
+  interval: 1m
   rules:
   - record: instance:raft_members:sum
     expr: sum by (cluster, namespace, job, instance) (raft_cluster_members{suffrage!="staging"})
@@ -164,11 +170,13 @@ groups:
       max by (cluster, namespace, job, instance, peer) (label_replace(label_replace(raft_node_info{id!=""}
       or 0 * last_over_time(raft_node_info{id!=""}[1d]) and on (cluster, namespace, job, instance) up == 0,
       "id", "$1", "exported_id", "(.+)"), "peer", "$1", "id", "(.*)"))
+  - record: cluster:raft_seen:timestamp
+    expr: time() * group by (cluster, namespace) (instance:raft_sidecar:last or cluster:raft_voting_sidecar:count > 0)
   - record: cluster:raft_last_seen:timestamp
     expr: >
-      time() * group by (cluster, namespace) (instance:raft_sidecar:last or cluster:raft_voting_sidecar:count > 0)
+      max by (cluster, namespace) (cluster:raft_seen:timestamp)
       or 0 * group by (cluster, namespace) (last_over_time(instance:raft_sidecar:last[1d]) and on (instance, peer) instance:raft_sidecar:last)
-      or max by (cluster, namespace) (max_over_time(timestamp(cluster:raft_expected_sidecar:count)[1d:1m]))
+      or max by (cluster, namespace) (last_over_time(cluster:raft_seen:timestamp[1d]))
   - record: cluster_peer_name:raft_named_member:group
     expr: >
       topk by (cluster, namespace, peer) (1, group by (cluster, namespace, peer, name) (label_replace(label_replace(

@@ -25,6 +25,7 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.histogram import BOUNDS
 from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import NEVER
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.views.exposition import Exposition
@@ -64,6 +65,8 @@ class SyntheticCluster:
             self._down = down
             for _ in range(_WELL):
                 self.turn()
+        for health in () if faulty else self._health.values():
+            health.published.troubled_at = NEVER  # as an hour after the start
 
     def turn(self) -> None:
         """Simulate one second: process all evidence and update the states."""

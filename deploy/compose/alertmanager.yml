@@ -55,12 +55,12 @@ inhibit_rules:
     target_matchers: [alertname =~ "RaftDiskFullSoon"]
     equal: [cluster, namespace, external_cluster, peer]
   # End of the generated rules.
-  # The same for the alerts that only Prometheus raises, and for all tickets during a lost quorum.
+  # The same for the alerts that only Prometheus raises, and for the tickets during a lost quorum that do not name its cause.
   - source_matchers: [alertname = RaftQuorumLost]
     target_matchers: [alertname = RaftQuorumUnknown]
     equal: [cluster, namespace, external_cluster]
   - source_matchers: [alertname = RaftQuorumLost]
-    target_matchers: [alertname =~ "Raft.+", severity = warning]
+    target_matchers: [alertname =~ "Raft.+", alertname !~ "RaftPeerFlapping|RaftAddressChanged|RaftSealFailing", severity = warning]
     equal: [cluster, namespace, external_cluster]
   - source_matchers: [alertname = RaftPeerOffline]
     target_matchers: [alertname =~ "RaftReportersDisagree|RaftExporterDown"]

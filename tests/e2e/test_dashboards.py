@@ -203,7 +203,7 @@ def test_every_query_returns_data_but_not_too_many_series(recording, server):
         *(("Raft / Node", f"Size of the {part}", "A") for part in ("log", "snapshots", "state")),
         *(("Raft / Node", "Nodes", ref) for ref in "CI"),
         *(("Raft / Cluster", "Members", ref) for ref in "GI"),
-        ("Raft / Cluster", "Details of each member", "H"),
+        ("Raft / Cluster", "Member details", "H"),
         ("Raft / Exporter", "Own health checks", "A"),
         # These rows need an alert of Prometheus, or a moment at which the sidecars can't tell.
         *((name, "Problems", ref) for name in ("Raft / Cluster", "Raft / Fleet") for ref in "BD"),

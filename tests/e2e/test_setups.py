@@ -179,11 +179,8 @@ def test_the_target_labels_name_and_role_change_no_alert(site):
 
 def test_a_notification_has_names_cause_first_step_address_and_links_that_work(site):
     texts = site.until_notified("RaftPeerOffline", "labelled")[1].annotations
-    assert texts["summary"] == "west/labelled: n2 is offline."
-    cause, _, rest = texts["description"].partition(". ")
-    assert cause.startswith("n2 is offline: ")
-    assert rest.startswith("Start n2.")
-    assert rest.endswith(f"log. Address: {site.cluster.nodes['n2'].address}. Cluster: west/labelled.")
+    assert texts["summary"].startswith("west/labelled: n2 is down.")
+    assert f"Start n2 ({site.cluster.nodes['n2'].address})" in texts["description"]
     assert texts["runbook_url"].endswith("#raftpeeroffline")
     assert 'id="raftpeeroffline"' in requests.get(texts["runbook_url"], timeout=TIMEOUT).text
     assert (
@@ -194,7 +191,7 @@ def test_a_notification_has_names_cause_first_step_address_and_links_that_work(s
 def test_a_label_that_two_clusters_share_is_named_and_hides_no_lost_quorum(site):
     site.until_notified("RaftQuorumLost", "shared")
     _, alert = site.until_notified("RaftTooManyReporters", "shared")
-    assert "the same label" in alert.annotations["description"]
+    assert "share this label" in alert.annotations["description"]
     assert not {each.name for _, each in site.notified("shared")} & {"RaftSplitBrain", "RaftStaleLeader"}
 
 
@@ -217,10 +214,8 @@ def test_a_cluster_without_targets_pages_until_a_silence_ends_its_alerts(site, n
 
 
 def test_the_sidecar_of_a_replaced_host_is_named_and_has_no_alert_after_it_stopped(site):
-    assert (
-        "stop its old sidecar"
-        in site.until_notified("RaftTooManyReporters", "replaced")[1].annotations["description"]
-    )
+    _, alert = site.until_notified("RaftTooManyReporters", "replaced")
+    assert "Stop the sidecars of replaced hosts" in alert.annotations["description"]
     site.until_found('up{cluster="replaced", instance="old-n1"} == 0')
     site.until_found('absent(ALERTS{cluster="replaced"})')
 

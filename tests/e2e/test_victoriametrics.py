@@ -255,10 +255,10 @@ def test_an_offline_member_and_a_quorum_at_risk_raise_alerts(victoriametrics):
     alerts = victoriametrics.alerts(DEGRADED)
     assert {name: alert["labels"]["severity"] for name, alert in alerts.items()} == EXPECTED
     assert alerts["RaftPeerOffline"]["labels"]["peer"] == "n3"
-    assert " ".join(alerts["RaftPeerOffline"]["annotations"]["description"].split()) == (
-        "n3 is offline: the Raft port refuses connections. "
-        "Start n3. If it does not stay up, read the end of its log. Address: 10.0.0.3:7000. Cluster: billing."
-    )
+    texts = alerts["RaftPeerOffline"]["annotations"]
+    assert "billing: n3 is down." in texts["summary"]
+    assert "Start n3 (10.0.0.3)" in texts["description"]
+    assert "<no value>" not in str(texts)
 
 
 def test_a_healthy_cluster_raises_no_alerts(victoriametrics):

@@ -629,7 +629,7 @@ def test_versions_are_shown_only_while_they_differ_within_a_cluster(ask, newest,
         ("raft-node", "Nodes", "C", "sealed", of_n1("raft_node_sealed")),
         (
             "raft-cluster",
-            "Details of each member",
+            "Member details",
             "H",
             "autopilot",
             of_n1("raft_peer_autopilot_healthy", 'peer="n3"'),
@@ -647,5 +647,5 @@ def test_seal_and_autopilot_have_a_column_only_on_systems_with_them(
 def test_the_certificate_that_expires_first_is_shown(ask):
     expiry = "raft_node_certificate_expiry_timestamp_seconds"
     cluster = Cluster("orders", values={of_n1(expiry, 'port="api"'): 9, of_n1(expiry, 'port="raft"'): 7})
-    found = by("peer", ask(cluster, dashboard="raft-cluster", panel="Details of each member", ref="G"))
+    found = by("peer", ask(cluster, dashboard="raft-cluster", panel="Member details", ref="G"))
     assert found == pytest.approx({"n1": 7000, "n2": math.nan, "n3": math.nan}, nan_ok=True)

@@ -29,9 +29,10 @@ ON_NO_PANEL = {
     "raft_cluster_check_active",
     "raft_cluster_check_cause",  # raft_cluster_alert has the cause in its text
     "raft_peer_abandoned",  # and the step for such a member
-    "raft_cluster_peer",  # these three are for the alert rules
+    "raft_cluster_peer",  # these four are for the alert rules
     "raft_cluster_share",
     "raft_cluster_leader_term",
+    "raft_cluster_veto",
     "raft_exporter_https",
     "raft_exporter_api_requests_total",  # it is for a comparison with the limits of the server
     "raft_peer_transitions_total",  # it draws the marks of the state changes

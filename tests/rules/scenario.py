@@ -15,7 +15,7 @@ from raft_exporter.runtime.packaged_files import ALERT_FILE, rule_texts
 from tests.harness.monitoring import ADDED_LABEL, with_added_label
 
 OLDER = "0.2.0"
-WITHOUT_DETAILS = "No sidecar gives details. Run raft-exporter health on a host of the cluster."
+WITHOUT_DETAILS = "Run raft-exporter health on a host of the cluster."
 
 
 class Scenario:
@@ -126,6 +126,7 @@ class Cluster:
         self._series = []
         self._outages = {node: [] for node in self.nodes}
         self._removed, self._added = {}, {}
+        self._sights, self._troubled_at = {}, sys.maxsize
         for node in self.nodes:
             self.set(node, "up", 1)
             self.set(node, "raft_exporter_build_info", 1, version=scenario.version)
@@ -151,6 +152,17 @@ class Cluster:
         self.set(node, "raft_node_isolated", scaled(values, lambda each: each == Sight.ALONE))
         self.set(node, "raft_node_in_configuration", scaled(values, lambda each: each != Sight.NO_MEMBER))
         self._set_new(node, "raft_cluster_witness", scaled(values, int), node)
+        self._sights[node] = scaled(values, int)
+        self.trouble(min((at for at, each in self._sights[node].items() if each < 4), default=sys.maxsize))
+
+    def trouble(self, since):
+        """Let all sidecars export their veto from a time on."""
+        self._troubled_at = since = min(self._troubled_at, since)
+        for node, sights in self._sights.items():
+            later = {at: each for at, each in sights.items() if at > since}
+            self._set_new(
+                node, "raft_cluster_veto", {since: sights[max(sights.keys() - later.keys())]} | later
+            )
 
     def member(self, node, peer, values):
         """Let a sidecar list a member."""
@@ -173,7 +185,9 @@ class Cluster:
             if not number:
                 causes = scaled(values, lambda each: each or None)
                 self.set(node, "raft_cluster_check_cause", causes, check=check, peer=peer, cause="Text.")
+            self.trouble(min(at for at, each in scaled(values, bool).items() if each))
             texts = {"raft_text": "Other." if number else "Text.", "raft_step": "Step.", "raft_more": "More."}
+            texts["raft_title"] = "Title."
             weights = scaled(values, (weight - bool(number) / 10).__mul__)
             self._set_new(node, "raft_cluster_alert", weights, peer, raft_check=check, **texts)
 
@@ -214,11 +228,11 @@ class Cluster:
     def alert(self, check, peer="", *, text="", place="orders", **more):
         """Return the expected alert of a check that :meth:`report` has set."""
         check, name = BY_NAME[check], peer and f"{self._names}{peer}"
-        step = WITHOUT_DETAILS.partition(". ")[2] if self.is_older else "Step. More."
-        summary = check.headline.format(member=name or "a node without id" * (check.subject is Subject.NODE))
+        step = WITHOUT_DETAILS if self.is_older else "Step. More."
+        usual = check.headline.format(member=name or "a node" * (check.subject is Subject.NODE))
+        summary = usual if self.is_older or text == WITHOUT_DETAILS else "Title."
         labels = {"check": check.name, "severity": check.severity.value, "peer": peer, "name": name} | more
-        description = f"{text or f'Text. {step}'} Cluster: {place}."
-        return other(check.alert, summary, description, place=place, **labels)
+        return other(check.alert, summary, text or f"Text. {step}", place=place, **labels)
 
     def _set_new(self, node, metric, values, peer=None, **labels):
         if peer is not None:
@@ -255,6 +269,6 @@ def other(alert, summary, description, *, via="n1", place="orders", **labels):
 
 def sidecar_down(node, name="", **more):
     """Return the expected RaftExporterDown."""
-    summary = f"The sidecar of {name or node} does not answer Prometheus."
+    summary = f"Prometheus can't scrape the sidecar on {name or node}."
     labels = {"peer": node, "instance": f"{node}:19641", "job": "raft"} | more
-    return other("RaftExporterDown", summary, f"Check whether the sidecar {node}:19641 runs.", **labels)
+    return other("RaftExporterDown", summary, f"Check that it is running at {node}:19641.", **labels)

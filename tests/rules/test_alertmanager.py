@@ -14,7 +14,7 @@ CONFIG = Path(__file__).parents[2] / "deploy" / "alertmanager" / "alertmanager.y
 RECEIVERS = {"critical": "pager", "warning": "ticket", "info": "none"}
 ALERTS = {name: rule.source for name, rule in rulebook.ALERTS.items()}
 SETTINGS = yaml.safe_load(CONFIG.read_text())
-MATCHER = re.compile(r'(\w+) (=~|=) "?([^"]+)"?')
+MATCHER = re.compile(r'(\w+) (=~|!~|=) "?([^"]+)"?')
 
 every_alert = pytest.mark.parametrize("name", ALERTS)
 
@@ -49,7 +49,8 @@ def matches(matchers, labels):
     found = [MATCHER.fullmatch(matcher) for matcher in matchers]
     assert all(found), matchers
     return all(
-        re.fullmatch(value if sign == "=~" else re.escape(value), labels.get(label, ""))
+        bool(re.fullmatch(re.escape(value) if sign == "=" else value, labels.get(label, "")))
+        != (sign == "!~")
         for label, sign, value in (match.groups() for match in found if match)
     )
 
@@ -100,7 +101,8 @@ def test_lost_quorum_inhibits_consequences_in_the_same_cluster():
         not in {"RaftQuorumLost", "RaftSplitBrain", "RaftTwoClusters", "RaftNoReporters", "RaftTestAlert"}
     }
     notifying = {name for name in of_members if ALERTS[name]["labels"]["severity"] != "info"}
-    assert inhibited_by("RaftQuorumLost") == notifying
+    causes = {"RaftPeerFlapping", "RaftAddressChanged", "RaftSealFailing"}
+    assert inhibited_by("RaftQuorumLost") == notifying - causes
     assert not any(
         inhibits(labels_of("RaftQuorumLost"), labels_of(name, cluster="billing")) for name in ALERTS
     )

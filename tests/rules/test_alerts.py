@@ -65,6 +65,30 @@ def test_one_sidecar_that_is_cut_off_pages_nothing(scenario, run):
     run(scenario)
 
 
+def test_a_sidecar_that_is_cut_off_pages_nothing_before_the_veto_of_the_others_is_scraped(run):
+    scenario = Scenario()
+    cluster = scenario.cluster()
+    cluster.isolate("n3", 60)
+    for node in ("n1", "n2"):
+        cluster.set(node, "raft_cluster_veto", {115: 4})
+    scenario.firing(110, "RaftNodeIsolated")
+    run(scenario)
+
+
+@pytest.mark.parametrize("silent", [["n2"], ["n2", "n3"]])
+def test_in_a_calm_cluster_each_sidecar_that_only_prometheus_misses_is_reported(silent, run):
+    scenario = Scenario()
+    cluster = scenario.cluster()
+    for node, listed in (("n1", "n2"), ("n2", "n3"), ("n3", "n1")):
+        for peer in set(cluster.nodes) - {listed}:
+            cluster.member(node, peer, None)
+    for node in silent:
+        cluster.stop(node, FOR_EVER)
+    found = {f'{{alertname="RaftExporterDown", instance="{node}:19641"}}': 1 for node in silent}
+    scenario.query(300, 'group by (alertname, instance) (ALERTS{alertstate="firing"})', found)
+    run(scenario)
+
+
 def test_if_every_sidecar_that_answers_is_alone_the_quorum_is_lost(scenario, run):
     """Two of three hosts lose their power."""
     cluster = scenario.cluster()
@@ -132,9 +156,9 @@ def test_two_leaders_in_one_term_are_a_split_brain(scenario, run):
     cluster = scenario.cluster()
     cluster.lead("n1", 7)
     cluster.lead("n2", {120: 7, 360: 0})
-    text = "Check whether two clusters have the same label. Otherwise, stop all writes."
+    text = "Check whether two clusters share this label. If not, stop all writes."
     expected = other(
-        "RaftSplitBrain", "Two nodes lead in the same term.", text, severity="critical", term="7"
+        "RaftSplitBrain", "Two nodes are leader in the same term.", text, severity="critical", term="7"
     )
     scenario.firing(120)  # one scrape can mix the times before and after an election
     scenario.fires(300, "RaftSplitBrain", expected)
@@ -167,7 +191,7 @@ def test_a_sidecar_that_does_not_answer_is_reported_unless_its_member_has_an_ove
 
 def test_a_sidecar_that_never_started_is_reported(scenario, run):
     scenario.cluster().stop("n2", range(2000))
-    scenario.fires(300, "RaftExporterDown", sidecar_down("n2", "a member", peer="", via=""))
+    scenario.fires(300, "RaftExporterDown", sidecar_down("n2", "n2:19641", peer="", via=""))
     run(scenario)
 
 
@@ -184,7 +208,7 @@ def test_other_targets_and_hosts_that_left_the_cluster_raise_no_alert(scenario, 
 
 def test_a_member_without_a_sidecar_is_reported(scenario, run):
     scenario.cluster().member("n1", "n4", {0: 1, 780: None})
-    texts = "Prometheus scrapes no sidecar of n4.", "Add the sidecar to the targets."
+    texts = "n4 has no sidecar in Prometheus.", "Add its sidecar to the scrape targets."
     scenario.firing(540)
     scenario.fires(
         720, "RaftReporterMissing", other("RaftReporterMissing", *texts, severity="info", peer="n4")

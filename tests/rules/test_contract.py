@@ -74,7 +74,7 @@ def test_rules_keep_the_labels_of_the_cluster(rule):
     ("name", "before", "is_listed"),
     [
         ("cluster:raft_health_check:ratio", "check!~", lambda check: not check.needs_one_sidecar),
-        ("instance:raft_health_check:last", '"check", ', lambda check: check.subject is Subject.CLUSTER),
+        ("instance:raft_health_check:timestamp", '"check", ', lambda check: check.subject is Subject.CLUSTER),
         (
             "instance:raft_older_problem:labels",
             '"raft_check", ',
@@ -92,7 +92,7 @@ def test_alerts_have_texts_and_a_runbook_link(rule):
     annotations = rule.source["annotations"]
     assert set(annotations) == {"summary", "description", "runbook_url", "dashboard_url"}
     assert re.fullmatch(r"Raft([A-Z][a-z]+)+", rule.name)
-    assert annotations["summary"].endswith(".")
+    assert annotations["summary"].rstrip("`)}").endswith(".")
     assert PLACE in annotations["summary"]
     assert re.search(rf"/page/runbook.html#{rule.name.lower()}\b", annotations["runbook_url"])
     assert rule.source["labels"]["severity"] in {"critical", "warning", "info"}

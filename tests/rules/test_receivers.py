@@ -92,11 +92,14 @@ def test_a_message_has_the_texts_and_links_of_each_alert(receiver, handler, link
             until("Alertmanager answers", lambda: monitoring.alerts() is not None, PATIENCE)
             first = offline("n2", runbook_url=RUNBOOK, dashboard_url=DASHBOARD)
             body = sent([first], "[warning] a/vault: n2 is offline.")
-            assert [
-                each for each in ("a/vault: n2 is offline.", "Start n2.", *links) if each not in body
-            ] == []
-            ended = first | {"endsAt": "2020-01-01T00:01:00Z"}
-            assert "Resolved: a/vault: n2 is offline." in sent([ended], "[resolved] a/vault: n2 is offline.")
+            assert [each for each in ("Start n2.", *links) if each not in body] == []
+            assert "is offline" not in body
+            body = sent([first, offline("n3")], "[warning] a/vault: n2 is offline. (2 alerts)")
+            assert (body.count("n2 is offline"), body.count("n3 is offline")) == (0, 1)
+            ended = [each | {"endsAt": "2020-01-01T00:01:00Z"} for each in (first, offline("n3"))]
+            body = sent(ended, "[resolved] a/vault: RaftPeerOffline")
+            assert "n2 has ended" in body
+            assert "is offline" not in body
             body = sent([offline("<!channel>")], "[warning] a/vault: !channel is offline.")
             assert "Start &lt;!channel&gt;." in body
             assert "Runbook" not in body

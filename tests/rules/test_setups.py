@@ -43,7 +43,10 @@ def test_target_labels_with_the_names_of_ours_change_no_alert(target, names, sce
     cluster.override("n3", "n5", 0, 1000)
     cluster.stop("n2", range(120, 600))
     n4 = "n4" if cluster.is_older else f"{names}n4"
-    stale = f"{n4} still leads in an older term.", f"It may serve old data. Restart {n4}."
+    stale = (
+        f"{n4} is still leader of an older term.",
+        "It may serve stale data. Restart it if raft-exporter safe-to-restart allows it.",
+    )
     override = f"{names}n5 has an override.", "The override ignore mutes its alerts."
     expected = {
         "RaftPeerOffline": cluster.alert("peer_offline", "n2"),
@@ -158,10 +161,10 @@ def test_a_cluster_whose_targets_are_gone_pages_and_its_alerts_stay(down_for, sc
         cluster.stop(node, range(240, 900))
         cluster.end(node, 240 + down_for)
     text = (
-        "The state of the cluster is unknown. Check whether its hosts or pods run, then the network of "
-        "Prometheus. If the cluster was removed or renamed on purpose, silence its alerts for 25 hours."
+        "The cluster's state is unknown. Check that its hosts or pods are up, and that Prometheus can "
+        "reach them. If it was removed or renamed on purpose, silence its alerts for 25 hours."
     )
-    summary = "No sidecar of the cluster answers Prometheus."
+    summary = "Prometheus can't scrape any sidecar."
     scenario.fires(295, "RaftNoReporters")
     scenario.fires(
         720, "RaftNoReporters", other("RaftNoReporters", summary, text, severity="critical", via="")
