@@ -2,6 +2,10 @@
 # case one is down. Prometheus scrapes duplicates only once.
 rule_files:
   - /etc/prometheus/raft/*.yml
+alerting:
+  alertmanagers:
+    - static_configs:
+        - targets: ["10.0.0.9:9093"]
 scrape_configs:
   - job_name: raft
     scrape_interval: 5s

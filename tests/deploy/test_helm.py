@@ -235,7 +235,7 @@ def test_the_template_creates_the_sidecar_of_the_example(helm, service):
     _, in_chart = pod["spec"]["containers"]
     example = yaml.safe_load((ROOT / "deploy/kubernetes/example/statefulset.yaml").read_text())
     _, in_example = example["spec"]["template"]["spec"]["containers"]
-    same = ("name", "args", "ports", "livenessProbe", "lifecycle", "resources")
+    same = ("name", "command", "args", "ports", "lifecycle", "resources")
     assert {key: in_chart[key] for key in same} == {key: in_example[key] for key in same}
     assert [mount["mountPath"] for mount in in_chart["volumeMounts"]] == [
         "/run/raft-exporter",

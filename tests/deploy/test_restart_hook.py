@@ -1,4 +1,4 @@
-"""The preStop hooks of docs/operations.md, run as they are written there."""
+"""The preStop hooks and the scripts for pods in the docs, run as they are written there."""
 
 import re
 import shutil
@@ -79,3 +79,60 @@ def test_the_sidecar_runs_until_the_restart_is_safe_and_mutes_the_alerts(clock):
         result = CliRunner().invoke(main, [*arguments, *options], env={"RAFT_EXPORTER_TOKEN": TOKEN})
     assert (program, result.exit_code) == ("raft-exporter", 0)
     assert clock.now == 100.0 + 18 * 0.5 + 2.0
+
+
+KUBECTL = """
+sleep() { :; }
+kubectl() {
+  case "$*" in
+    *safe-to-restart*) for pod; do :; done; echo "$pod" ;;
+    *"maintenance start"*) echo "mute $9 at $2"; [ "$9" != "$UNSAFE" ] ;;
+    delete*) echo "delete $3"; keys=0 ;;
+    *unseal) keys=$((keys + 1)); echo "unseal $3" ;;
+    *status) [ "$keys" = 2 ] ;;
+  esac
+}
+"""
+"""A cluster that needs two keys for each unseal, and advises to restart the last of the named pods."""
+
+
+def restart_pods(unsafe=""):
+    (script,) = re.findall(r'^```sh\n(remaining="vault-0.*?)^```', PAGE.read_text(), re.MULTILINE | re.DOTALL)
+    command, variables = ["sh", "-c", KUBECTL + script], {"PATH": "/usr/bin:/bin", "UNSAFE": unsafe}
+    return subprocess.check_output(command, env=variables, text=True, timeout=10).splitlines()
+
+
+def test_each_pod_is_muted_at_another_pod_and_unsealed_before_the_next_one():
+    assert restart_pods() == [
+        step
+        for pod, other in (("vault-2", "vault-0"), ("vault-1", "vault-0"), ("vault-0", "vault-1"))
+        for step in (f"mute {pod} at {other}", f"delete {pod}", f"unseal {pod}", f"unseal {pod}")
+    ]
+
+
+def test_no_further_pod_is_deleted_if_a_restart_is_not_safe():
+    assert [each for each in restart_pods(unsafe="vault-1") if "delete" in each] == ["delete vault-2"]
+
+
+UPGRADE = """
+count=4
+kubectl() {
+  case "$*" in
+    get*) echo "$count" ;;
+    "set image"*) echo "upgrade ${3#pod/}" ;;
+    wait*"restartCount}=$((count + 1)) "*) [ "$2" != "pod/$NOT_PULLED" ] && echo "restarted ${2#pod/}" ;;
+    *"maintenance end") echo "unmute $2" ;;
+  esac
+}
+"""
+"""Sidecars that restart with a new image, except in the pod ``NOT_PULLED``."""
+
+
+@pytest.mark.parametrize(("not_pulled", "steps"), [("", 9), ("vault-1", 4)])
+def test_an_upgrade_ends_the_maintenance_of_the_hook_after_each_sidecar_has_restarted(not_pulled, steps):
+    page = PAGE.with_name("kubernetes.md").read_text()
+    (script,) = re.findall(r"^```sh\n(image=.*?)^```", page, re.MULTILINE | re.DOTALL)
+    command, variables = ["sh", "-c", UPGRADE + script], {"PATH": "/usr/bin:/bin", "NOT_PULLED": not_pulled}
+    done = subprocess.check_output(command, env=variables, text=True, timeout=10).splitlines()
+    whole = [f"{step} vault-{number}" for number in range(3) for step in ("upgrade", "restarted", "unmute")]
+    assert done == whole[:steps]

@@ -13,7 +13,11 @@ import pytest
 import yaml
 
 from raft_exporter import config
+from raft_exporter.cli.flags import TOKEN
+from raft_exporter.config.schema import ApiConfig
+from raft_exporter.sources.node_api.registry import tls_of
 from tests.deploy.restricted import violations
+from tests.deploy.test_restart_loop import CONTAINER
 from tests.systems.variants import EXAMPLES
 
 MANUAL = (EXAMPLES.parents[1] / "docs/kubernetes.md").read_text()
@@ -70,13 +74,43 @@ def test_the_sidecar_is_restricted_and_can_create_its_socket(system, name):
 
 
 @pytest.mark.parametrize("system", ["vault", "openbao", "consul"])
-def test_the_values_for_tls_only_add_the_address_and_the_ca(system):
+def test_the_values_for_tls_only_change_the_address_and_add_the_ca(system, monkeypatch):
     values = example(system, "values-tls")
     (sidecar,) = values["server"]["extraContainers"]
-    address, ca_file = (each["value"] for each in sidecar.pop("env"))
-    assert address.startswith("https://")
-    assert sidecar["volumeMounts"].pop()["mountPath"] == str(Path(ca_file).parent)
+    variable = sidecar["env"].pop()
+    monkeypatch.setenv(variable["name"], variable["value"])
+    at = sidecar["args"].index("--node") + 1
+    url, sidecar["args"][at] = sidecar["args"][at], sidecar_of(system, "values")["args"][at]
+    assert url.startswith("https://")
+    assert tls_of(ApiConfig(url=url)).ca_file == variable["value"]
+    assert sidecar["volumeMounts"].pop()["mountPath"] == str(Path(variable["value"]).parent)
     assert values == example(system, "values")
+
+
+@pytest.mark.parametrize(("system", "name"), [*VALUES, ("rqlite", "sidecar")])
+def test_the_sidecar_has_the_restart_loop_and_the_hook_of_the_example_and_no_probe(system, name):
+    sidecar = sidecar_of(system, name)
+    assert (sidecar["command"], sidecar["lifecycle"]) == (CONTAINER["command"], CONTAINER["lifecycle"])
+    assert not [key for key in (*sidecar, *CONTAINER) if key.endswith("Probe")]
+
+
+def test_a_missing_secret_does_not_keep_the_server_from_starting():
+    volumes = yaml.safe_load(CA_VOLUME) + pod_of(example("rqlite", "sidecar-tls"))["volumes"]
+    assert [each["secret"].get("optional") for each in volumes] == [True, True]
+
+
+@pytest.mark.parametrize(("system", "name"), [*VALUES, ("rqlite", "sidecar")])
+def test_the_token_is_optional_and_in_the_documented_secret(system, name):
+    ((secret, key),) = re.findall(r"create secret generic (\S+) --from-literal=(\w+)=", MANUAL)
+    source = {"secretKeyRef": {"name": secret, "key": key, "optional": True}}
+    assert {"name": TOKEN, "valueFrom": source} in sidecar_of(system, name)["env"]
+
+
+@pytest.mark.parametrize("system", ["vault", "openbao"])
+def test_the_sidecar_listens_for_the_documented_telemetry(system):
+    (address,) = re.findall(r'statsd_address += "(.*)"', MANUAL)
+    arguments = sidecar_of(system, "values")["args"]
+    assert arguments[arguments.index("--telemetry") + 1] == f"udp:{address}"
 
 
 def test_the_documented_configuration_for_rqlite_uses_the_files_of_the_secret():

@@ -1,4 +1,4 @@
-# Add this to the configuration of each Nomad server.
+# Add these keys to the telemetry block of each Nomad server, and restart it. Do not add a second block.
 telemetry {
   statsd_address   = "127.0.0.1:8125"
   disable_hostname = true

@@ -1,7 +1,6 @@
-# The permissions that the sidecar's token needs. Create the token with:
+# The permissions that the sidecar's token needs. Create the policy and the token in the root namespace:
 #   bao policy write raft-exporter policy.hcl
 #   bao token create -orphan -no-default-policy -policy=raft-exporter -period=24h -field=token
-# Renew the token within its period. The sidecar reloads the token file when it changes.
 
 # The members and the leader.
 path "sys/storage/raft/configuration" {
@@ -17,7 +16,13 @@ path "sys/storage/raft/autopilot/state" {
 path "sys/metrics" {
   capabilities = ["read"]
 }
-# The sidecar renews its token, and warns before it ends.
+
+# The address of a server that has moved.
+path "sys/ha-status" {
+  capabilities = ["read"]
+}
+
+# The sidecar renews its token, and warns before it expires.
 path "auth/token/renew-self" {
   capabilities = ["update"]
 }

@@ -9,5 +9,5 @@ spec:
           volumeMounts:
             - {name: raft-exporter, mountPath: /etc/raft-exporter, readOnly: true}
       volumes:
-        # Optional, so that the node starts without it. The sidecar does not.
+        # Optional, so that the node starts without it. The sidecar starts when it exists.
         - {name: raft-exporter, secret: {secretName: raft-exporter, defaultMode: 0440, optional: true}}

@@ -9,8 +9,19 @@ spec:
       containers:
         - name: raft-exporter
           image: registry.example.org/raft-exporter:0.3.0
+          command: # restart the sidecar inside its container: a container that exits makes the pod unready
+            - sh
+            - -c
+            - trap 'kill $!; wait; exit 0' TERM; pause=5; while :; do raft-exporter "$@" & wait $!; echo "exit code $?"; sleep $pause & wait $!; pause=180; done
+            - raft-exporter
           args: [run]
+          env:
+            - name: RAFT_EXPORTER_TOKEN # lets the sidecars share overrides, so that a maintenance survives its pod
+              valueFrom: {secretKeyRef: {name: raft-exporter-token, key: token, optional: true}}
           ports: [{name: raft-exporter, containerPort: 19641}]
+          lifecycle:
+            preStop: # mute the alerts about this server until its new pod is online, for at most 10 minutes
+              exec: {command: [raft-exporter, maintenance, start, --wait, 20s, --for, 10m, --author, kubernetes]}
           resources: # no CPU limit: a throttled sidecar reports healthy members as unreachable
             requests: {cpu: 50m, memory: 64Mi}
             limits: {memory: 256Mi}

@@ -1,4 +1,6 @@
-# Add this to the configuration of each Vault server. To see the term of a standby too, add this to the block listener "tcp":
+# Add these keys to the telemetry block of each Vault server, and restart it. Do not add a second block.
+# A second one in the same file stops the server from starting, and one in a later file replaces the first.
+# To also see the term of a standby, add this to the block listener "tcp":
 #   telemetry { unauthenticated_metrics_access = true }
 telemetry {
   statsd_address   = "127.0.0.1:8125"

@@ -69,17 +69,15 @@ spec:
         # The last container, so that the node does not wait for its image.
         - name: raft-exporter
           image: raft-exporter
+          command: # restart the sidecar inside its container: a container that exits makes the pod unready
+            - sh
+            - -c
+            - trap 'kill $!; wait; exit 0' TERM; pause=5; while :; do raft-exporter "$@" & wait $!; echo "exit code $?"; sleep $pause & wait $!; pause=180; done
+            - raft-exporter
           args: [run, --config, /etc/raft-exporter/config/raft-exporter.yml]
           ports:
             - {name: raft-exporter, containerPort: 19641}
-          # No readinessProbe, because it would take the whole pod out of service.
-          livenessProbe:
-            # If the web configuration requires a password or a client certificate, replace httpGet with:
-            #   exec: {command: [raft-exporter, healthcheck]}
-            httpGet: {path: /-/healthy, port: raft-exporter}
-            periodSeconds: 10
-            timeoutSeconds: 3
-            failureThreshold: 3
+          # No probes: one that fails makes the pod unready.
           lifecycle:
             preStop: # mute the alerts about this node until its new pod is online, for at most 10 minutes
               exec:
@@ -105,7 +103,7 @@ spec:
         # log, use a second volumeClaimTemplate.
         - name: raft-exporter-store
           emptyDir: {sizeLimit: 512Mi}
-        # Optional, so that the node starts without them. The sidecar does not.
+        # Optional, so that the node starts without them. The sidecar starts when they exist.
         - name: raft-exporter-config
           configMap: {name: raft-exporter, optional: true}
         - name: raft-exporter-secrets

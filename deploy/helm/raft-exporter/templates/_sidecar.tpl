@@ -11,6 +11,11 @@ The pod also needs the volumes of raft-exporter.sidecarVolumes, with the same pa
 {{- define "raft-exporter.container" -}}
 - name: raft-exporter
   image: {{ required "raft-exporter.container: image is required" .image | quote }}
+  command: # restart the sidecar inside its container: a container that exits makes the pod unready
+    - sh
+    - -c
+    - trap 'kill $!; wait; exit 0' TERM; pause=5; while :; do raft-exporter "$@" & wait $!; echo "exit code $?"; sleep $pause & wait $!; pause=180; done
+    - raft-exporter
   args:
     - run
     {{- if .args }}
@@ -22,14 +27,7 @@ The pod also needs the volumes of raft-exporter.sidecarVolumes, with the same pa
   ports:
     - name: raft-exporter
       containerPort: 19641
-  {{- /* No readinessProbe: it would take the whole pod out of service. */}}
-  livenessProbe:
-    httpGet:
-      path: /-/healthy
-      port: raft-exporter
-    periodSeconds: 10
-    timeoutSeconds: 3
-    failureThreshold: 3
+  {{- /* No probes: one that fails makes the pod unready. */}}
   {{- /* Mute the alerts about this node until its new pod is online, for at most 10 minutes. */}}
   lifecycle:
     preStop:

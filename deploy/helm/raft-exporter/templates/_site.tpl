@@ -45,7 +45,7 @@ Changes the rule in `rule` for `site`, as `raft-exporter rules` does. It prints 
     {{- $_ := set $rule.annotations "dashboard_url" $url }}
   {{- end }}
   {{- range $name, $value := $site.alertLabels }}
-    {{- if or (has $name $site.identity) (eq $name "job") (regexMatch "^raft_(check|peer|member|override|text|step|more|url)$" $name) }}
+    {{- if or (has $name $site.identity) (eq $name "job") (regexMatch "^raft_(check|peer|member|override|title|text|step|more|url)$" $name) }}
       {{- fail (printf "site.alertLabels: the label %s tells alerts apart: choose another name" $name) }}
     {{- end }}
     {{- $_ := set $rule.labels $name (replace "{" `{{ "{" }}` $value) }}
