@@ -123,7 +123,7 @@ def bootstrap_server_leaves(exam):
         server.hosts = (server.host,)
         server.start()
         named()
-        if not within(_NOTICED, lambda: "join again, and keep its data" in str(exam.health(server))):
+        if not within(_NOTICED, lambda: "rejoin, and keep its data" in str(exam.health(server))):
             exam.complain(f"the sidecar of {server.name} does not say that it keeps its data")
         if server.leads():
             exam.complain(f"{server.name} leads a second cluster")

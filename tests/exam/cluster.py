@@ -2,6 +2,7 @@
 
 import ctypes
 import os
+import shutil
 import subprocess
 import time
 from contextlib import contextmanager
@@ -15,6 +16,7 @@ from msgspec.structs import asdict, replace
 from raft_exporter.demo.cluster import Process
 from raft_exporter.runtime.errors import DemoError
 from raft_exporter.runtime.unix_socket import SOCKET
+from tests.exam.transit import Transit
 from tests.exam.waiting import PATIENCE, require
 from tests.harness.hosts import SIDECAR_PORT
 from tests.systems.certificates import Certificates
@@ -32,13 +34,16 @@ VARIANTS = {
     "no-telemetry": replace(EXAMPLE, telemetry=False),
     "probe.tls": replace(EXAMPLE, probe_tls=True),
     "five-voters": replace(EXAMPLE, voters=5),
+    "transit": replace(EXAMPLE, auto_unseal=True),
 }
 _UNSUPPORTED = {
     "vault": {"no-token", "probe.tls"},
     "openbao": {"no-token", "probe.tls"},
-    "rqlite": {"no-token", "no-telemetry"},
+    "rqlite": {"no-token", "no-telemetry", "transit"},
+    "consul": {"transit"},
+    "nomad": {"transit"},
 }
-"""Without a token, these systems do not report their members. See docs/systems.md."""
+"""Without a token, some systems do not report their members. See docs/systems.md."""
 
 
 def variants_of(system):
@@ -94,8 +99,18 @@ class SecuredCluster(SystemCluster):
 
     def __init__(self, system, variant, home, *, network, exporter, timeline):
         self.network, self.exporter, self._timeline = network, exporter, timeline
-        self.certificates = Certificates(home)
+        self.certificates, self.transit = Certificates(home), None
         super().__init__(system, variant, home)
+
+    def start(self):
+        if self.transit:
+            self.transit.start()
+        super().start()
+
+    def stop(self):
+        super().stop()
+        if self.transit:
+            self.transit.stop()
 
     def on_host(self, number):
         """Return the start of a command line that runs a program on a host, with its own sockets."""
@@ -163,6 +178,28 @@ class SecuredCluster(SystemCluster):
             for disk in server.disks:
                 disk.unmount()
 
+    @contextmanager
+    def moved(self, server):
+        """Run a server with its data on a new host, as a pod that gets a new address. Yield its sidecar."""
+        twin = self.new_server()
+        twin.storage["node_id"], twin.hosts = server.id, server.hosts
+        twin.unseal_key, twin.headers = server.unseal_key, server.headers
+        self.power_off(server)
+        for disk in twin.disks:
+            disk.mount()
+        shutil.copytree(server.data, twin.data, dirs_exist_ok=True)
+        sidecar = self._sidecar(twin)
+        try:
+            sidecar.start()
+            twin.start()
+            self.unseal([twin])
+            yield sidecar
+        finally:
+            for process in (twin, sidecar):
+                process.kill()
+            for disk in twin.disks:
+                disk.unmount()
+
     def drop(self, server):
         """Stop to expect a server as a member."""
         self.set_members([each for each in self.servers if each is not server])
@@ -191,6 +228,8 @@ class SecuredCluster(SystemCluster):
         def unsealed(server):
             if not server.running:  # a killed process ends only when its disk works again
                 server.start()
+            if self.variant.auto_unseal:
+                return server.is_unsealed()
             return server.call("PUT", "/v1/sys/unseal", {"key": server.unseal_key})["sealed"] is False
 
         for server in servers if self.kind.has_seal else ():
@@ -215,7 +254,11 @@ class SecuredCluster(SystemCluster):
         """Return a server on a new host. It is no member, and does not run."""
         number = self.network.add_host()
         secured = Secured(self.on_host(number), self.certificates)
-        return self.kind(self.network.address(number), (), self.home, self.variant, secured)
+        server = self.kind(self.network.address(number), (), self.home, self.variant, secured)
+        if self.variant.auto_unseal:
+            self.transit = self.transit or Transit(self, server.binary())
+            server.use_transit(self.transit.seal)
+        return server
 
     def set_members(self, servers):
         """Expect these servers as members. Each joins the others when it starts."""

@@ -90,7 +90,7 @@ def _follow_first_step(exam, fault, cure, end_fault):
     alerts = [each for each in alerts if each.severity == "critical"] or alerts
     if not alerts:
         return
-    advice = " ".join(f"{each.name}: {each.description}" for each in alerts)
+    advice = " ".join(f"{each.name}: {each.summary} {each.description}" for each in alerts)
     exam.say(f"follow the advice: {advice}")
     to_kill = [exam.monitor.names.get(each.peer) for each in alerts if "kill -9" in each.description]
     for server in filter(None, to_kill):

@@ -28,7 +28,7 @@ MEMORY = 15 * 60.0
 FLAPS = 4
 
 _AT_RISK, _CHURN, _FLAPPING = "RaftQuorumAtRisk", "RaftLeaderChurn", "RaftPeerFlapping"
-_NO_WRITES = re.compile(r"no writes|writes get no answer", re.IGNORECASE)
+_NO_WRITES = re.compile(r"No writes|Writes (hang|get no answer)|leader, no writes")
 
 
 @dataclass(frozen=True)

@@ -23,6 +23,7 @@ NOT_COMPARED = {
         "raft_cluster_alert",
         "raft_cluster_check_",
         "raft_cluster_failure_tolerance",
+        "raft_cluster_veto",
         "raft_cluster_witness",
         "raft_health_check",
         "raft_node_isolated",

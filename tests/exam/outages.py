@@ -92,7 +92,7 @@ def second_cluster(exam):
     """A follower loses its data, and a script starts a new cluster on its host."""
     cluster, server = exam.cluster, exam.follower()
     what = f"{server.name} loses its data, and starts a cluster of its own"
-    with outage(exam, what, "There are two clusters.*load balancer", server) as named:
+    with outage(exam, what, "separate cluster.*load balancer", server) as named:
         exam.writer.remove(server)
         server.kill()
         server.wipe()
@@ -148,7 +148,7 @@ def certificate_expires(exam):
     """A server restarts after its certificate has expired. Until then, its connections have worked."""
     certificates, server = exam.cluster.certificates, exam.follower()
     what = f"restart {server.name} with an expired certificate"
-    with outage(exam, what, "certificate has expired", server) as named:
+    with outage(exam, what, "expired certificate", server) as named:
         server.stop(patience=30)
         certificates.expire(server.host)
         server.start()
@@ -216,7 +216,7 @@ def slow_commits(exam):
 
 def never_promoted(exam):
     cluster = exam.cluster
-    with outage(exam, "the autopilot promotes no new server", "Not promoted.*autopilot") as named:
+    with outage(exam, "the autopilot promotes no new server", "not promoting.*autopilot") as named:
         before = cluster.leader().set_autopilot(cluster.kind.no_promotions)
         server = cluster.add()
         named()
@@ -230,7 +230,7 @@ def clock_differs(exam):
     cluster, server = exam.cluster, exam.random.choice(exam.cluster.servers)
     sidecar, difference = cluster.sidecars[server.id], cluster.home / "clock"
     with outage(
-        exam, f"the clock of {server.name} is two hours ahead", r"clock of .* 7\d\d\d s ahead"
+        exam, f"the clock of {server.name} is two hours ahead", r"clock on .* 7\d\d\d s ahead"
     ) as named:
         stepped_clock.step(difference, 7200.0)
         stepped = sidecar.with_program([sys.executable, "-m", stepped_clock.__name__, str(difference)])
@@ -254,7 +254,7 @@ def same_id_twice(exam):
         return twin.host in cluster.leader().members()
 
     with outage(
-        exam, f"a new server joins with the id of {server.name}", "Compare the node id", server
+        exam, f"a new server joins with the id of {server.name}", "Compare the node ids", server
     ) as named:
         twin = cluster.new_server()
         twin.storage["node_id"], twin.hosts = server.id, (*server.hosts, twin.host)
@@ -279,7 +279,7 @@ def shrink_to_one(exam):
 
 
 def voters_leave(exam):
-    with outage(exam, "the cluster shrinks", "has 1 voters, but.*Add the missing voters") as named:
+    with outage(exam, "the cluster shrinks", "has 1 voter, but.*Add the missing voters") as named:
         shrink_to_one(exam)
         named()
         exam.add_servers(exam.cluster.variant.voters - 1)
@@ -288,9 +288,7 @@ def voters_leave(exam):
 def address_changes(exam):
     """The only server restarts with another address. Its configuration keeps the old one."""
     server = shrink_to_one(exam)
-    with outage(
-        exam, f"{server.name} gets another Raft port", "the others use.*old address", server
-    ) as named:
+    with outage(exam, f"{server.name} gets another Raft port", "new address.*old address", server) as named:
         for changed in (server.other_raft_port, {}):
             server.kill()
             server.changed = changed
@@ -298,6 +296,39 @@ def address_changes(exam):
             if changed:
                 named()
     exam.add_servers(exam.cluster.variant.voters - 1)
+
+
+def member_moves(exam):
+    """A follower returns with its data at a new address. It forwards writes, but gets no entries."""
+    cluster, server = exam.cluster, exam.follower()
+    words = rf"{server.id} is running at a new address.*Its new address is \d.*old address back"
+    with outage(exam, f"{server.name} moves to a new address", words, server) as named:
+        with cluster.moved(server) as sidecar:
+            named()
+            if not within(_NAMED_WITHIN, lambda: "'address_changed'" in str(sidecar.view())):
+                exam.complain(f"the sidecar of {server.name} does not report the new address")
+        exam.say(f"give {server.name} its old address back")
+        cluster.repair()
+
+
+def leaders_crash(exam):
+    """Each server crashes when it becomes the leader, and starts again."""
+    cluster, began = exam.cluster, time.time()
+
+    def named():
+        found = judge.new_notifications(exam.history, began)
+        return any(re.search("keeps? going offline", each.summary) for each in found)
+
+    exam.say("each new leader crashes")
+    with exam.away(*cluster.servers):
+        while not named() and time.time() - began < 2 * _NAMED_WITHIN:
+            for server in (each for each in cluster.servers if each.leads(0.2)):
+                server.kill()
+                time.sleep(2)
+                server.start()
+        if not named():
+            exam.complain("no notification says that the servers crash")
+        cluster.until_healthy()
 
 
 def bootstrap_twice(exam):
@@ -335,7 +366,7 @@ def loopback_address(exam):
     """The first server has a loopback address in the configuration, as after a migration. Others join it."""
     cluster, server = exam.cluster, shrink_to_one(exam)
     what = f"{server.name} gets a loopback address in the configuration"
-    with outage(exam, what, "loopback address.*transfer the leadership.*empty one", server) as named:
+    with outage(exam, what, "loopback address.*transfer leadership.*rejoin", server) as named:
         server.stop(patience=30)
         peers = [{"id": server.id, "address": f"127.0.0.1:{server.raft_port}", "non_voter": False}]
         (server.data / "raft" / "peers.json").write_text(json.dumps(peers))
@@ -406,7 +437,7 @@ def leaders_starve(exam):
             exam.until_healthy()
         time.sleep(5)
     # It counts the elections of 15 minutes, so it can have begun in an earlier step.
-    _expect_cause(exam, "changes again and again.*CPU", began, exam.monitor.active)
+    _expect_cause(exam, "keeps changing.*CPU", began, exam.monitor.active)
 
 
 def rebuild_server(exam):
@@ -425,7 +456,7 @@ def address_of_load_balancer(exam):
     usual = sidecar.config.read_text()
     config = yaml.safe_load(usual)
     del config["node"]["api"]["url"]
-    config.pop("telemetry", None)  # a sidecar with any source does not look for the server
+    config.pop("telemetry", None)
     exam.say(f"the sidecar of {server.name} has no URL, and VAULT_ADDR leads to {leader.name}")
     for text, env in ((yaml.safe_dump(config), {"VAULT_ADDR": leader.url}), (usual, {})):
         sidecar.config.write_text(text)

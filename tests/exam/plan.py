@@ -31,7 +31,7 @@ def read_plan(output):
     steps = _first(r"(?ms)^(1\. .*)", output)
     command = _first(r"raft-exporter (recovery-plan .*)", steps) if "Do not recover" in output else ""
     loss = _first(r"(?:up to|had) (\d+) entr", steps)
-    unknown_loss = re.search(r"(last|later) writes,? can be lost", steps)
+    unknown_loss = re.search(r"(last|later) writes,? (can|may) be lost", steps)
     entries = re.findall(r"(?m)^\s*- (\S+), (voter|non-voter)\s*$", steps)
     return Plan(
         next_command=shlex.split(command),

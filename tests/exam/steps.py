@@ -5,7 +5,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import zip_longest
 
-from tests.exam import advice, faults, judge, outages, recovery, routine
+from tests.exam import advice, auto_unseal, faults, judge, outages, recovery, routine
 from tests.exam.rolling_restart import rolling_restart
 
 
@@ -66,7 +66,7 @@ STEPS = {
     "packets-lost": Kind(_any(faults.lose_packets)),
     "follower-isolated": Kind(_follower(faults.isolate)),
     "leader-isolated": Kind(_leader(faults.isolate)),
-    "leader-stays-active": Kind(faults.keep_leader_active, stops=0, needs="can_stay_active"),
+    "leader-stays-active": Kind(faults.keep_leader_active, stops=0, needs="can_stay_active unseal_keys"),
     "raft-ports-cut": Kind(faults.cut_raft),
     "entries-lost": Kind(_follower(faults.lose_entries)),
     "api-hangs": Kind(_leader(faults.hang_api)),
@@ -76,8 +76,10 @@ STEPS = {
     "snapshots-fail": Kind(_any(faults.fail_snapshots)),
     "audit-log-hangs": Kind(_leader(faults.hang_audit_log), needs="has_audit_log"),
     "audit-log-full": Kind(_leader(faults.fill_audit_log), needs="has_audit_log"),
-    "leader-sealed": Kind(_leader(faults.seal), needs="has_seal"),
-    "majority-sealed": Kind(recovery.majority_sealed, needs="has_seal"),
+    "leader-sealed": Kind(_leader(faults.seal), needs="has_seal unseal_keys"),
+    "majority-sealed": Kind(recovery.majority_sealed, needs="has_seal unseal_keys"),
+    "stays-sealed": Kind(auto_unseal.stays_sealed, needs="auto_unseal"),
+    "seal-fails": Kind(auto_unseal.seal_fails, stops=0, needs="auto_unseal"),
     "sidecar-killed": Kind(_any(faults.kill_sidecar), stops=0),
     "sidecar-frozen": Kind(_any(faults.freeze_sidecar), stops=0),
     "token-expires": Kind(faults.expire_token, stops=0, needs="token tokens_expire"),
@@ -94,7 +96,9 @@ STEPS = {
     "bootstrap-twice": Kind(
         outages.bootstrap_twice, splits=True, stops=2, shrinks=True, needs="token gossip_port"
     ),
-    "same-id-twice": Kind(outages.same_id_twice, needs="has_seal"),
+    "same-id-twice": Kind(outages.same_id_twice, needs="has_seal unseal_keys"),
+    "member-moves": Kind(outages.member_moves, needs="has_seal"),
+    "leaders-crash": Kind(outages.leaders_crash, stops=3, needs="gossip_port"),
     "address-changes": Kind(outages.address_changes, stops=2, shrinks=True, needs="token other_raft_port"),
     "proxy-answers": Kind(outages.proxy_answers, needs="token"),
     "certificate-expires": Kind(outages.certificate_expires),

@@ -22,7 +22,8 @@ def test_a_seed_orders_all_steps_in_its_own_way():
 
 def test_a_step_needs_its_system_and_variant():
     vault, nomad = SYSTEMS["vault"], SYSTEMS["nomad"]
-    assert {*possible(vault, VARIANTS["example"]), *possible(nomad, VARIANTS["example"])} == set(STEPS)
+    setups = (vault, "example"), (vault, "transit"), (nomad, "example")
+    assert {step for system, name in setups for step in possible(system, VARIANTS[name])} == set(STEPS)
     assert "new-token" in possible(nomad, VARIANTS["example"])
     assert not {"new-token", "leader-sealed"} & set(possible(nomad, VARIANTS["no-token"]))
 

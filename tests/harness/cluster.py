@@ -19,7 +19,7 @@ class Settings(Struct, frozen=True):
 
     With ``snapshot_threshold`` 0, hashicorp/raft uses its default. With ``telemetry``, the sidecars receive
     statsd packets from the nodes instead of the observer's events. ``alertmanager`` is the URL of an
-    Alertmanager that the sidecars notify, and ``name`` the label ``cluster`` of these alerts.
+    Alertmanager that the sidecars notify, and ``name`` the name of the cluster.
     """
 
     heartbeat_timeout: str = "1s"
@@ -96,8 +96,11 @@ class Cluster(RaftCluster[DemoNode]):
     def _sidecar_config(self) -> dict[str, Any]:
         """Return the settings for which there is no flag."""
         s = self.settings
-        notify = {"alertmanager": {"urls": [s.alertmanager]}, "cluster": {"name": s.name}}
-        return ({"observer": {"listen": []}} if s.telemetry else {}) | (notify if s.alertmanager else {})
+        return {
+            **({"observer": {"listen": []}} if s.telemetry else {}),
+            **({"alertmanager": {"urls": [s.alertmanager]}} if s.alertmanager else {}),
+            **({"cluster": {"name": s.name}} if s.name else {}),
+        }
 
     def _telemetry_flags(self, node: DemoNode, statsd: str) -> list[str]:
         peers = [

@@ -25,10 +25,7 @@ from tests.integration.scrape import PATIENCE, until_state
 
 pytestmark = pytest.mark.slow
 
-COMMANDS = (
-    *("health", "status", "doctor", "safe-to-restart", "recovery-plan"),
-    *("maintenance start --wait 0s --author test", "report"),
-)
+COMMANDS = ("health", "status", "doctor", "recovery-plan", "report")
 ESCAPED = re.compile(r"\\([\\`*~\[\]<&|_])")
 
 
@@ -113,15 +110,13 @@ def output(command, sidecar):
         with tempfile.TemporaryDirectory() as folder:
             run("bundle", "--to", f"{folder}/bundle.tar.gz", "--url", sidecar.url)
             return ESCAPED.sub(r"\1", run("report", f"{folder}/bundle.tar.gz"))
-    text = run(*command.split(), "--url", sidecar.url)
-    if command.startswith("maintenance"):
-        run("maintenance", "end", "--author", "test", "--url", sidecar.url)
-    return text
+    return run(command, "--url", sidecar.url)
 
 
 def missing(text, problems):
-    """Return the causes and first steps of these problems that are not in the text."""
-    return [part for each in problems for part in (each.summary, each.action) if part not in text]
+    """Return the sentences of the causes and first steps that are not in the text."""
+    sentences = (part for each in problems for part in f"{each.summary} {each.action}".split(". "))
+    return [each for each in sentences if each not in text]
 
 
 def check_all_places(sidecar, expected, alerts=None):

@@ -11,7 +11,6 @@ from pathlib import Path
 
 import pytest
 import requests
-import yaml
 
 from raft_exporter import config
 from raft_exporter.demo.cluster import TOKEN, Process, free_ports, until
@@ -29,8 +28,7 @@ TEXT = "\n".join([OVERRIDES, *((ROOT / page).read_text() for page in PAGES)])
 BLOCKS = re.findall(r"^```(\w*)\n(.*?)^```$", TEXT, re.MULTILINE | re.DOTALL)
 CONSOLE = [text for language, text in BLOCKS if language == "console"]
 YAML = [text for language, text in BLOCKS if language == "yaml"]
-SCRAPES = [text for text in YAML if "scrape_configs" in yaml.safe_load(text)]
-CONFIGS = {text.splitlines()[0].removeprefix("# "): text for text in YAML if text not in SCRAPES}
+CONFIGS = {text.splitlines()[0].removeprefix("# "): text for text in YAML}
 """Configurations of raft-exporter by file name. The first line of each contains the name."""
 
 
@@ -47,9 +45,7 @@ INSTALL = [("python3 -m venv venv && . venv/bin/activate", []), ("pip install ."
 MAKE = [step for step in STEPS if step[0].startswith("make ")]
 SAMPLES = [step for step in MAKE if step[1]]
 RUN = [step for step in STEPS if re.match(r"raft-exporter run\b", step[0])]
-CLIENT_COMMANDS = (
-    *("check-config", "status", "probe", "events", "override", "rehearse", "rules", "dashboards"),
-)
+CLIENT_COMMANDS = (*("check-config", "status", "probe", "events", "override", "rehearse"),)
 CLIENT_STEPS = [
     step for step in STEPS if re.match(rf"raft-exporter ({'|'.join(CLIENT_COMMANDS)})\b", step[0])
 ]
@@ -81,7 +77,6 @@ def test_every_code_block_is_tested():
     assert TEXT.count("```") == 2 * len(BLOCKS)
     assert {language for language, _ in BLOCKS} == {"console", "yaml"}
     assert sorted(commands([*INSTALL, *MAKE, *RUN, *CLIENT_STEPS, *PROBLEMS])) == sorted(commands(STEPS))
-    assert len(SCRAPES) == 1
     assert list(CONFIGS) == ["raft-exporter.yml"]
 
 
@@ -95,17 +90,6 @@ def test_every_metric_exists():
 @pytest.mark.parametrize("name", CONFIGS)
 def test_a_configuration_is_valid(name):
     assert config.parse(CONFIGS[name], name) != config.Config()
-
-
-@pytest.mark.parametrize("text", SCRAPES)
-def test_prometheus_accepts_the_scrape_job(text, tmp_path, need):
-    promtool = need("promtool", lambda: shutil.which("promtool"))
-    file = tmp_path / "prometheus.yml"
-    file.write_text(text)
-    result = subprocess.run(
-        [promtool, "check", "config", str(file)], capture_output=True, text=True, check=False
-    )
-    assert result.returncode == 0, result.stdout + result.stderr
 
 
 def dry_run(command, need):
@@ -175,7 +159,6 @@ class Environment:
             "http://10.0.1.3:19641": cluster.sidecars[third.id].url,
             "/etc/raft-exporter": str(directory),
             "/var/lib/raft-exporter": str(directory),
-            "/etc/prometheus": str(directory),
         }
         (directory / "token").write_text("a-token\n")
         self.env = {

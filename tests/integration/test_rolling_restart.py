@@ -91,8 +91,11 @@ def test_the_next_node_waits_until_the_previous_one_has_caught_up(cluster):
         slow.start()
         until_state(cluster.sidecars, slow.id, "online")
         until(
-            "the advice names the missing log entries",
-            lambda: any("log" in each for each in sidecar.restart_advice(other.id).reasons),
+            "the advice names the node that is behind",
+            lambda: any(
+                slow.id in each and any(word in each for word in ("caught up", "behind", "snapshot", "log"))
+                for each in sidecar.restart_advice(other.id).reasons
+            ),
         )
         leader.fault(slow.id, "release")
         until("the other node may be restarted", lambda: sidecar.restart_advice(other.id).safe)

@@ -44,6 +44,11 @@ class OpenBaoServer(Server, OpenBaoNode):
         "audit": [{"type": "file", "path": "main", "options": {"file_path": AUDIT_LOG}}]
     }
     """Additional settings."""
+    seal_settings: ClassVar[dict[str, str]] = {
+        "health_check_enabled": "true",
+        "health_check_interval": "5s",
+        "health_check_interval_unhealthy": "5s",
+    }
 
     @classmethod
     def start_all(cls, servers: Sequence[Self]) -> None:
@@ -67,6 +72,24 @@ class OpenBaoServer(Server, OpenBaoNode):
             if not others:
                 del self.storage["retry_join"]
         super().start()
+
+    def use_transit(self, settings: dict[str, str]) -> None:
+        self.settings["seal"] = [{"transit": settings | self.seal_settings}]
+
+    def initialize(self) -> tuple[str, str]:
+        if not self.variant.auto_unseal:
+            return super().initialize()
+        made = self.call("PUT", "/v1/sys/init", {"recovery_shares": 1, "recovery_threshold": 1}, 60.0)
+        return "", made["root_token"]
+
+    def is_unsealed(self) -> bool:
+        return (self.ask(_SEAL_STATUS) or {}).get("sealed") is False
+
+    def unseal(self) -> None:
+        if self.variant.auto_unseal:
+            until(f"{self.id} unseals itself", self.is_unsealed, 60.0)
+        else:
+            super().unseal()
 
     def join(self, member: Self) -> None:
         self.unseal_key, self.headers = member.unseal_key, dict(member.headers)
@@ -128,6 +151,7 @@ class VaultServer(OpenBaoServer):
     program = "vault"
     token_file = "vault.token"
     extra: ClassVar[dict[str, Any]] = {"disable_mlock": True}
+    seal_settings: ClassVar[dict[str, str]] = {}
     can_stay_active = True
     trailing_logs_setting = "trailing_logs"
 
@@ -138,12 +162,12 @@ class VaultServer(OpenBaoServer):
 
     def unseal(self) -> None:
         """Give the key once. A server that gets it twice while it joins does not notice a lost leadership."""
-        if self.is_impatient:
+        if self.is_impatient or self.variant.auto_unseal:
             super().unseal()
             return
         key = {"key": self.unseal_key}
         until(f"{self.id} takes its key", lambda: self.status("PUT", "/v1/sys/unseal", 30.0, json=key) == 200)
-        until(f"{self.id} is unsealed", lambda: (self.ask(_SEAL_STATUS) or {}).get("sealed") is False, 60.0)
+        until(f"{self.id} is unsealed", self.is_unsealed, 60.0)
 
     def bootstrap(self) -> None:
         self.call("PUT", "/v1/sys/audit/main", {"type": "file", "options": {"file_path": AUDIT_LOG}})

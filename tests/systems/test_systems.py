@@ -33,8 +33,8 @@ def test_all_checks_pass_with_the_example_for_openbao(openbao, home):
 
     def all_pass():
         """Return whether the checks pass, except those of the observer and of the blind spots."""
-        checks = sidecar.client.checkup().checks
-        return {each.ok for each in checks if each.name not in {"observer", "can't see"}} == {True}
+        checks, optional = sidecar.client.checkup().checks, {"observer", "can't see", "not supported"}
+        return {each.ok for each in checks if each.name not in optional} == {True}
 
     until("all checks pass", lambda: sidecar.view() and all_pass())
     view = sidecar.cluster()

@@ -20,6 +20,7 @@ class Variant(Struct, frozen=True):
     * ``telemetry``: with ``example``, the servers send their telemetry to the sidecars.
     * ``probe_tls``: the sidecars have the key of their server, for a Raft port with TLS.
     * ``prometheus``: with ``telemetry``, the servers also export their metrics for Prometheus.
+    * ``auto_unseal``: the servers have a transit seal.
     """
 
     name: str
@@ -30,6 +31,12 @@ class Variant(Struct, frozen=True):
     probe_tls: bool = False
     voters: int = 3
     prometheus: bool = False
+    auto_unseal: bool = False
+
+    @property
+    def unseal_keys(self) -> bool:
+        """Whether a server with a seal needs its key after each start."""
+        return not self.auto_unseal
 
 
 ONE_LINE: Final = Variant("one line")

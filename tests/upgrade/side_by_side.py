@@ -32,6 +32,8 @@ _COMMANDS = (
 _STATES = {"raft_up", "raft_peer_state", "raft_peer_judged_state", "raft_peer_override"}
 _CHECKS = {"peer_offline", "quorum_lost", "node_isolated"}
 """The series whose values are compared too."""
+_CAN_CHANGE = {"version", "cause"}
+"""The labels whose values no release has promised. ``cause`` is a sentence for people."""
 
 
 class Tee(socketserver.ThreadingUnixStreamServer):
@@ -105,7 +107,9 @@ class Version:
         for node, sidecar in self.sidecars.items():
             for family in text_string_to_metric_families(metrics_text(sidecar)):
                 for name, labels, value, *_ in family.samples:
-                    pairs = (f"{key}={text}" for key, text in labels.items() if text and key != "version")
+                    pairs = (
+                        f"{key}={text}" for key, text in labels.items() if text and key not in _CAN_CHANGE
+                    )
                     shown = ",".join(sorted(pairs))
                     found.add(f"{node} {name}{{{shown}}}")
                     if name in _STATES or (name == "raft_health_check" and labels["check"] in _CHECKS):
