@@ -41,7 +41,7 @@ class AlertRow(Row, frozen=True):
 
 
 class Notice(Struct, frozen=True):
-    """An alert that fired or resolved in a notification. ``text`` is its description."""
+    """An alert that fired or resolved in a notification. ``text`` is its title and description."""
 
     at: float
     receiver: str
@@ -127,7 +127,9 @@ def notices_of(notifications: Iterable[Notification], since: float) -> tuple[Not
             was, before[key] = before.get(key, "resolved"), alert.status
             if alert.status != was:
                 status: Literal["firing", "resolved"] = "firing" if alert.status == "firing" else "resolved"
-                text = alert.annotations.get("description", "")
+                text = " ".join(
+                    alert.annotations.get(each, "") for each in ("summary", "description")
+                ).strip()
                 notices.append(Notice(each.at - since, each.receiver, alert.name, member, status, text))
     return tuple(sorted(notices, key=lambda each: each.at))
 

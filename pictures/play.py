@@ -36,7 +36,7 @@ def play(home: Path, look: Callable[[SidecarProcess], None]) -> Incident:
     ``look`` is called with the leader's sidecar after the first notification. DemoError if a step takes too
     long, or if Prometheus or Alertmanager are not installed.
     """
-    cluster, receiver = Cluster(home, _SIZE, Settings(store="bolt")), Receiver()
+    cluster, receiver = Cluster(home, _SIZE, Settings(store="bolt", name=_CLUSTER)), Receiver()
     watch = Watch(
         {_CLUSTER: cluster.targets}, shipped_rules(home), _SCRAPES, alertmanager_example(receiver.url)
     )
@@ -91,7 +91,7 @@ def _query_results(
         states = [
             (labels["state"], times) for labels, times in states_by_sidecar if labels["instance"] == place
         ]
-        reports.append(row(f"sidecar of {each}", "on this node" if each == node else "", states, since))
+        reports.append(row(f"{each}'s sidecar", "on this node" if each == node else "", states, since))
     alerts = alert_rows(ask('ALERTS{severity!="info"}'), since, rule_texts().values())
     return alerts, row("failure tolerance", "lowest of all sidecars", tolerance, since), tuple(reports)
 

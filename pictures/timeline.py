@@ -155,7 +155,7 @@ def timeline(incident: Incident) -> str:
     drawing.title("Alerts in Prometheus", "with the shipped rules")
     for alert in incident.alerts:
         drawing.alert(alert)
-    drawing.title("Notifications of Alertmanager", "with the shipped configuration")
+    drawing.title("Notifications from Alertmanager", "with the shipped configuration")
     for name in dict.fromkeys(each.receiver for each in incident.notices):
         drawing.receiver(name, [each for each in incident.notices if each.receiver == name])
     return drawing.svg()
@@ -173,7 +173,7 @@ def document(incident: Incident, styles: Iterable[str]) -> str:
         '<!doctype html><html lang="en"><meta charset="utf-8">'
         f"<title>{escape(incident.title)}</title><style>{''.join(styles)}</style>"
         f"<h1>{escape(incident.title)}</h1>{timeline(incident)}"
-        f"<table><thead><tr><th>Time</th><th>Receiver</th><th>Alert</th><th>Description</th></tr></thead>"
+        f"<table><thead><tr><th>Time</th><th>Receiver</th><th>Alert</th><th>Text</th></tr></thead>"
         f"<tbody>{rows}</tbody></table></html>"
     )
 

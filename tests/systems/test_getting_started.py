@@ -1,0 +1,173 @@
+"""The commands of docs/getting-started.md deliver a test alert from a server with TLS and a token."""
+
+import os
+import re
+import shlex
+import shutil
+import socket
+import subprocess
+import sys
+from contextlib import closing
+from pathlib import Path
+from types import SimpleNamespace
+
+import hcl2
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.demo.cluster import Process, until
+from raft_exporter.demo.openbao import bao
+from raft_exporter.demo.receiver import Receiver
+from tests.harness.home import Home
+from tests.harness.network import Network, inside
+from tests.systems.certificates import Certificates
+from tests.systems.cluster import SYSTEMS
+from tests.systems.server import Secured
+from tests.systems.variants import EXAMPLE, EXAMPLES
+
+ROOT = Path(__file__).parents[2]
+PAGE = (ROOT / "docs" / "getting-started.md").read_text()
+HOST = Network.address(1)
+PATIENCE = 60.0
+
+
+def blocks(language):
+    return re.findall(rf"^ *```{language}\n(.*?)^ *```$", PAGE, re.MULTILINE | re.DOTALL)
+
+
+def script(path, text):
+    path.write_text(f"#!/bin/sh\n{text}\n")
+    path.chmod(0o755)
+
+
+class Host:
+    """One host for the server and the monitoring. Its files are below ``root``, and it has no systemd."""
+
+    def __init__(self, home):
+        self.home, self.root = home, home.path
+        for name in ("opt", "usr/local/bin", "etc/systemd/system", "etc/prometheus", "var/lib/raft-exporter"):
+            (self.root / name).mkdir(parents=True)
+        self.bin = self.root / "usr/local/bin"
+        self.env = {"PATH": f"{self.bin}:{os.environ['PATH']}", "HOME": str(self.root)}
+        for command in ("DOCTOR", "STATUS", "TEST_ALERT"):
+            self.env[f"RAFT_EXPORTER_{command}_URL"] = f"unix:{self.root}/sidecar.sock"
+        script(self.bin / "systemctl", "true")
+        script(self.bin / "systemd-sysusers", 'test -f "$1"')
+
+    def real(self, text):
+        text = text.replace(', "10.0.0.2:19641", "10.0.0.3:19641"', "")
+        text = re.sub(r"10\.0\.0\.\d", HOST, text).replace("-g raft-exporter", f"-g {os.getgid()}")
+        return re.sub(r"(?<![\w.])/(?=opt\b|etc/|var/|usr/)", f"{self.root}/", text)
+
+    def sh(self, text, directory=""):
+        command = ["bash", "-euo", "pipefail", "-c", self.real(text)]
+        options = {"cwd": self.root / directory, "env": self.env, "stderr": subprocess.STDOUT}
+        return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False, timeout=150, **options)
+
+    def run(self, text, directory=""):
+        result = self.sh(text, directory)
+        assert result.returncode == 0, result.stdout
+
+    def serve(self, name, command):
+        self.home.run(Process(name, shlex.split(self.real(command)), self.root / f"{name}.log"))
+
+    def make_archive(self):
+        """Make an archive with the files that scripts/archive adds, and the exporter of this checkout."""
+        content = self.root / "archive/raft-exporter"
+        (content / "bin").mkdir(parents=True)
+        script(content / "bin/raft-exporter", f'exec {sys.executable} -m raft_exporter "$@"')
+        (files,) = re.findall(r'\ncp -r (.+) "\$content"\n', (ROOT / "scripts/archive").read_text())
+        subprocess.run(["cp", "-r", *files.split(), content], cwd=ROOT, check=True)
+        self.run("tar -czf raft-exporter-0.tar.gz -C archive raft-exporter")
+
+    def start_service(self):
+        """Run the command of the installed unit, with a socket of its own."""
+        unit = (self.root / "etc/systemd/system/raft-exporter.service").read_text()
+        with (self.root / "etc/raft-exporter/raft-exporter.yml").open("a") as file:
+            file.write(f"web: {{socket: {self.root}/sidecar.sock}}\n")
+        self.serve("sidecar", re.search(r"\nExecStart=(.+)", unit)[1].replace("%N", "raft-exporter"))
+
+
+def program_of(system, need):
+    if system == "openbao":
+        return need("OpenBao", bao)
+    if system == "nomad":
+        return need("nomad", lambda: shutil.which("nomad") or shutil.which(ROOT / "build/nomad/bin/nomad"))
+    return shutil.which(system) or pytest.skip(f"{system} is not on PATH")
+
+
+@pytest.fixture
+def host(ip, need, tmp_path_factory):
+    for program in ("prometheus", "prometheus-alertmanager", "openssl"):
+        need(program, lambda name=program: shutil.which(name))
+    path = tmp_path_factory.mktemp("host")  # a short path, for the Unix sockets
+    with Network(ip, 1, path, seed=0) as network, inside(network.namespace(1)), closing(Home(path)) as home:
+        yield Host(home)
+
+
+def start_server(system, tool, host):
+    """Start a secured server, and give the shell the variables of an administrator."""
+    certificates = Certificates(host.root)
+    variant = replace(EXAMPLE, voters=1, telemetry=False)
+    server = SYSTEMS[system](HOST, [HOST], host.root, variant, Secured((), certificates))
+    if system == "consul":
+        server.api_port, server.url = 8501, f"https://{HOST}:8501"
+        settings = {key: each for key, each in server.settings().items() if key != "raft_logstore"}
+        server.settings = settings.copy  # Consul 1.14 does not know that key
+    for disk in server.disks:
+        disk.path.mkdir()
+    host.home.run(SimpleNamespace(start=lambda: server.start_all([server]), stop=server.stop))
+    until("a leader", server.leads, PATIENCE)
+    server.bootstrap()
+    until("the server accepts writes", lambda: server.put("key", "value"), PATIENCE)
+    (token,), client, http = server.headers.values(), certificates.client, "HTTP_" * (tool == "consul")
+    variables = {f"{http}ADDR": server.url, f"{http}TOKEN": token, "CACERT": client.ca_file}
+    variables |= {"CLIENT_CERT": client.cert_file, "CLIENT_KEY": client.key_file}
+    host.env |= {f"{tool.upper()}_{name}": value for name, value in variables.items()}
+    host.env["VAULT_NAMESPACE"] = "team"  # the page must switch to the root namespace
+    (host.root / "opt/vault/data").mkdir(parents=True)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("system", ["openbao", "vault", "consul", "nomad"])
+def test_the_page_delivers_a_test_alert(system, host, need, monkeypatch):
+    tool = "vault" if system == "openbao" else system
+    (host.bin / tool).symlink_to(program_of(system, need))
+    monkeypatch.setenv("PATH", host.env["PATH"])
+    unpack, prepare, vault, consul, nomad, install, check, rules, reload, test_alert = blocks("sh")
+    host.make_archive()
+    host.run(unpack)
+
+    # Step 4 comes early, because Prometheus needs some seconds to find its targets.
+    (configuration,) = blocks("yaml")
+    (host.root / "etc/prometheus/prometheus.yml").write_text(host.real(configuration))
+    host.run(rules + reload)
+    flags = "--config.file=/etc/prometheus/prometheus.yml --storage.tsdb.path=/var/p"
+    host.serve("prometheus", f"prometheus {flags}")
+    flags = "--config.file=/etc/prometheus/alertmanager.yml --storage.path=/var/a --cluster.listen-address="
+    host.serve("alertmanager", f"prometheus-alertmanager {flags}")
+
+    start_server(system, tool, host)
+    host.run(prepare + {"vault": vault, "consul": consul, "nomad": nomad}[tool])
+    host.run(install, "sidecar")
+    shutil.rmtree(host.root / "sidecar")
+    host.start_service()
+    until("doctor finds nothing to fix", lambda: host.sh(check).returncode == 0, PATIENCE)
+    with Receiver(lambda: socket.create_server(("127.0.0.1", 9099))) as receiver:
+        host.run(test_alert)
+    delivered = {(each.receiver, alert.name) for each in receiver.notifications for alert in each.alerts}
+    assert ("pager", "RaftTestAlert") in delivered
+
+
+@pytest.mark.parametrize("path", sorted(EXAMPLES.glob("*/telemetry.hcl")), ids=lambda path: path.parent.name)
+def test_the_telemetry_keys_are_those_of_the_examples_and_go_into_the_existing_block(path):
+    """Vault refuses a second block in one file, and replaces the first one with that of a later file."""
+    (keys,), text = blocks("hcl"), path.read_text()
+    assert hcl2.loads(f"telemetry {{\n{keys}}}\n")["telemetry"] == hcl2.loads(text)["telemetry"]
+    assert "second block" in text
+    assert "second block" in PAGE
+
+
+@pytest.mark.parametrize("system", ["vault", "openbao"])
+def test_the_policy_names_the_root_namespace(system):
+    assert "root namespace" in (EXAMPLES / system / "policy.hcl").read_text()
