@@ -389,7 +389,7 @@ groups:
     labels: {<<: *warning, check: certificate_expiring}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member `'s certificate expires soon, or has expired.`)}}"
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member `'s certificate is due for renewal.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftcertificateexpiring"
 
 - name: raft.nodes
@@ -482,7 +482,7 @@ groups:
     labels: {<<: *warning, check: token_expiring}
     annotations:
       <<: *texts
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar's token on ` $labels.raft_member ` expires soon.`)}}"
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` $labels.raft_member ` needs a new token.`)}}"
       runbook_url: "{{$labels.raft_url}}/page/runbook.html#rafttokenexpiring"
 
   - alert: RaftStateUnknown

@@ -314,8 +314,8 @@ def test_a_server_that_never_forms_a_cluster_is_no_missing_setting_of_its_sideca
 @examples(
     "clocks, facts",
     {
-        "ahead": ({"n2": -7200.0, "n3": -7200.0}, ["n1 is 7200 s ahead"]),
-        "behind": ({"n2": 12.0, "n3": 11.0}, ["n1 is 11 s behind"]),
+        "ahead": ({"n2": -7200.0, "n3": -7200.0}, ["7200 s ahead"]),
+        "behind": ({"n2": 12.0, "n3": 11.0}, ["11 s behind"]),
         "another host": ({"n2": 7200.0, "n3": 0.4}, []),
         "a sidecar that is gone": ({"n2": 0.0, "n3": 0.0, "n4": 99.0, "n5": 99.0, "n6": 99.0}, []),
     },
@@ -324,7 +324,7 @@ def test_the_host_with_the_wrong_clock_is_named(clocks, facts):
     story = healthy()
     story.sidecar = SidecarStatus(clocks=clocks)
     story.run(71.0, leading(), *ALL, reaches("n2", "n1"), reaches("n3", "n1"))
-    assert all(fact in summary for fact, summary in zip(facts, story.summaries(), strict=True))
+    assert all(names_all(summary, "n1", fact) for fact, summary in zip(facts, story.summaries(), strict=True))
 
 
 def test_a_new_leader_is_compared_with_the_slowest_of_its_predecessors():

@@ -74,6 +74,35 @@ def test_a_follower_behind_a_firewall_that_rejects_knows_that_the_cluster_works(
     assert {alert(sidecars, node, "peer_offline").cause.name for node in ALL} == {"firewall"}
 
 
+@examples(
+    "check, sidecar, evidence",
+    {
+        "too few voters": ("voters_missing", SidecarStatus(expected_voters=5), []),
+        "an expired token": ("token_expiring", SidecarStatus(token_ends_in=0.0), []),
+        "a wrong clock": ("clock_differs", SidecarStatus(clocks=dict.fromkeys(ALL, 60.0)), []),
+        "a certificate": ("certificate_expiring", SidecarStatus(), [probe("n2", certificate_left=9000.0)]),
+    },
+)
+def test_a_sidecar_that_knows_a_problem_only_from_reports_has_the_same_title(check, sidecar, evidence):
+    sidecars = Sidecars()
+    for node in ("n1", "n2"):
+        sidecars[node].sidecar, sidecars.evidence[node] = sidecar, evidence
+    sidecars.run(80)
+    detected, reported = (alert(sidecars, node, check) for node in ("n1", "n3"))
+    assert (detected.own, reported.own) == (True, False)
+    assert (reported.title, reported.step) == (detected.title, detected.step)
+
+
+def test_a_one_way_link_has_one_title_and_its_notification_names_both_ends():
+    sidecars = Sidecars(writes=True)
+    sidecars.blocked["n2", "n3"] = refused
+    sidecars.run(30)
+    assert len({alert(sidecars, node, "peer_unreachable").title for node in ALL}) == 1
+    (sent,) = (each for verdict in sidecars.verdicts() for each in verdict.notifications)
+    assert "n3" in sent.title
+    assert "n2" in sent.text
+
+
 def test_a_sidecar_with_too_few_reports_says_that_it_can_not_tell():
     sidecars = Sidecars(writes=True)
     sidecars.block("n3", reports=True)

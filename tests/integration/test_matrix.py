@@ -45,7 +45,7 @@ class Alerts(http.server.ThreadingHTTPServer):
         self.server_close()
 
     def texts(self, check):
-        """Return the texts of all alerts about this problem. A sidecar that only agrees has its headline."""
+        """Return the texts of all alerts about this problem. A sidecar that only agrees has no details."""
         key = check.check, check.peer
         return [
             f"{each['annotations']['summary']} {each['annotations']['description']}"
@@ -219,6 +219,8 @@ def flapping(cluster):
 def removed(cluster):
     leader, victim = cluster.leader(), cluster.followers()[0]
     leader.call("POST", "/remove", {"id": victim.id})
+    # Both problems begin together. The sidecar of the victim knows this one only from the reports.
+    check_all_places(cluster.sidecars[leader.id], "voters_missing")
     yield victim
 
 

@@ -133,9 +133,11 @@ class Cause(Struct, frozen=True):
 
 
 class Found(NamedTuple):
-    """The condition of a check is true. An empty ``summary`` stands for that of its cause or check."""
+    """The condition of a check is true.
 
-    summary: str = ""
+    Its summary is that of its cause or check, because the other sidecars only learn their names.
+    """
+
     peer: str = ""
     """The member that it is about. For a check of the node, it is always the node."""
     since: float | None = None
@@ -153,6 +155,8 @@ class Found(NamedTuple):
     """More sentences, which the title of a notification omits."""
     members: Sequence[str] = ()
     """The members that a check of the cluster is about."""
+    missing: str = ""
+    """Why each of these members is missing. It replaces the summary of the cause."""
 
 
 class Need(Struct, frozen=True):
@@ -276,11 +280,12 @@ def problems(check: HealthCheck, seen: Seen) -> Iterable[Problem]:
         peer = (seen.state.node.id or "") if check.subject is Subject.NODE else found.peer
         members = found.members if check.subject is Subject.CLUSTER else (peer,)
         wait = check.raise_after(seen.state.thresholds) if found.raise_after is None else found.raise_after
+        about = seen.about(*members)
         yield Problem(
             check,
             seen.now if found.since is None else found.since,
             wait,
-            found.summary or check.text(found.cause, seen.about(*members)),
+            f"{found.missing} {check.summary}" if found.missing else check.text(found.cause, about),
             peer,
             found.progress,
             abandoned=found.abandoned,

@@ -74,7 +74,7 @@ def broken(seen: Seen) -> Iterator[Found]:
 
 def _one_way(seen: Seen, peer: str) -> Found:
     own = seen.name(seen.state.node.id or "")
-    return Found(f"{seen.name(peer)} is running, but {own} can't connect to it.", peer, cause=_ONE_WAY)
+    return Found(peer=peer, cause=_ONE_WAY, detail=f"Connections from {own} fail.")
 
 
 def unreachable_leader(seen: Seen) -> Iterator[Found]:

@@ -60,9 +60,7 @@ def _in_state(seen: Seen, states: Collection[State]) -> Iterator[Found]:
             cause = causes.snapshot(seen, peer)
         elif detected.reason is Reason.PROCESS_SILENT:
             cause = causes.FROZEN
-        is_plain = cause is None and detected.state is State.OFFLINE
         yield Found(
-            f"{seen.name(peer)} is offline: {REASONS[detected.reason]}." if is_plain else "",
             peer,
             detected.since,
             abandoned=member.abandoned,
@@ -77,7 +75,9 @@ def _detail(seen: Seen, peer: str, cause: Cause | None) -> str:
         return f"That node has the id {seen.state.identities.other_id(peer)}."
     if cause is causes.MOVED:
         return f"Its new address is {causes.new_address(seen, peer)}."
-    return _higher_term(seen, peer)
+    detected = seen.state.members[peer].detected
+    why = f"Reason: {REASONS[detected.reason]}." if cause is None and detected.state is State.OFFLINE else ""
+    return f"{why} {_higher_term(seen, peer)}".strip()
 
 
 def _higher_term(seen: Seen, peer: str) -> str:
@@ -263,7 +263,7 @@ def _follower_lagging(seen: Seen) -> Iterator[Found]:
             detail = f"It has been trying for {tried:.0f} s."
             yield Found(peer=peer, cause=causes.snapshot(seen, peer), detail=detail)
         elif behind > _BEHIND:
-            yield Found(f"{seen.name(peer)} is {behind:.0f} s behind the leader.", peer)
+            yield Found(peer=peer, detail=f"Its log is {behind:.0f} s behind.")
 
 
 FOLLOWER_LAGGING: Final = HealthCheck(
@@ -326,7 +326,7 @@ def _certificate_expiring(seen: Seen) -> Iterator[Found]:
         if causes.has_expired(seen, peer):
             yield Found(peer=peer, raise_after=10.0, cause=causes.EXPIRED)
         elif (end := member.certificate_end) and expires_soon(end - seen.now, member.certificate_lifetime):
-            yield Found(f"{seen.name(peer)}'s certificate expires in {in_words(end - seen.now)}.", peer)
+            yield Found(peer=peer, detail=f"It expires in {in_words(end - seen.now)}.")
 
 
 CERTIFICATE_EXPIRING: Final = HealthCheck(
@@ -334,7 +334,7 @@ CERTIFICATE_EXPIRING: Final = HealthCheck(
     "RaftCertificateExpiring",
     _W,
     seconds(60),
-    "{member}'s certificate expires soon, or has expired.",
+    "{member}'s certificate is due for renewal.",
     "{member}'s certificate was about to expire.",
     "Renew the certificate on {member}. Once it expires, the other members reject its connections.",
     _certificate_expiring,

@@ -257,8 +257,7 @@ def _token_expiring(seen: Seen) -> Iterator[Found]:
     left = seen.sidecar.token_ends_in
     if left is not None:
         when = f"expires in {in_words(left)}" if left > 0 else "has expired"
-        name = seen.name(seen.state.node.id or "")
-        yield Found(f"The sidecar's token on {name} {when}.", detail="The token can't be renewed.")
+        yield Found(detail=f"Its token {when}, and can't be renewed.")
 
 
 TOKEN_EXPIRING: Final = HealthCheck(
@@ -266,7 +265,7 @@ TOKEN_EXPIRING: Final = HealthCheck(
     "RaftTokenExpiring",
     _W,
     seconds(60),
-    "The sidecar's token on {member} expires soon.",
+    "The sidecar on {member} needs a new token.",
     "The sidecar's token on {member} was about to expire.",
     "Create a new token, and write it to node.api.token_file on {member}.",
     _token_expiring,
@@ -321,9 +320,9 @@ def _clock_differs(seen: Seen) -> Iterator[Found]:
     others = [ahead for peer, ahead in seen.sidecar.clocks.items() if peer in reporting]
     differing = [ahead for ahead in others if abs(ahead) >= _CLOCK_DIFFERENCE]
     if 2 * len(differing) > len(others):
-        ahead, name = min(differing, key=abs), seen.name(state.node.id or "")
+        ahead = min(differing, key=abs)
         how = f"{abs(ahead):.0f} s {'behind' if ahead > 0 else 'ahead of'}"
-        yield Found(f"The clock on {name} is {how} the other hosts.")
+        yield Found(detail=f"It is {how} the other hosts.")
 
 
 CLOCK_DIFFERS: Final = HealthCheck(

@@ -80,7 +80,7 @@ def _quorum_lost(seen: Seen) -> Iterator[Found]:
         failed = sum(each.absence is not Absence.CATCHING_UP for each in present)
         found, online = causes.why_lost(seen, lost), quorum.voters_online
         yield Found(
-            f"{_missing(seen, found)} {QUORUM_LOST.summary}",
+            missing=_missing(seen, found),
             hold=_RESTORE if quorum.voters - failed >= quorum.quorum else 0.0,
             cause=_WITHOUT_QUORUM.get(_common(found)),
             detail=f"The cluster needs {quorum.quorum} of its {quorum.voters} voters, and has {online}.",
@@ -346,7 +346,7 @@ def _quorum_at_risk(seen: Seen) -> Iterator[Found]:
         holds = {Absence.RECOVERING: recovery_time(thresholds), Absence.CATCHING_UP: CATCH_UP_TIME}
         repeated, found = Absence.REPEATED in absences, causes.why_lost(seen, missing)
         yield Found(
-            f"{_missing(seen, found)} {QUORUM_AT_RISK.summary}",
+            missing=_missing(seen, found),
             since=seen.now - thresholds.join_grace if repeated else None,
             abandoned=any(state.members[peer].abandoned for peer in missing),
             hold=0.0 if repeated else max(holds.get(each, 0.0) for each in absences),

@@ -11,6 +11,7 @@ _NOT_PROMOTED: Final = Cause(
     "not_promoted",
     "Check the autopilot state for the reason. A promotion needs recent contact (last_contact_threshold) and "
     "little lag (max_trailing_logs).",
+    "Autopilot is not promoting a server to voter.",
 )
 _SHRUNK: Final = Cause(
     "shrunk",
@@ -30,17 +31,17 @@ def too_small(seen: Seen) -> Iterator[Found]:
     # These members are on their way in or out, or have an alert of their own.
     arriving = {*seen.failing, *seen.trends.log.returning, *state.overrides}
     waiting = [peer for peer in others if peer in opinion.future_voters and peer not in arriving]
-    listed = f"Not a voter: {state.names_of(others)}." if others else ""
-    has = f"The cluster has {voters} {'voter' if voters == 1 else 'voters'}"
+    listed = f" Not a voter: {state.names_of(others)}." if others else ""
+    count = "There is 1 voter" if voters == 1 else f"There are {voters} voters"
     cause = _NOT_PROMOTED if waiting else None
     if configured is not None:
         if 0 < voters < configured:
-            yield Found(f"{has} instead of {configured}.", cause=cause, detail=listed)
+            yield Found(cause=cause, detail=f"{count} instead of {configured}.{listed}")
     elif waiting:
-        yield Found(f"Autopilot is not promoting {state.names_of(waiting)} to voter.", cause=cause)
+        yield Found(cause=cause, detail=seen.about(*waiting).text("{member} {is} still waiting."))
     elif state.is_member and seen.leader.exists and arriving.isdisjoint(others):
         planned, usual = opinion.expected_voters or 0, seen.trends.voters.usual
         if voters < max(planned, usual):
-            basis = f"bootstrap_expect is {planned}" if planned >= usual else f"usually has {usual}"
+            basis = f"bootstrap_expect is {planned}" if planned >= usual else f"usually {usual}"
             wait = _SHRINKING if voters >= 3 else None
-            yield Found(f"{has}, but {basis}.", raise_after=wait, cause=_SHRUNK, detail=listed)
+            yield Found(raise_after=wait, cause=_SHRUNK, detail=f"{count}, but {basis}.{listed}")
