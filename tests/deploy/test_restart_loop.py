@@ -43,10 +43,10 @@ def test_a_sidecar_that_ends_starts_again_after_a_pause(container, end, code):
     assert pause == "pause\n"
 
 
-def test_after_a_second_failure_the_pause_is_long_enough_for_an_alert(container):
+def test_each_pause_is_long_enough_for_an_alert(container):
     process = container("kill -KILL $$", 'echo "$1"')
     lines = [process.stdout.readline().strip() for _ in range(6)]
-    assert lines[1::2] == ["5", "180", "180"]
+    assert lines[1::2] == ["180", "180", "180"]
 
 
 def test_sigterm_stops_the_sidecar_and_then_the_container(container):

@@ -7,7 +7,7 @@ server:
       command: # restart the sidecar inside its container: a container that exits makes the pod unready
         - sh
         - -c
-        - trap 'kill $!; wait; exit 0' TERM; pause=5; while :; do raft-exporter "$@" & wait $!; echo "exit code $?"; sleep $pause & wait $!; pause=180; done
+        - trap 'kill $!; wait; exit 0' TERM; while :; do raft-exporter "$@" & wait $!; echo "exit code $?"; sleep 180 & wait $!; done
         - raft-exporter
       args: [run, --node, "http://127.0.0.1:8500"]
       env:
