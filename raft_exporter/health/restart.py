@@ -7,6 +7,7 @@ from typing import Final
 
 from msgspec import Struct
 
+from raft_exporter.cluster.names import readable
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.alerts import Alert
@@ -41,6 +42,12 @@ class RestartAdvice(Struct, frozen=True):
     """Whether most sidecars have reserved the next restart for it. It needs an override for that."""
     not_reserved: str = ""
     """Why they have not."""
+    address: str = ""
+
+    @property
+    def readable_name(self) -> str:
+        """How a text names the member."""
+        return readable(self.name, self.address)
 
 
 def restart_advice(
@@ -63,6 +70,7 @@ def restart_advice(
         urgent=first.step if first is not None and first.peer == peer else "",
         reserved=not not_reserved,
         not_reserved=not_reserved,
+        address=state.members[peer].server.address,
     )
 
 

@@ -37,6 +37,14 @@ def test_a_safe_restart_is_confirmed_after_two_seconds(requests_mock, clock):
     assert clock.now == 102.0
 
 
+def test_the_answer_names_a_member_without_a_name_by_its_address(requests_mock, clock):
+    advise(
+        requests_mock, "1165ae2a-0000-4222-8333-444444444444", path="vault-2", address="vault-2.internal:8201"
+    )
+    assert ask("vault-2").output.startswith("vault-2.internal:8201 ")
+    assert ask("--next", "vault-2").output == "vault-2\n"
+
+
 def test_a_failure_that_is_detected_meanwhile_prevents_the_restart(requests_mock, clock):
     advise(requests_mock, "n2")
     clock.at = [(1.0, lambda: advise(requests_mock, "n2", "n3 is offline."))]

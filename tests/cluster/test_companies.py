@@ -8,6 +8,7 @@ from raft_exporter.cluster.names import listed, readable
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.about import About
 from raft_exporter.health.published import WATCH, Sight
+from raft_exporter.health.restart import restart_advice
 from raft_exporter.health.trends import SidecarStatus
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import N1, N2, N3, Server, Story, probe, refused, status, unreachable
@@ -169,6 +170,8 @@ def test_a_notification_has_no_uuid_but_its_labels_stay(name, shown):
         assert shown in each.title
         assert UUID not in f"{each.title} {each.text} {each.step}"
     assert alert(story, "peer_offline").name == (name or UUID)
+    advice = restart_advice(story.table, story.health, UUID, story.now)
+    assert (advice.name, advice.readable_name) == (name or UUID, shown)
 
 
 @pytest.mark.parametrize(("name", "shown"), [("consul-1", "consul-1"), ("", N1.address)])

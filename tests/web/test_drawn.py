@@ -132,6 +132,13 @@ def test_the_head_names_the_system_and_is_only_healthy_without_any_problem(show)
         expect(page.locator("#status")).to_contain_text(severity, ignore_case=True)
 
 
+def test_a_member_without_a_name_is_drawn_with_its_address_and_listed_with_its_id(show):
+    unnamed = replace(member("1165ae2a-0000-4222-8333-444444444444"), address="vault-2:8201")
+    page = show(cluster(member("n1"), unnamed))[1].page
+    expect(page.locator("#drawing .name", has_text=unnamed.address)).to_be_visible()
+    expect(page.get_by_text(unnamed.id, exact=True)).to_be_visible()
+
+
 def drawn_links(page, view):
     """Draw a cluster, and return the state of each link."""
     draw = """async (view) => {

@@ -74,7 +74,7 @@ function drawRow(row, member, history, reasons, change) {
   const known = member.judged_state !== "offline" && member.role !== "unknown";
   const suffrage = member.removed ? "removed" : member.suffrage !== "voter" && "non-voter";
   setText(role, [known && member.role, suffrage, member.own && "this node"].filter(Boolean).join(", "));
-  setText(address, member.address);
+  setText(address, member.name === member.address ? member.id : member.address);
 
   const { override } = member;
   const [state, since] = status.children;
