@@ -300,7 +300,8 @@ class ProbeResult(Struct, frozen=True, tag=True):
     expires. All are in seconds. ``other_id`` is the id in the answer if another node answered.
     ``answered_id`` is the id in the answer of a member that is only known by its address. If the probe failed
     because the certificate has expired, ``certificate_left`` is 0. ``sealed``: its sidecar has no report,
-    because the member has been sealed since that sidecar started.
+    because the member has been sealed since that sidecar started. ``new_ip``: this is the first result
+    since its host name has led to a different IP address.
     """
 
     peer: str
@@ -317,6 +318,7 @@ class ProbeResult(Struct, frozen=True, tag=True):
     answered_id: str = ""
     sealed: bool = False
     certificate_lifetime: float | None = None
+    new_ip: bool = False
 
 
 class ReportedMember(Struct, frozen=True):

@@ -92,6 +92,8 @@ class Member:
         self.detected = Detected.unknown(now)
         self.returned_at = now
         """When it last became online after at least T in other states."""
+        self.moved_at = NEVER
+        """When it came back at a different IP address. A pod can do that before it is detected as down."""
         self._left_at = NEVER
         """When it last stopped being online."""
         self._failures: deque[float] = deque(maxlen=_FLAPPING)
@@ -135,7 +137,7 @@ class Member:
 
     def move(self, server: Server, now: float) -> None:
         """Reset the evidence because the address changed. A restored state is about the old address."""
-        self.server = server
+        self.server, self.moved_at = server, now
         self._reset(now, self.evidence.contact_at)
         if self.detected.restored:
             self.detected = Detected.unknown(now)
@@ -148,8 +150,8 @@ class Member:
         return last - first < FLAPPING_SECONDS and now - last < FLAPPING_SECONDS / 3
 
     def failed_since(self, at: float) -> bool:
-        """Return whether it went offline, closed its port, or was new after the time ``at``."""
-        return max((*self._failures, self._refused_at, self.grace_until)) > at
+        """Return whether it went offline, closed its port, moved, or was new after the time ``at``."""
+        return max((*self._failures, self._refused_at, self.moved_at, self.grace_until)) > at
 
     @property
     def first_failure_at(self) -> float:
@@ -271,6 +273,8 @@ class Member:
         self.other_id = result.other_id
         if result.outcome is Outcome.BAD_ANSWER and result.certificate_left is not None:
             self.certificate_end = at + result.certificate_left
+        if result.new_ip and self._probe_failed:  # without an interruption, its name has several addresses
+            self.moved_at = at
         self._probe_failed = result.outcome is not Outcome.OK
         if self._probe_failed:
             self._add_failure(result, at, thresholds)

@@ -44,6 +44,8 @@ class OverrideService:
         """The Unix time since which no cleared override is missing here."""
         self._down: dict[str, float] = {}
         """The Unix time at which each member was last down or behind during its maintenance."""
+        self._moved_at: dict[str, float] = {}
+        """The ``moved_at`` of each member in maintenance, at the last update."""
 
     def entries(self) -> tuple[Override, ...]:
         """Return all overrides, including cleared ones, for the other sidecars and the database."""
@@ -138,15 +140,18 @@ class OverrideService:
                 self._events.record_override(EntryKind.OVERRIDE_EXPIRED, each, self._state.names()[peer])
 
     def _end_returned(self, returning: Collection[str]) -> None:
-        """End the maintenance of each member that was down, and has been up to date for some time."""
+        """End the maintenance of each member that was down or moved, and has been up to date for a while."""
         wall = self._wall()
-        waiting = {peer for peer, override in self._state.overrides.items() if override.until_online}
+        members, overrides = self._state.members, self._state.overrides
+        waiting = {peer for peer, each in overrides.items() if each.until_online and peer in members}
+        before, self._moved_at = self._moved_at, {peer: members[peer].moved_at for peer in waiting}
         self._down = {peer: at for peer, at in self._down.items() if peer in waiting}
         settled = _SETTLED + self._state.thresholds.heartbeat_timeout
-        for peer in waiting & self._state.members.keys():
-            detected = self._state.members[peer].detected
+        for peer in waiting:
+            detected = members[peer].detected
+            has_moved = peer in before and members[peer].moved_at > before[peer]
             is_down = detected.state in DOWN or detected.reason is Reason.REFUSED
-            if is_down or (peer in self._down and peer in returning):
+            if is_down or has_moved or (peer in self._down and peer in returning):
                 self._down[peer] = wall
             elif detected.state is State.ONLINE and wall - self._down.get(peer, wall) > settled:
                 self.clear(peer, _AUTHOR, "online again")

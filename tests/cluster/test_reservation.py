@@ -6,6 +6,7 @@ import pytest
 
 from raft_exporter.health.reservation import Reservation
 from tests.cluster.sidecars import Sidecars
+from tests.cluster.story import probe, unreachable
 from tests.cluster.test_verdict import as_released
 
 
@@ -73,6 +74,16 @@ def test_a_reservation_outlasts_its_sidecar_and_ends_when_the_member_is_back():
     sidecars.dead, sidecars.stopped = set(), set()
     assert "n3" not in all_reserved(sidecars, 25)
     assert sidecars.run(20).reserved() == {"n3"}
+
+
+@pytest.mark.parametrize("new_ip", [True, False], ids=["a new pod", "lost packets"])
+def test_a_short_interruption_ends_a_reservation_only_with_a_new_ip_address(new_ip):
+    sidecars = Sidecars()
+    sidecars.maintain("n2")
+    sidecars.run(5).maintain("n3")
+    for node in ("n1", "n3"):
+        sidecars[node].take(unreachable("n2"), probe("n2", new_ip=new_ip))
+    assert sidecars.run(45).reserved() == {"n3" if new_ip else "n2"}
 
 
 def test_released_sidecars_do_not_prevent_a_maintenance_and_theirs_come_first():

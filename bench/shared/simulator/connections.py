@@ -120,6 +120,8 @@ class Task(Clock):
 class _Channel:
     """A connection as the prober uses it. The reply is the round trip in seconds."""
 
+    ip = ""
+
     def __init__(self, connection: Connection, task: Task) -> None:
         self._connection, self._task = connection, task
         self.opened_at = task.now()

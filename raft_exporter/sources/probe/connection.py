@@ -128,6 +128,8 @@ class Connection(ABC, asyncio.Protocol, Generic[R]):
     def __init__(self, sock: socket.socket) -> None:
         self.closed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self.opened_at = asyncio.get_running_loop().time()
+        self.ip = ""
+        """The IP address of the other side. It is empty if that has reset the connection at once."""
         self._sock = sock
         self._reply: asyncio.Future[R] | None = None
         self._asked_at = 0.0
@@ -221,6 +223,8 @@ class Connection(ABC, asyncio.Protocol, Generic[R]):
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         """Keep the transport (asyncio.Protocol)."""
         self._transport = cast(asyncio.Transport, transport)
+        if address := transport.get_extra_info("peername"):
+            self.ip = address[0]
 
     def connection_lost(self, exc: Exception | None) -> None:
         """End the outstanding request (asyncio.Protocol)."""

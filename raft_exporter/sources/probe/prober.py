@@ -41,6 +41,7 @@ class Channel(Protocol[_R_co]):
     """What a prober needs of a connection, real or simulated. ``connection.Connection`` describes it."""
 
     opened_at: float
+    ip: str
 
     def ask(self) -> object: ...  # noqa: D102
     def knock(self) -> None: ...  # noqa: D102
@@ -81,6 +82,7 @@ class Prober(ABC, Generic[R]):
         self._logged: set[str] = set()
         self._ever_answered = False
         self._asked_at = float("-inf")
+        self._ip, self._has_new_ip = "", False
 
     async def run(self) -> None:
         """Probe until cancelled. Then wait for an outstanding answer, and close the connection."""
@@ -154,6 +156,8 @@ class Prober(ABC, Generic[R]):
             self._report(outcome, host_age=0.0 if outcome is Outcome.REFUSED else None)
             self._unanswered = 0
             return None
+        if ip := self._connection.ip:
+            self._ip, self._has_new_ip = ip, self._ip not in {"", ip}
         return self._connection
 
     def _no_answer(self, error: WireError, waited: float) -> None:
@@ -230,5 +234,7 @@ class Prober(ABC, Generic[R]):
                 certificate_lifetime=certificate_lifetime,
                 other_id=other_id,
                 answered_id=answered_id,
+                new_ip=self._has_new_ip,
             )
         )
+        self._has_new_ip = False

@@ -232,6 +232,21 @@ async def connect():
     return await connections.connect("two.example", 1, dead_after=3.0, patience=5.0)
 
 
+@pytest.mark.parametrize(
+    ("prober", "reply"), [(RaftProber, answer()), (TlsProber, UNRECOGNIZED_NAME)], ids=["Raft", "TLS"]
+)
+async def test_a_new_ip_address_of_a_name_is_reported_once(monkeypatch, prober, reply):
+    async with serving(once(reply)) as old, serving(once(reply), host="127.0.0.2") as new:
+        found_at(monkeypatch, ("127.0.0.1", old))
+        async with probing(old, prober=prober, host="pod.example") as results:
+            await until(lambda: len(results) >= 3)
+            found_at(monkeypatch, ("127.0.0.2", new))
+            before = len(results)
+            await until(lambda: len(results) >= before + 5)
+    (position,) = (at for at, each in enumerate(results) if each.new_ip)
+    assert position >= before
+
+
 async def test_every_address_of_a_name_is_tried(monkeypatch):
     async with serving(always(b"")) as port:
         found_at(monkeypatch, ("127.0.0.9", port), ("127.0.0.1", port))
