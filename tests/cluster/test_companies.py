@@ -99,6 +99,25 @@ def test_a_page_says_that_the_servers_keep_crashing(dead, check, rounds, is_name
     assert (cause is not None and cause.name == "crashes") is is_named
 
 
+@pytest.mark.parametrize(
+    ("fault", "step"), [("sealed", "Unseal"), ("host", "network"), ("firewall", "network")]
+)
+def test_a_voter_that_crashes_does_not_hide_the_first_step_for_another_one(fault, step):
+    sidecars = with_profile(profile_of("vault", auto_unseal=False))
+    for dead in [{"n2"}, set()] * 4:
+        sidecars.dead = dead
+        sidecars.run(8)
+    sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
+    if fault == "sealed":
+        sidecars.evidence["n3"] = [StatusLost(sealed=True)]
+    elif fault == "host":
+        sidecars.stopped = {"n3"}
+    else:
+        sidecars.dead.remove("n3")
+        sidecars.block("n3")
+    assert step in alert(sidecars.run(20)["n1"], "quorum_lost").step
+
+
 @pytest.mark.parametrize(("term", "is_named"), [(3, False), (4, False), (41, True)])
 def test_a_node_that_is_cut_off_names_its_rising_term(term, is_named):
     story = Story()

@@ -37,6 +37,9 @@ _RESTORE: Final = 18.0
 _SLOW_ANSWER: Final = 2.0
 """Seconds that a busy leader can need for an answer."""
 
+_NO_CRASH: Final = frozenset({causes.SEALED, causes.HOST_SILENT, causes.FIREWALL})
+"""The first step for crashes does not bring these voters back."""
+
 
 def _missing(seen: Seen, found: Mapping[Cause | None, Sequence[str]]) -> str:
     """Return a sentence for each cause of missing voters."""
@@ -47,7 +50,7 @@ def _missing(seen: Seen, found: Mapping[Cause | None, Sequence[str]]) -> str:
 
 def _common(found: Collection[Cause | None]) -> Cause | None:
     """Return the cause of all missing voters. Voters that crash are down and recovering in turn."""
-    if causes.CRASHES in found:
+    if causes.CRASHES in found and _NO_CRASH.isdisjoint(found):
         return causes.CRASHES
     return next(iter(found)) if len(found) == 1 else None
 
