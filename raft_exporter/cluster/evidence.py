@@ -163,6 +163,8 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     trailing_logs: int | None = None
     seal_fails: bool = False
     """It is the active server, and its last use of the seal for auto-unseal has failed."""
+    cannot_forward: bool = False
+    """It follows a leader in Raft, but can't forward the requests of its clients to it."""
 
 
 class Configuration(Struct, frozen=True, tag=True):
