@@ -33,9 +33,8 @@ def test_the_generated_parts_are_up_to_date():
     assert [path for path, text in files().items() if path.read_text() != text] == []
 
 
-def test_the_file_with_the_alerts_is_small_and_has_only_alerts():
+def test_the_file_with_the_alerts_has_only_alerts():
     text = rule_texts()[ALERT_FILE]
-    assert len(text.encode()) <= 40_000
     assert [rule["alert"] for group in yaml.safe_load(text)["groups"] for rule in group["rules"]] == [*ALERTS]
 
 

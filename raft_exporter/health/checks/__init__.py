@@ -5,15 +5,46 @@ from __future__ import annotations
 from typing import Final
 
 from raft_exporter.health.checks import members, node, quorum
-from raft_exporter.health.checks.check import HealthCheck
 
-CHECKS: Final = tuple(
-    each
-    for module in (quorum, members, node)
-    for each in vars(module).values()
-    if isinstance(each, HealthCheck)
+CHECKS: Final = (
+    quorum.QUORUM_LOST,
+    quorum.TWO_CLUSTERS,
+    quorum.NO_LEADER,
+    quorum.LEADER_STALLED,
+    quorum.LEADER_UNRESPONSIVE,
+    quorum.APPLY_STALLED,
+    quorum.LEADER_DEPOSED,
+    quorum.QUORUM_AT_RISK,
+    members.PEER_OFFLINE,
+    members.PEER_STALLED,
+    members.REPLICATION_STALLED,
+    members.COMMIT_STALLED,
+    members.COMMIT_SLOW,
+    members.VOTERS_MISSING,
+    members.PEER_FLAPPING,
+    members.PEER_UNREACHABLE,
+    members.FOLLOWER_LAGGING,
+    members.TERM_TOO_HIGH,
+    members.LEADER_UNSTABLE,
+    members.CERTIFICATE_EXPIRING,
+    node.NODE_ISOLATED,
+    node.NODE_REMOVED,
+    node.ADDRESS_CHANGED,
+    node.LOG_GROWING,
+    node.DISK_FULL,
+    node.DISK_FULL_SOON,
+    node.SEAL_FAILING,
+    node.SOURCE_DOWN,
+    node.TOKEN_REFUSED,
+    node.TOKEN_EXPIRING,
+    node.STATE_UNKNOWN,
+    node.CLOCK_DIFFERS,
+    node.OBSERVATIONS_DROPPED,
+    node.RELOAD_FAILED,
+    node.STORE_FAILING,
+    node.TEST_ALERT,
 )
-"""The checks in the order of their definition, the most important first."""
+"""The most important check comes first."""
 
 BY_NAME: Final = {check.name: check for check in CHECKS}
 

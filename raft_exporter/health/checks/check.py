@@ -172,7 +172,7 @@ class Need(Struct, frozen=True):
     """Replaces ``setting`` for a sidecar that uses no API, and so no token."""
 
 
-class HealthCheck(Struct, frozen=True):
+class HealthCheck(Struct, frozen=True, kw_only=True):
     """A kind of problem. It is active when its condition has been true for ``raise_after`` seconds."""
 
     name: str

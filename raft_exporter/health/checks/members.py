@@ -32,8 +32,6 @@ from raft_exporter.health.checks.needs import (
 )
 from raft_exporter.health.logs import CATCH_UP_TIME, has_answered
 
-_W: Final = Severity.WARNING
-
 _BEHIND: Final = 15.0
 """Seconds that the log of a follower can be behind that of the leader."""
 
@@ -89,32 +87,32 @@ def _higher_term(seen: Seen, peer: str) -> str:
 
 
 PEER_OFFLINE: Final = HealthCheck(
-    "peer_offline",
-    "RaftPeerOffline",
-    _W,
-    lambda thresholds: thresholds.join_grace,
-    "{member} is offline.",
-    "{member} was offline.",
-    "Check whether {member} is reachable, and read the end of its log. Start the server if it is not "
+    name="peer_offline",
+    alert="RaftPeerOffline",
+    severity=Severity.WARNING,
+    raise_after=lambda thresholds: thresholds.join_grace,
+    summary="{member} is offline.",
+    solved="{member} was offline.",
+    step="Check whether {member} is reachable, and read the end of its log. Start the server if it is not "
     "running.",
-    lambda seen: _in_state(seen, {State.OFFLINE, State.RECOVERING}),
-    Subject.MEMBER,
+    condition=lambda seen: _in_state(seen, {State.OFFLINE, State.RECOVERING}),
+    subject=Subject.MEMBER,
     evident=True,
     abandoned_step="The cluster was recovered without {member}, so never start it with its old data. "
     "Add a server with an empty data directory instead.",
     causes=causes.OFFLINE,
 )
 PEER_STALLED: Final = HealthCheck(
-    "peer_stalled",
-    "RaftNodeStalled",
-    _W,
-    after(10),
-    "{member} is running, but its Raft is stalled.",
-    "{member} was stalled.",
-    "Read the log on {member}. If it is installing a snapshot, wait: a restart makes the transfer start "
-    "over. Otherwise, check for a hung disk with iostat -x 1.",
-    lambda seen: (each for each in _in_state(seen, {State.STALLED}) if each.peer != seen.leader.id),
-    Subject.MEMBER,
+    name="peer_stalled",
+    alert="RaftNodeStalled",
+    severity=Severity.WARNING,
+    raise_after=after(10),
+    summary="{member} is running, but its Raft is stalled.",
+    solved="{member} was stalled.",
+    step="Read the log on {member}. If it is installing a snapshot, wait: a restart makes the transfer "
+    "start over. Otherwise, check for a hung disk with iostat -x 1.",
+    condition=lambda seen: (each for each in _in_state(seen, {State.STALLED}) if each.peer != seen.leader.id),
+    subject=Subject.MEMBER,
     evident=True,
     needs=(MAIN_LOOPS,),
     causes=(causes.FROZEN, causes.MAY_LEAD, *causes.SNAPSHOTS),
@@ -134,16 +132,16 @@ def _replication_stalled(seen: Seen) -> Iterator[Found]:
 
 
 REPLICATION_STALLED: Final = HealthCheck(
-    "replication_stalled",
-    "RaftReplicationStalled",
-    _W,
-    seconds(_WITHOUT_ENTRIES),
-    "{member} is not receiving log entries.",
-    "{member} was not receiving log entries.",
-    "On {member}, run df to rule out a full disk, and ping -M do -s 1472 to the leader to rule out the loss "
-    "of large packets. If both look fine, read the server log.",
-    _replication_stalled,
-    Subject.MEMBER,
+    name="replication_stalled",
+    alert="RaftReplicationStalled",
+    severity=Severity.WARNING,
+    raise_after=seconds(_WITHOUT_ENTRIES),
+    summary="{member} is not receiving log entries.",
+    solved="{member} was not receiving log entries.",
+    step="On {member}, run df to rule out a full disk, and ping -M do -s 1472 to the leader to rule out "
+    "the loss of large packets. If both look fine, read the server log.",
+    condition=_replication_stalled,
+    subject=Subject.MEMBER,
     needs=(LOGS,),
     causes=(causes.FULL_DISK, *causes.SNAPSHOTS),
 )
@@ -159,14 +157,14 @@ def _commit_stalled(seen: Seen) -> Iterator[Found]:
 
 
 COMMIT_STALLED: Final = HealthCheck(
-    "commit_stalled",
-    "RaftCommitStalled",
-    _W,
-    after(60),
-    "The leader can't commit entries.",
-    "The leader could not commit entries.",
-    "Check that a majority of the voters is online, and look for slow disks on them.",
-    _commit_stalled,
+    name="commit_stalled",
+    alert="RaftCommitStalled",
+    severity=Severity.WARNING,
+    raise_after=after(60),
+    summary="The leader can't commit entries.",
+    solved="The leader could not commit entries.",
+    step="Check that a majority of the voters is online, and look for slow disks on them.",
+    condition=_commit_stalled,
     effect=NO_WRITES,
     one_sidecar=True,
     needs=(COMMITS,),
@@ -180,29 +178,29 @@ def _commit_slow(seen: Seen) -> Iterator[Found]:
 
 
 COMMIT_SLOW: Final = HealthCheck(
-    "commit_slow",
-    "RaftCommitSlow",
-    _W,
-    seconds(60),
-    "Commits are much slower than usual.",
-    "Commits were much slower than usual.",
-    "Compare the disks of the leader and its followers with iostat -x 1, then check the network between "
-    "them. If only the leader's disk is slow, transfer leadership.",
-    _commit_slow,
+    name="commit_slow",
+    alert="RaftCommitSlow",
+    severity=Severity.WARNING,
+    raise_after=seconds(60),
+    summary="Commits are much slower than usual.",
+    solved="Commits were much slower than usual.",
+    step="Compare the disks of the leader and its followers with iostat -x 1, then check the network "
+    "between them. If only the leader's disk is slow, transfer leadership.",
+    condition=_commit_slow,
     one_sidecar=True,
     needs=(COMMIT_TIMES,),
 )
 
 
 VOTERS_MISSING: Final = HealthCheck(
-    "voters_missing",
-    "RaftVotersMissing",
-    _W,
-    after(60),
-    "The cluster has fewer voters than expected.",
-    "The cluster had fewer voters than expected.",
-    "Add the missing voters. If a member stays a non-voter, find out why it is not promoted.",
-    size.too_small,
+    name="voters_missing",
+    alert="RaftVotersMissing",
+    severity=Severity.WARNING,
+    raise_after=after(60),
+    summary="The cluster has fewer voters than expected.",
+    solved="The cluster had fewer voters than expected.",
+    step="Add the missing voters. If a member stays a non-voter, find out why it is not promoted.",
+    condition=size.too_small,
     needs=(EXPECTED_VOTERS,),
     causes=size.CAUSES,
 )
@@ -215,15 +213,15 @@ def _flapping(seen: Seen) -> Iterator[Found]:
 
 
 PEER_FLAPPING: Final = HealthCheck(
-    "peer_flapping",
-    "RaftPeerFlapping",
-    _W,
-    seconds(0),
-    "{member} keeps going offline.",
-    "{member} kept going offline.",
-    "Look for a panic or an OOM kill in the log on {member}.",
-    _flapping,
-    Subject.MEMBER,
+    name="peer_flapping",
+    alert="RaftPeerFlapping",
+    severity=Severity.WARNING,
+    raise_after=seconds(0),
+    summary="{member} keeps going offline.",
+    solved="{member} kept going offline.",
+    step="Look for a panic or an OOM kill in the log on {member}.",
+    condition=_flapping,
+    subject=Subject.MEMBER,
 )
 
 
@@ -234,16 +232,16 @@ def _peer_unreachable(seen: Seen) -> Iterator[Found]:
 
 
 PEER_UNREACHABLE: Final = HealthCheck(
-    "peer_unreachable",
-    "RaftPartialPartition",
-    _W,
-    after(5.5),
-    "{member} is running, but not all nodes can reach it.",
-    "Not all nodes could reach {member}.",
-    "Find the broken link with raft-exporter status --details. Then check the routes and firewalls on the "
-    "way to {member}.",
-    _peer_unreachable,
-    Subject.MEMBER,
+    name="peer_unreachable",
+    alert="RaftPartialPartition",
+    severity=Severity.WARNING,
+    raise_after=after(5.5),
+    summary="{member} is running, but not all nodes can reach it.",
+    solved="Not all nodes could reach {member}.",
+    step="Find the broken link with raft-exporter status --details. Then check the routes and firewalls on "
+    "the way to {member}.",
+    condition=_peer_unreachable,
+    subject=Subject.MEMBER,
     one_sidecar=True,
     evident=True,
     causes=connections.CAUSES,
@@ -267,15 +265,15 @@ def _follower_lagging(seen: Seen) -> Iterator[Found]:
 
 
 FOLLOWER_LAGGING: Final = HealthCheck(
-    "follower_lagging",
-    "RaftFollowerLagging",
-    _W,
-    seconds(15),
-    "{member} is lagging behind the leader.",
-    "{member} was lagging behind the leader.",
-    "Check disk, CPU and network on {member}. If it is installing a snapshot, do not restart it.",
-    _follower_lagging,
-    Subject.MEMBER,
+    name="follower_lagging",
+    alert="RaftFollowerLagging",
+    severity=Severity.WARNING,
+    raise_after=seconds(15),
+    summary="{member} is lagging behind the leader.",
+    solved="{member} was lagging behind the leader.",
+    step="Check disk, CPU and network on {member}. If it is installing a snapshot, do not restart it.",
+    condition=_follower_lagging,
+    subject=Subject.MEMBER,
     one_sidecar=True,
     needs=(LOGS,),
     causes=(causes.SNAPSHOT_LOOP,),
@@ -289,15 +287,15 @@ def _term_too_high(seen: Seen) -> Iterator[Found]:
 
 
 TERM_TOO_HIGH: Final = HealthCheck(
-    "term_too_high",
-    "RaftTermRunaway",
-    _W,
-    after(30),
-    "{member} keeps starting elections that it can't win.",
-    "{member} kept starting elections.",
-    "Check the network between {member} and the other voters.",
-    _term_too_high,
-    Subject.MEMBER,
+    name="term_too_high",
+    alert="RaftTermRunaway",
+    severity=Severity.WARNING,
+    raise_after=after(30),
+    summary="{member} keeps starting elections that it can't win.",
+    solved="{member} kept starting elections.",
+    step="Check the network between {member} and the other voters.",
+    condition=_term_too_high,
+    subject=Subject.MEMBER,
     needs=(TERMS,),
 )
 
@@ -310,14 +308,14 @@ def _leader_unstable(seen: Seen) -> Iterator[Found]:
 
 
 LEADER_UNSTABLE: Final = HealthCheck(
-    "leader_unstable",
-    "RaftLeaderChurn",
-    _W,
-    seconds(0),
-    "The leader keeps changing.",
-    "The leader kept changing.",
-    "Find the node that starts the elections, then check CPU, disk and network on the last leader.",
-    _leader_unstable,
+    name="leader_unstable",
+    alert="RaftLeaderChurn",
+    severity=Severity.WARNING,
+    raise_after=seconds(0),
+    summary="The leader keeps changing.",
+    solved="The leader kept changing.",
+    step="Find the node that starts the elections, then check CPU, disk and network on the last leader.",
+    condition=_leader_unstable,
 )
 
 
@@ -330,15 +328,15 @@ def _certificate_expiring(seen: Seen) -> Iterator[Found]:
 
 
 CERTIFICATE_EXPIRING: Final = HealthCheck(
-    "certificate_expiring",
-    "RaftCertificateExpiring",
-    _W,
-    seconds(60),
-    "{member}'s certificate is due for renewal.",
-    "{member}'s certificate was about to expire.",
-    "Renew the certificate on {member}. Once it expires, the other members reject its connections.",
-    _certificate_expiring,
-    Subject.MEMBER,
+    name="certificate_expiring",
+    alert="RaftCertificateExpiring",
+    severity=Severity.WARNING,
+    raise_after=seconds(60),
+    summary="{member}'s certificate is due for renewal.",
+    solved="{member}'s certificate was about to expire.",
+    step="Renew the certificate on {member}. Once it expires, the other members reject its connections.",
+    condition=_certificate_expiring,
+    subject=Subject.MEMBER,
     needs=(CERTIFICATES,),
     causes=(causes.EXPIRED,),
 )

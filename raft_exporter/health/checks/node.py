@@ -23,8 +23,6 @@ from raft_exporter.health.checks.check import (
 )
 from raft_exporter.health.checks.needs import DISK, SNAPSHOTS
 
-_W: Final = Severity.WARNING
-
 _UNSAVED: Final = 100_000
 """Log entries since the last snapshot: more than ten times what hashicorp/raft and its products expect."""
 
@@ -41,15 +39,15 @@ def _node_isolated(seen: Seen) -> Iterator[Found]:
 
 
 NODE_ISOLATED: Final = HealthCheck(
-    "node_isolated",
-    "RaftNodeIsolated",
-    _W,
-    after(10),
-    "{member} can't reach a majority of the voters.",
-    "{member} could not reach a majority of the voters.",
-    "Check the network on {member}, and whether the other voters are down.",
-    _node_isolated,
-    Subject.NODE,
+    name="node_isolated",
+    alert="RaftNodeIsolated",
+    severity=Severity.WARNING,
+    raise_after=after(10),
+    summary="{member} can't reach a majority of the voters.",
+    solved="{member} could not reach a majority of the voters.",
+    step="Check the network on {member}, and whether the other voters are down.",
+    condition=_node_isolated,
+    subject=Subject.NODE,
     evident=True,
 )
 
@@ -72,16 +70,16 @@ def _node_removed(seen: Seen) -> Iterator[Found]:
 
 
 NODE_REMOVED: Final = HealthCheck(
-    "node_removed",
-    "RaftNotInConfiguration",
-    _W,
-    after(60),
-    "{member} is running, but is not a member of the cluster.",
-    "{member} was not a member of the cluster.",
-    "If {member} should be a member, let it rejoin, and keep its data: without it, a server in bootstrap "
-    "mode starts a second cluster. If not, or after a recovery without it, stop it.",
-    _node_removed,
-    Subject.NODE,
+    name="node_removed",
+    alert="RaftNotInConfiguration",
+    severity=Severity.WARNING,
+    raise_after=after(60),
+    summary="{member} is running, but is not a member of the cluster.",
+    solved="{member} was not a member of the cluster.",
+    step="If {member} should be a member, let it rejoin, and keep its data: without it, a server in "
+    "bootstrap mode starts a second cluster. If not, or after a recovery without it, stop it.",
+    condition=_node_removed,
+    subject=Subject.NODE,
     evident=True,
     causes=(_NOT_FORMED,),
 )
@@ -116,15 +114,15 @@ def _address_changed(seen: Seen) -> Iterator[Found]:
 
 
 ADDRESS_CHANGED: Final = HealthCheck(
-    "address_changed",
-    "RaftAddressChanged",
-    _W,
-    after(15),
-    "{member} is running at a new address.",
-    "{member} was running at a new address.",
-    "Give {member} its old address back, or add it to the cluster again with the new one.",
-    _address_changed,
-    Subject.NODE,
+    name="address_changed",
+    alert="RaftAddressChanged",
+    severity=Severity.WARNING,
+    raise_after=after(15),
+    summary="{member} is running at a new address.",
+    solved="{member} was running at a new address.",
+    step="Give {member} its old address back, or add it to the cluster again with the new one.",
+    condition=_address_changed,
+    subject=Subject.NODE,
     causes=(_ID_TWICE,),
 )
 
@@ -140,55 +138,55 @@ def _log_growing(seen: Seen) -> Iterator[Found]:
 
 
 LOG_GROWING: Final = HealthCheck(
-    "log_growing",
-    "RaftLogGrowing",
-    _W,
-    seconds(600),
-    "{member} is not taking snapshots.",
-    "{member} was not taking snapshots.",
-    "On {member}, look for failed snapshots in the server log, and check the free disk space.",
-    _log_growing,
-    Subject.NODE,
+    name="log_growing",
+    alert="RaftLogGrowing",
+    severity=Severity.WARNING,
+    raise_after=seconds(600),
+    summary="{member} is not taking snapshots.",
+    solved="{member} was not taking snapshots.",
+    step="On {member}, look for failed snapshots in the server log, and check the free disk space.",
+    condition=_log_growing,
+    subject=Subject.NODE,
     needs=(SNAPSHOTS,),
 )
 DISK_FULL: Final = HealthCheck(
-    "disk_full",
-    "RaftDiskFull",
-    _W,
-    seconds(5),
-    "{member}'s disk is full.",
-    "{member}'s disk was full.",
-    "Free up disk space on {member}, then check in its log that it stores entries again.",
-    lambda seen: [Found()] if seen.disk_is_full else [],
-    Subject.NODE,
+    name="disk_full",
+    alert="RaftDiskFull",
+    severity=Severity.WARNING,
+    raise_after=seconds(5),
+    summary="{member}'s disk is full.",
+    solved="{member}'s disk was full.",
+    step="Free up disk space on {member}, then check in its log that it stores entries again.",
+    condition=lambda seen: [Found()] if seen.disk_is_full else [],
+    subject=Subject.NODE,
     evident=True,
     needs=(DISK,),
 )
 DISK_FULL_SOON: Final = HealthCheck(
-    "disk_full_soon",
-    "RaftDiskFullSoon",
-    _W,
-    seconds(60),
-    "{member} is running out of disk space.",
-    "{member} was running out of disk space.",
-    "Free up disk space on {member}. A server stops when its disk is full.",
-    lambda seen: [Found(detail=seen.trends.disk)] if seen.trends.disk else [],
-    Subject.NODE,
+    name="disk_full_soon",
+    alert="RaftDiskFullSoon",
+    severity=Severity.WARNING,
+    raise_after=seconds(60),
+    summary="{member} is running out of disk space.",
+    solved="{member} was running out of disk space.",
+    step="Free up disk space on {member}. A server stops when its disk is full.",
+    condition=lambda seen: [Found(detail=seen.trends.disk)] if seen.trends.disk else [],
+    subject=Subject.NODE,
     needs=(DISK,),
 )
 
 
 SEAL_FAILING: Final = HealthCheck(
-    "seal_failing",
-    "RaftSealFailing",
-    _W,
-    seconds(30),
-    "{member} can't use its auto-unseal backend.",
-    "{member} could not use its auto-unseal backend.",
-    "Check the log on {member} for errors of the KMS, HSM or transit server. Do not restart any server "
+    name="seal_failing",
+    alert="RaftSealFailing",
+    severity=Severity.WARNING,
+    raise_after=seconds(30),
+    summary="{member} can't use its auto-unseal backend.",
+    solved="{member} could not use its auto-unseal backend.",
+    step="Check the log on {member} for errors of the KMS, HSM or transit server. Do not restart any server "
     "until that is fixed: it would stay down.",
-    lambda seen: [Found()] if seen.state.recent_opinion(seen.now).seal_fails else [],
-    Subject.NODE,
+    condition=lambda seen: [Found()] if seen.state.recent_opinion(seen.now).seal_fails else [],
+    subject=Subject.NODE,
     evident=True,
 )
 
@@ -229,27 +227,27 @@ def _source_down(seen: Seen) -> Iterator[Found]:
 
 
 SOURCE_DOWN: Final = HealthCheck(
-    "source_down",
-    "RaftSourceDown",
-    _W,
-    seconds(60),
-    "The sidecar on {member} gets no data from a source.",
-    "The sidecar on {member} got no data from a source.",
-    "Run raft-exporter doctor on {member}.",
-    _source_down,
-    Subject.NODE,
+    name="source_down",
+    alert="RaftSourceDown",
+    severity=Severity.WARNING,
+    raise_after=seconds(60),
+    summary="The sidecar on {member} gets no data from a source.",
+    solved="The sidecar on {member} got no data from a source.",
+    step="Run raft-exporter doctor on {member}.",
+    condition=_source_down,
+    subject=Subject.NODE,
     causes=tuple(_API_FAILURES.values()),
 )
 TOKEN_REFUSED: Final = HealthCheck(
-    "token_refused",
-    "RaftTokenRefused",
-    _W,
-    seconds(60),
-    "{member} rejects its sidecar's token.",
-    "{member} rejected its sidecar's token.",
-    "On {member}, write a new token to node.api.token_file, or fix node.api.login.",
-    lambda seen: [Found(detail=seen.sidecar.refused_token)] if seen.sidecar.refused_token else [],
-    Subject.NODE,
+    name="token_refused",
+    alert="RaftTokenRefused",
+    severity=Severity.WARNING,
+    raise_after=seconds(60),
+    summary="{member} rejects its sidecar's token.",
+    solved="{member} rejected its sidecar's token.",
+    step="On {member}, write a new token to node.api.token_file, or fix node.api.login.",
+    condition=lambda seen: [Found(detail=seen.sidecar.refused_token)] if seen.sidecar.refused_token else [],
+    subject=Subject.NODE,
 )
 
 
@@ -261,15 +259,15 @@ def _token_expiring(seen: Seen) -> Iterator[Found]:
 
 
 TOKEN_EXPIRING: Final = HealthCheck(
-    "token_expiring",
-    "RaftTokenExpiring",
-    _W,
-    seconds(60),
-    "The sidecar on {member} needs a new token.",
-    "The sidecar's token on {member} was about to expire.",
-    "Create a new token, and write it to node.api.token_file on {member}.",
-    _token_expiring,
-    Subject.NODE,
+    name="token_expiring",
+    alert="RaftTokenExpiring",
+    severity=Severity.WARNING,
+    raise_after=seconds(60),
+    summary="The sidecar on {member} needs a new token.",
+    solved="The sidecar's token on {member} was about to expire.",
+    step="Create a new token, and write it to node.api.token_file on {member}.",
+    condition=_token_expiring,
+    subject=Subject.NODE,
 )
 
 
@@ -301,15 +299,15 @@ def _state_unknown(seen: Seen) -> Iterator[Found]:
 
 
 STATE_UNKNOWN: Final = HealthCheck(
-    "state_unknown",
-    "RaftStateUnknown",
-    _W,
-    seconds(60),
-    "The sidecar on {member} can't see all members.",
-    "The sidecar on {member} could not see all members.",
-    "Run raft-exporter doctor on {member}. It names the missing or wrong setting.",
-    _state_unknown,
-    Subject.NODE,
+    name="state_unknown",
+    alert="RaftStateUnknown",
+    severity=Severity.WARNING,
+    raise_after=seconds(60),
+    summary="The sidecar on {member} can't see all members.",
+    solved="The sidecar on {member} could not see all members.",
+    step="Run raft-exporter doctor on {member}. It names the missing or wrong setting.",
+    condition=_state_unknown,
+    subject=Subject.NODE,
 )
 
 
@@ -326,58 +324,59 @@ def _clock_differs(seen: Seen) -> Iterator[Found]:
 
 
 CLOCK_DIFFERS: Final = HealthCheck(
-    "clock_differs",
-    "RaftClockDiffers",
-    _W,
-    seconds(60),
-    "The clock on {member} is out of sync.",
-    "The clock on {member} was out of sync.",
-    "Check time synchronization on {member}, for example with timedatectl. Tokens, leases and certificates "
-    "expire at the wrong time there.",
-    _clock_differs,
-    Subject.NODE,
+    name="clock_differs",
+    alert="RaftClockDiffers",
+    severity=Severity.WARNING,
+    raise_after=seconds(60),
+    summary="The clock on {member} is out of sync.",
+    solved="The clock on {member} was out of sync.",
+    step="Check time synchronization on {member}, for example with timedatectl. Tokens, leases and "
+    "certificates expire at the wrong time there.",
+    condition=_clock_differs,
+    subject=Subject.NODE,
 )
 OBSERVATIONS_DROPPED: Final = HealthCheck(
-    "observations_dropped",
-    "RaftObservationsDropped",
-    _W,
-    seconds(300),
-    "The observer on {member} is dropping observations.",
-    "The observer on {member} dropped observations.",
-    "Give the sidecar on {member} more CPU time.",
-    lambda seen: [Found()] if seen.trends.dropped else [],
-    Subject.NODE,
+    name="observations_dropped",
+    alert="RaftObservationsDropped",
+    severity=Severity.WARNING,
+    raise_after=seconds(300),
+    summary="The observer on {member} is dropping observations.",
+    solved="The observer on {member} dropped observations.",
+    step="Give the sidecar on {member} more CPU time.",
+    condition=lambda seen: [Found()] if seen.trends.dropped else [],
+    subject=Subject.NODE,
 )
 RELOAD_FAILED: Final = HealthCheck(
-    "reload_failed",
-    "RaftExporterReloadFailed",
-    _W,
-    seconds(0),
-    "The sidecar on {member} failed to reload its configuration.",
-    "The sidecar on {member} had failed to reload its configuration.",
-    "Run raft-exporter check-config on {member}, and fix the errors. Until then, the old settings apply.",
-    lambda seen: [Found()] if seen.sidecar.reload_failed else [],
-    Subject.NODE,
+    name="reload_failed",
+    alert="RaftExporterReloadFailed",
+    severity=Severity.WARNING,
+    raise_after=seconds(0),
+    summary="The sidecar on {member} failed to reload its configuration.",
+    solved="The sidecar on {member} had failed to reload its configuration.",
+    step="Run raft-exporter check-config on {member}, and fix the errors. Until then, the old settings "
+    "apply.",
+    condition=lambda seen: [Found()] if seen.sidecar.reload_failed else [],
+    subject=Subject.NODE,
 )
 STORE_FAILING: Final = HealthCheck(
-    "store_failing",
-    "RaftExporterStoreFailing",
-    _W,
-    seconds(0),
-    "The sidecar on {member} can't use its database.",
-    "The sidecar on {member} could not use its database.",
-    "On {member}, check the free disk space, and the permissions of the database file.",
-    lambda seen: [Found()] if seen.trends.store_errors else [],
-    Subject.NODE,
+    name="store_failing",
+    alert="RaftExporterStoreFailing",
+    severity=Severity.WARNING,
+    raise_after=seconds(0),
+    summary="The sidecar on {member} can't use its database.",
+    solved="The sidecar on {member} could not use its database.",
+    step="On {member}, check the free disk space, and the permissions of the database file.",
+    condition=lambda seen: [Found()] if seen.trends.store_errors else [],
+    subject=Subject.NODE,
 )
 TEST_ALERT: Final = HealthCheck(
-    "test_alert",
-    "RaftTestAlert",
-    Severity.CRITICAL,
-    seconds(0),
-    "This is a test. Nothing is wrong.",
-    "This was a test. Nothing was wrong.",
-    "No action is needed. Someone ran raft-exporter test-alert on {member}.",
-    lambda seen: [Found()] if seen.sidecar.test_alert else [],
-    Subject.NODE,
+    name="test_alert",
+    alert="RaftTestAlert",
+    severity=Severity.CRITICAL,
+    raise_after=seconds(0),
+    summary="This is a test. Nothing is wrong.",
+    solved="This was a test. Nothing was wrong.",
+    step="No action is needed. Someone ran raft-exporter test-alert on {member}.",
+    condition=lambda seen: [Found()] if seen.sidecar.test_alert else [],
+    subject=Subject.NODE,
 )

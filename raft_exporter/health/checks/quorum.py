@@ -92,14 +92,15 @@ def _quorum_lost(seen: Seen) -> Iterator[Found]:
 
 
 QUORUM_LOST: Final = HealthCheck(
-    "quorum_lost",
-    "RaftQuorumLost",
-    Severity.CRITICAL,
-    after(2),
-    "The quorum is lost.",
-    "The quorum was lost.",
-    f"Start the voters that are down, and check the network between the others. {{unseal_too}} {_KEEP_DATA}",
-    _quorum_lost,
+    name="quorum_lost",
+    alert="RaftQuorumLost",
+    severity=Severity.CRITICAL,
+    raise_after=after(2),
+    summary="The quorum is lost.",
+    solved="The quorum was lost.",
+    step="Start the voters that are down, and check the network between the others. {unseal_too} "
+    f"{_KEEP_DATA}",
+    condition=_quorum_lost,
     effect=NO_WRITES,
     evident=True,
     restart=Restart.NO_OTHER,
@@ -126,15 +127,15 @@ def _two_clusters(seen: Seen) -> Iterator[Found]:
 
 
 TWO_CLUSTERS: Final = HealthCheck(
-    "two_clusters",
-    "RaftTwoClusters",
-    Severity.CRITICAL,
-    seconds(10),
-    "{member} is in a separate cluster, and the data diverges.",
-    "{member} was in a separate cluster.",
-    causes.OTHER_CLUSTER.step,
-    _two_clusters,
-    Subject.MEMBER,
+    name="two_clusters",
+    alert="RaftTwoClusters",
+    severity=Severity.CRITICAL,
+    raise_after=seconds(10),
+    summary="{member} is in a separate cluster, and the data diverges.",
+    solved="{member} was in a separate cluster.",
+    step=causes.OTHER_CLUSTER.step,
+    condition=_two_clusters,
+    subject=Subject.MEMBER,
     one_sidecar=True,
     causes=(_BOOTSTRAPPED,),
 )
@@ -174,14 +175,14 @@ def _no_leader(seen: Seen) -> Iterator[Found]:
 
 
 NO_LEADER: Final = HealthCheck(
-    "no_leader",
-    "RaftNoLeader",
-    Severity.CRITICAL,
-    lambda thresholds: thresholds.no_leader_after,
-    "The cluster has no leader.",
-    "The cluster had no leader.",
-    "Look for failed elections in the voters' logs, and check the network between them.",
-    _no_leader,
+    name="no_leader",
+    alert="RaftNoLeader",
+    severity=Severity.CRITICAL,
+    raise_after=lambda thresholds: thresholds.no_leader_after,
+    summary="The cluster has no leader.",
+    solved="The cluster had no leader.",
+    step="Look for failed elections in the voters' logs, and check the network between them.",
+    condition=_no_leader,
     effect=NO_WRITES,
     evident=True,
     needs=(LEADER,),
@@ -202,16 +203,16 @@ def _leader_stalled(seen: Seen) -> Iterator[Found]:
 
 
 LEADER_STALLED: Final = HealthCheck(
-    "leader_stalled",
-    "RaftLeaderStalled",
-    Severity.CRITICAL,
-    lambda thresholds: thresholds.leader_stalled_after,
-    "The leader {member} is stalled.",
-    "The leader {member} was stalled.",
-    "Run kill -9 on the server process of {member}, so that the others elect a new leader. A normal stop "
-    "may hang. Keep it stopped until its disk works.",
-    _leader_stalled,
-    Subject.MEMBER,
+    name="leader_stalled",
+    alert="RaftLeaderStalled",
+    severity=Severity.CRITICAL,
+    raise_after=lambda thresholds: thresholds.leader_stalled_after,
+    summary="The leader {member} is stalled.",
+    solved="The leader {member} was stalled.",
+    step="Run kill -9 on the server process of {member}, so that the others elect a new leader. A normal "
+    "stop may hang. Keep it stopped until its disk works.",
+    condition=_leader_stalled,
+    subject=Subject.MEMBER,
     effect=NO_WRITES,
     evident=True,
     needs=(MAIN_LOOPS, LEADER),
@@ -276,16 +277,16 @@ def _unserved(seen: Seen) -> Iterator[Found]:
 
 
 LEADER_UNRESPONSIVE: Final = HealthCheck(
-    "leader_unresponsive",
-    "RaftLeaderUnresponsive",
-    Severity.CRITICAL,
-    seconds(10),
-    "The leader {member} is not serving requests.",
-    "The leader {member} was not serving requests.",
-    "Check the log on {member} for what blocks it, such as a full disk. If you find "
+    name="leader_unresponsive",
+    alert="RaftLeaderUnresponsive",
+    severity=Severity.CRITICAL,
+    raise_after=seconds(10),
+    summary="The leader {member} is not serving requests.",
+    solved="The leader {member} was not serving requests.",
+    step="Check the log on {member} for what blocks it, such as a full disk. If you find "
     f"nothing, restart the server {causes.IF_SAFE}.",
-    _leader_unresponsive,
-    Subject.MEMBER,
+    condition=_leader_unresponsive,
+    subject=Subject.MEMBER,
     effect="Writes may be blocked.",
     one_sidecar=True,
     evident=True,
@@ -302,16 +303,16 @@ def _apply_stalled(seen: Seen) -> Iterator[Found]:
 
 
 APPLY_STALLED: Final = HealthCheck(
-    "apply_stalled",
-    "RaftApplyStalled",
-    Severity.CRITICAL,
-    seconds(_STUCK),
-    "The leader {member} is not applying entries.",
-    "The leader {member} was not applying entries.",
-    f"Restart {{member}} {causes.IF_SAFE}, so that another member takes over. Then check its log for what "
-    "blocked it.",
-    _apply_stalled,
-    Subject.MEMBER,
+    name="apply_stalled",
+    alert="RaftApplyStalled",
+    severity=Severity.CRITICAL,
+    raise_after=seconds(_STUCK),
+    summary="The leader {member} is not applying entries.",
+    solved="The leader {member} was not applying entries.",
+    step=f"Restart {{member}} {causes.IF_SAFE}, so that another member takes over. Then check its log for "
+    "what blocked it.",
+    condition=_apply_stalled,
+    subject=Subject.MEMBER,
     effect="Writes hang.",
     one_sidecar=True,
     needs=(COMMITS,),
@@ -320,15 +321,15 @@ APPLY_STALLED: Final = HealthCheck(
 
 
 LEADER_DEPOSED: Final = HealthCheck(
-    "leader_deposed",
-    "RaftLeaderDeposed",
-    Severity.CRITICAL,
-    seconds(20),
-    "{member} wrongly claims to be active. Writes to it fail.",
-    "{member} wrongly claimed to be active.",
-    f"Send clients to the other servers. Then restart {{member}} {causes.IF_SAFE}.",
-    lambda seen: [Found()] if seen.status and seen.status.still_active else [],
-    Subject.NODE,
+    name="leader_deposed",
+    alert="RaftLeaderDeposed",
+    severity=Severity.CRITICAL,
+    raise_after=seconds(20),
+    summary="{member} wrongly claims to be active. Writes to it fail.",
+    solved="{member} wrongly claimed to be active.",
+    step=f"Send clients to the other servers. Then restart {{member}} {causes.IF_SAFE}.",
+    condition=lambda seen: [Found()] if seen.status and seen.status.still_active else [],
+    subject=Subject.NODE,
 )
 
 
@@ -359,14 +360,14 @@ def _quorum_at_risk(seen: Seen) -> Iterator[Found]:
 
 
 QUORUM_AT_RISK: Final = HealthCheck(
-    "quorum_at_risk",
-    "RaftQuorumAtRisk",
-    Severity.CRITICAL,
-    lambda thresholds: thresholds.join_grace,
-    "One more failure stops writes.",
-    "One more failure would have stopped writes.",
-    f"Bring {{member}} back, or replace {{it}}. {_NO_RESTART}",
-    _quorum_at_risk,
+    name="quorum_at_risk",
+    alert="RaftQuorumAtRisk",
+    severity=Severity.CRITICAL,
+    raise_after=lambda thresholds: thresholds.join_grace,
+    summary="One more failure stops writes.",
+    solved="One more failure would have stopped writes.",
+    step=f"Bring {{member}} back, or replace {{it}}. {_NO_RESTART}",
+    condition=_quorum_at_risk,
     evident=True,
     abandoned_step="The cluster was recovered without {member}, so never start {it} with the old data. Add "
     "servers with empty data directories. Do not restart {others} until then.",
