@@ -216,7 +216,7 @@ CONFIRMED_WRITES: Final = (
 )
 """The same, but only from sidecars that export a verdict. Without one, problems can be missing."""
 _BLOCKING: Final = of(
-    SINCE, 'check=~"{}"'.format("|".join(each.name for each in CHECKS if each.stops_writes))
+    SINCE, 'check=~"{}"'.format("|".join(each.name for each in CHECKS if each.affects_writes))
 )
 _ISOLATED_SINCE: Final = of(SINCE, where("check", "node_isolated"))
 BLOCKED_SINCE: Final = f"min by (cluster) ({_BLOCKING}) or max by (cluster) ({_ISOLATED_SINCE})"

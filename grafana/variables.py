@@ -41,7 +41,7 @@ def cluster() -> QueryVariable:
     answering = 'raft_node_role{role="leader", job=~".+"}'
     remembered = f"last_over_time({answering}[{REMEMBERED}])"
     worst_first = (
-        active(check.name for check in CHECKS if check.stops_writes),
+        active(check.name for check in CHECKS if check.affects_writes),
         f'{remembered} unless on (cluster) {answering} or ALERTS{{alertname="RaftNoReporters"}}',
         active(check.name for check in CHECKS if check.severity is Severity.CRITICAL),
         active(("peer_offline", "peer_stalled", "node_isolated")),

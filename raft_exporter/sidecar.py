@@ -234,16 +234,11 @@ class Sidecar:
         self._clock.limit = self.state.thresholds.unit
         isolated = self.state.isolated
         transitions = self.state.detect(now)
-        failed = self.health.errors.keys()
-        began, ended = self.health.update(self.state, now, self._status())
-        for check in sorted(self.health.errors.keys() - failed):
-            error = repr(self.health.errors[check])
-            event(_log, logging.ERROR, "internal error in a health check", check=check, error=error)
         self._evidence.add_detection(now)
         self._events.record_states(transitions, now)
         self._events.record_leader(self.state, now)
-        self._events.raised(began)
-        self._events.cleared(ended)
+        if transitions or self.health.is_due(self.state, now):
+            self._check_health(now)
         if self.state.isolated is not isolated:
             self._events.record(EntryKind.REJOINED if isolated else EntryKind.ISOLATED)
         known = self.state.configuration is not None
@@ -251,12 +246,22 @@ class Sidecar:
         self._probing.update(now)
         self._others.update(now)
 
+    def _check_health(self, now: float) -> None:
+        failed = self.health.errors.keys()
+        began, ended = self.health.update(self.state, now, self._status())
+        for check in sorted(self.health.errors.keys() - failed):
+            error = repr(self.health.errors[check])
+            event(_log, logging.ERROR, "internal error in a health check", check=check, error=error)
+        self._events.raised(began)
+        self._events.cleared(ended)
+
     def _alerts(self) -> list[dict[str, Any]]:
         """Return the alerts for Alertmanager."""
         now, wall, config = self._now(), self._wall(), self._config
-        problems = self.health.verdict(self.state, now).notifications if self.health.active else ()
-        if not problems:
+        if not (self.health.active or self.health.ledger.open):
             return []
+        notices = self.health.notices(self.state, self.health.verdict(self.state, now), now)
+        problems = notices.for_alertmanager(self.state)
         members = {peer: member.server for peer, member in self.state.members.items()}
         origin = Origin(config.alertmanager, config.cluster.name, self._namespace, self._own_url())
         return [alert(problem, members, origin, now - problem.since, wall) for problem in problems]

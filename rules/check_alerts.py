@@ -5,13 +5,12 @@ from __future__ import annotations
 from typing import Final
 
 from raft_exporter.cli.site_rules import EXTERNAL, PLACE
-from raft_exporter.health.alerts import keep_firing
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
 from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.node import SOURCE_DOWN, STATE_UNKNOWN, TOKEN_REFUSED
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
-from raft_exporter.health.published import Sight
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS, WRITES_UNKNOWN
+from raft_exporter.health.published import Witness, keep_firing
 from raft_exporter.views import metrics
 from raft_exporter.views.discovery import RUNBOOK_PATH
 
@@ -62,7 +61,7 @@ def groups() -> str:
 
 def _stays(check: HealthCheck) -> bool:
     """Return whether an alert stays while no sidecar can tell."""
-    return check.stops_writes or check in {TWO_CLUSTERS, QUORUM_AT_RISK, PEER_OFFLINE}
+    return check.affects_writes or check in {TWO_CLUSTERS, QUORUM_AT_RISK, PEER_OFFLINE}
 
 
 def _alert(check: HealthCheck) -> str:
@@ -106,17 +105,19 @@ def _expression(check: HealthCheck) -> str:
     if check.needs_one_sidecar:
         lines = [f"{best} > 0"]
     else:
-        lines = [best, f"> {_ON} group_left max by (cluster, namespace) ({metrics.VETO.name})"]
+        # A sidecar that sees nothing may not be a member yet. The members then export no veto.
+        veto = metrics.WITNESS if check is WRITES_UNKNOWN else metrics.VETO
+        lines = [best, f"> {_ON} group_left max by (cluster, namespace) ({veto.name})"]
     if _stays(check):
         lines += [
             f"or on ({key}) last_over_time(max by ({named}) (max_over_time({problem}[15s]))[1h:15s]) > 1",
-            f"unless {_ON} {metrics.VETO.name} >= {Sight.FEW_REPORTS:d}",
+            f"unless {_ON} {metrics.VETO.name} >= {Witness.FEW_REPORTS:d}",
         ]
     usual = _NEXT_LINE.join(lines)
     if check is not QUORUM_LOST:
         return usual
     # A sidecar that is cut off reports a lost quorum, possibly before the others export their veto.
     # So a sidecar that is not cut off overrules it, unless such a sidecar reports the loss too.
-    not_cut_off = f"{metrics.WITNESS.name} >= {Sight.FEW_REPORTS:d}"
-    confirmed = f"{problem} > {Sight.FEW_REPORTS:d}"
+    not_cut_off = f"{metrics.WITNESS.name} >= {Witness.FEW_REPORTS:d}"
+    confirmed = f"{problem} > {Witness.FEW_REPORTS:d}"
     return f"({usual}){_NEXT_LINE}unless {_ON} ({not_cut_off} unless {_ON} {confirmed})"

@@ -260,6 +260,16 @@ groups:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `One more failure stops writes.`}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumatrisk{{end}}"
 
+  - alert: RaftWritesUnknown
+    expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="writes_unknown"}))
+      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_witness)
+    keep_firing_for: 45s
+    labels: {<<: *cluster, severity: critical, check: writes_unknown}
+    annotations:
+      <<: *texts
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `No sidecar can see a leader. Writes may be blocked.`}}"
+      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftwritesunknown"
+
   - alert: RaftTestAlert
     expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="test_alert"})) > 0
     keep_firing_for: 45s

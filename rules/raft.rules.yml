@@ -16,7 +16,7 @@ groups:
     expr: >
       max by (cluster, namespace, job, instance, check, peer) (label_replace(label_replace(label_replace(time() * raft_cluster_check_active,
       "check", "$1", "exported_check", "(.+)"), "peer", "$1", "exported_peer", "(.+)"),
-      "peer", "", "check", "quorum_.+|no_leader|commit_.+|voters_missing|leader_unstable"))
+      "peer", "", "check", "quorum_.+|no_leader|writes_unknown|commit_.+|voters_missing|leader_unstable"))
   - record: instance:raft_health_check:last
     expr: >
       (instance:raft_health_check:timestamp
@@ -38,7 +38,7 @@ groups:
   - record: cluster:raft_health_check:ratio
     expr: >
       max by (cluster, namespace, check, peer) (label_replace(cluster:raft_all_isolated:group, "check", "quorum_lost", "", "")
-      or instance:raft_health_check:last{check!~"quorum_.+|no_leader|(leader|peer|replication)_stalled|peer_(offline|flapping)|voters_missing|term_too_high|leader_unstable|certificate_expiring"} ^ 0
+      or instance:raft_health_check:last{check!~"quorum_.+|no_leader|writes_unknown|(leader|peer|replication)_stalled|peer_(offline|flapping)|voters_missing|term_too_high|leader_unstable|certificate_expiring"} ^ 0
       or cluster:raft_health_check:share) unless on (cluster, namespace, peer) instance_peer:raft_override_expiry:last
   - record: cluster:raft_health_check:active
     expr: >
@@ -69,7 +69,7 @@ groups:
       label_replace(label_replace(label_replace(label_replace(label_replace(instance:raft_older_problem:texts,
       "raft_check", "$1", "check", "(.+)"), "raft_check", "$1", "exported_check", "(.+)"),
       "raft_peer", "$1", "peer", "(.+)"), "raft_peer", "$1", "exported_peer", "(.+)"),
-      "raft_peer", "", "raft_check", "quorum_.+|no_leader|commit_.+|voters_missing|leader_unstable")
+      "raft_peer", "", "raft_check", "quorum_.+|no_leader|writes_unknown|commit_.+|voters_missing|leader_unstable")
   # A problem of a minority gets a weight that raises only RaftReportersDisagree.
   - record: cluster:raft_older_problem:factor
     expr: >

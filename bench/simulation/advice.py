@@ -26,15 +26,10 @@ AGREED: Final = 4.0
 
 def wrong_advice(world: World, history: Answers) -> Iterator[Violation]:
     """Yield each time in which an answer was wrong."""
-
-    @cache
-    def has_quorum(without: str, at: float) -> bool:
-        working = [each for each in world.script.nodes if each != without and world.works(each, at)]
-        reached = (sum(each == one or world.reaches(one, each, at) for each in working) for one in working)
-        return max(reached, default=0) >= world.script.majority
+    has_quorum = cache(world.has_quorum)
 
     def is_needed(node: str, at: float) -> bool:
-        return _lasted(lambda then: has_quorum("", then) and not has_quorum(node, then), at)
+        return _lasted(lambda then: has_quorum(then) and not has_quorum(then, node), at)
 
     def commits(at: float) -> bool:
         return _lasted(lambda then: bool(history.committing[int(then / STEP)]), at)

@@ -27,6 +27,7 @@ from bench.shared.simulator.world import World
 from bench.shared.summary import finish, table
 from bench.simulation.advice import wrong_advice
 from bench.simulation.operators import Answers, ask
+from bench.simulation.pager import missing_pages
 from bench.simulation.random_faults import Fault, end_of, random_faults, script_of
 from bench.simulation.truth import Truth
 from raft_exporter.cluster.states import Reason, State
@@ -62,7 +63,7 @@ def run(seed: int, faults: Sequence[Fault], until: float) -> tuple[World, Answer
 
 def check(world: World, history: Answers) -> list[Violation]:
     """Return all broken invariants."""
-    return [*_wrong_states(world, history), *wrong_advice(world, history)]
+    return [*_wrong_states(world, history), *wrong_advice(world, history), *missing_pages(world, history)]
 
 
 def _wrong_states(world: World, history: Answers) -> Iterator[Violation]:

@@ -3,28 +3,49 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, cast
 
 from msgspec.structs import replace
 
 from bench.shared.simulator.sidecars import Sidecar, Simulation, StateHistory
 from bench.shared.simulator.world import World
-from raft_exporter.cluster.evidence import Evidence, ProbeKind, ProbeResult, Report
+from raft_exporter.cluster.evidence import (
+    Evidence,
+    NodeStatus,
+    ProbeKind,
+    ProbeResult,
+    Report,
+    RequestServed,
+    Role,
+)
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.cluster.saved_state import Memory
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.restart import restart_advice
+from raft_exporter.views import metrics
 from raft_exporter.views.cluster_view import ReporterView, cluster_view
 from raft_exporter.views.recovery import advice, plan_of
+from raft_exporter.views.verdict_metrics import VerdictMetrics
 
 INTERVAL: Final = 0.5
 """Seconds between two questions, as in ``safe-to-restart --wait``."""
+SCRAPE_INTERVAL: Final = 5.0
+
+
+class Scrape(NamedTuple):
+    """What the alert rules read from one sidecar at the time ``at``."""
+
+    at: float
+    witness: float
+    weight: float
+    """The highest ``raft_cluster_alert`` of a critical problem."""
 
 
 class Answer(NamedTuple):
     """What the commands on one host print at the time ``at``."""
 
     at: float
+    status: str
     leader: str | None
     writes: bool | None
     problems: frozenset[tuple[str, str | None]]
@@ -42,8 +63,8 @@ class Answer(NamedTuple):
         flags = [name for name in ("quorum_lost", "has_file", "reserved") if getattr(self, name)]
         problems = sorted(f"{check} {peer or ''}".strip() for check, peer in self.problems)
         return (
-            f"leader {self.leader}, writes {self.writes}, {problems}, safe {sorted(self.safe)}, "
-            f"reports {sorted(self.reporters)} {' '.join(flags)}"
+            f"{self.status}, leader {self.leader}, writes {self.writes}, {problems}, "
+            f"safe {sorted(self.safe)}, reports {sorted(self.reporters)} {' '.join(flags)}"
         )
 
 
@@ -53,6 +74,7 @@ class Answers(StateHistory):
     def __init__(self, committing: list[str]) -> None:
         super().__init__()
         self.answers: dict[str, list[Answer]] = defaultdict(list)
+        self.scrapes: list[Scrape] = []
         self.committing = committing
 
 
@@ -65,6 +87,8 @@ def ask(world: World) -> Answers:
         for node, sidecar in simulation.sidecars.items():
             if now not in world.not_running(node) and isinstance(sidecar, _Sidecar):
                 answers.answers[node].append(sidecar.answer(now))
+                if now % SCRAPE_INTERVAL == 0:
+                    answers.scrapes.append(sidecar.scrape(now))
         simulation.at(now + INTERVAL, ask_all)
 
     simulation.at(INTERVAL, ask_all)
@@ -82,7 +106,17 @@ class _Sidecar(Sidecar):
         self, simulation: Simulation, node: str, now: float, ends: float, kept: tuple[Memory, float] | None
     ) -> None:
         self._health = HealthChecks()
+        self._unserved_since: float | None = None
         super().__init__(simulation, node, now, ends, kept)
+        self._metrics = VerdictMetrics(self.state, self._health)
+
+    def scrape(self, now: float) -> Scrape:
+        """Read what Prometheus reads."""
+        observed = self._time(now)
+        samples = dict(self._metrics.collect(self._health.verdict(self.state, observed), None, "", observed))
+        ((_, witness),) = samples[metrics.WITNESS]
+        weights = (cast("float", weight) for labels, weight in samples[metrics.ALERT] if "critical" in labels)
+        return Scrape(now, cast("float", witness), max(weights, default=0.0))
 
     def report(self, now: float) -> Report | None:
         report = self._health.report(self.state, self._time(now))
@@ -97,16 +131,19 @@ class _Sidecar(Sidecar):
         view = cluster_view(state, observed, self.world.wall(self.node, now), self._health)
         verdict = self._health.verdict(state, observed)
         restarts = [restart_advice(state, self._health, peer, observed, verdict) for peer in state.members]
-        health = view.health
+        health, plan = view.health, plan_of(view)
+        # Without survivors, the command prints an error instead of the steps.
+        recovery_steps = advice(plan, view.node)[1] if plan.survivors else []
         recent = (each for each in view.reporters if each.age_seconds < state.thresholds.gone_after)
         return Answer(
             at=now,
+            status=health.status,
             leader=health.leader,
             writes=health.writes,
             problems=frozenset((each.check, each.peer) for each in health.checks),
             quorum_lost=view.quorum.lost
             or any(each.check == "quorum_lost" for each in (*health.checks, *health.confirming)),
-            has_file=any("peers.json" in step for step in advice(plan_of(view), view.node)[1]),
+            has_file=any("peers.json" in step for step in recovery_steps),
             safe=frozenset(each.id for each in restarts if each.safe),
             reserved=any(
                 each.id == self.node and each.id in state.overrides and each.safe and each.reserved
@@ -129,11 +166,21 @@ class _Sidecar(Sidecar):
             self.state.overrides |= self.simulation.sidecars[evidence.reporter].state.overrides
             self._update_overrides(now)  # as a real sidecar, it takes none that has expired
         super()._observed(evidence, now)
+        if isinstance(evidence, NodeStatus):
+            self._send_request(now, leads=evidence.role is Role.LEADER)
+
+    def _send_request(self, now: float, *, leads: bool) -> None:
+        """Test whether the node serves clients, as the source for its API does."""
+        fails = leads and not self.world.serves(self.node, now)
+        self._unserved_since = (self._unserved_since or self._time(now)) if fails else None
+        if leads:
+            waiting = self._time(now) - self._unserved_since if self._unserved_since else 0.0
+            super()._observed(RequestServed(served=not fails, waiting=waiting), now)
 
     def _detect(self, observed: float, now: float) -> None:
         self._update_overrides(now)
-        super()._detect(observed, now)
-        self._health.update(self.state, observed)
+        if self.state.detect(observed) or self._health.is_due(self.state, observed):
+            self._health.update(self.state, observed)
 
     def _update_overrides(self, now: float) -> None:
         """Start the maintenance of this host, also after a restart, and end all that are over."""

@@ -49,6 +49,8 @@ class FaultKind(StrEnum):
     THREE_VOTERS = "the cluster has three voters"
     WRITES = "a client writes"
     SHARED_OVERRIDES = "the sidecars share their overrides"
+    NO_STORE = "the sidecars have no store"
+    REQUESTS_FAIL = "serves no requests"
 
 
 _FAILURES: Final = list(FaultKind)[: list(FaultKind).index(FaultKind.FIREWALL)]
@@ -61,6 +63,16 @@ _ALWAYS: Final = {FaultKind.JITTER, FaultKind.SLOW_CPU}
 _FIREWALL: Final = (10.0, 40.0)
 """The shortest and the longest duration of a firewall rule in seconds. Some alerts need 15."""
 _PORTS: Final = ((Service.RAFT,), (Service.RAFT,), (Service.SIDECAR,), (Service.RAFT, Service.SIDECAR))
+
+_LONG_INCIDENTS: Final = 0.2
+"""The share of the simulations with a fault that lasts long enough for a page, and for its end."""
+_LONG_INCIDENT: Final = (110.0, 140.0)
+"""The shortest and the longest duration of that fault in seconds."""
+_LASTING: Final = (
+    *(FaultKind.KILL, FaultKind.FREEZE, FaultKind.HANG, FaultKind.POWER_OFF, FaultKind.ISOLATE),
+    *(FaultKind.CUT_LINK, FaultKind.FIREWALL, FaultKind.FIREWALL, FaultKind.REQUESTS_FAIL),
+)
+_INTERRUPTIONS: Final = (FaultKind.KILL_SIDECAR, FaultKind.FREEZE_SIDECAR, FaultKind.POWER_OFF)
 
 _FIELDS: Final = {
     FaultKind.KILL: "process_down",
@@ -97,10 +109,12 @@ class Fault(Struct, frozen=True):
 
 
 def random_faults(seed: int) -> list[Fault]:
-    """Return one to three failures, and the circumstances in which they happen.
+    """Return a long incident, or one to three short failures and the circumstances in which they happen.
 
     The other failures start during the first one, or soon after it. Half of them hit the same node.
     """
+    if (rng := random.Random(f"incident {seed}")).random() < _LONG_INCIDENTS:
+        return list(_long_incident(rng))
     rng = random.Random(f"faults {seed}")
     nodes = rng.choice((NODES[:3], NODES))
     victim = rng.choice(nodes)
@@ -108,6 +122,32 @@ def random_faults(seed: int) -> list[Fault]:
     start, end = faults[0].span
     faults += [_fault(rng, nodes, victim, start, end + _AFTER) for _ in range(rng.choice((0, 1, 1, 2, 2, 2)))]
     return [*faults, *_circumstances(rng, nodes)]
+
+
+def _long_incident(rng: random.Random) -> Iterator[Fault]:
+    """Yield faults that use up the failure tolerance or more. Meanwhile, sidecars fail and hosts reboot."""
+    nodes = rng.choice((NODES[:3], NODES[:3], NODES))
+    end = round(_START + rng.uniform(*_LONG_INCIDENT), 2)
+    for victim in rng.sample(nodes, len(nodes) // 2 + rng.choice((0, 0, 1))):
+        yield _lasting_fault(rng, nodes, victim, (round(_START + rng.uniform(0, 5), 2), end))
+    for _ in range(rng.choice((1, 2, 3))):
+        start = round(rng.uniform(_START, end - _REBOOT), 2)
+        span = start, min(round(start + rng.uniform(_REBOOT, _LONGEST), 2), end)
+        yield Fault(rng.choice(_INTERRUPTIONS), (rng.choice(nodes),), span)
+    if rng.random() < 0.5:
+        yield Fault(FaultKind.KILL_SIDECAR, (rng.choice(nodes),), (round(rng.uniform(40, 60), 2), end))
+    yield from (Fault(kind, ()) for kind in (FaultKind.NO_STORE, FaultKind.WRITES) if rng.random() < 0.5)
+    if nodes != NODES:
+        yield Fault(FaultKind.THREE_VOTERS, ())
+
+
+def _lasting_fault(rng: random.Random, nodes: Sequence[str], victim: str, span: Span) -> Fault:
+    kind, others = rng.choice(_LASTING), [node for node in nodes if node != victim]
+    if kind is FaultKind.FIREWALL:
+        return Fault(kind, (victim, *others), span, ports=(Service.RAFT,), rejects=rng.random() < 0.5)
+    if kind is FaultKind.REQUESTS_FAIL:
+        return Fault(kind, (nodes[0],), span)  # it only affects a leader
+    return Fault(kind, (victim, rng.choice(others)) if kind in _TWO_NODES else (victim,), span)
 
 
 def _circumstances(rng: random.Random, nodes: tuple[str, ...]) -> Iterator[Fault]:
@@ -188,6 +228,10 @@ def _add_circumstance(script: Script, fault: Fault) -> None:
             script.nodes = NODES[:3]
         case FaultKind.WRITES:
             script.writes = True
+        case FaultKind.NO_STORE:
+            script.has_store = False
+        case FaultKind.REQUESTS_FAIL:
+            script.requests_fail[fault.nodes[0]].append(fault.span)
         case _:
             script.shares_overrides = True
 

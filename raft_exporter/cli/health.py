@@ -14,7 +14,7 @@ from raft_exporter.cli.output import show, show_json
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.health.checks.check import Severity
-from raft_exporter.health.verdict import OK, UNKNOWN
+from raft_exporter.health.status import MUTED, OK, UNKNOWN, headline
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.cluster_view import HealthView
 from raft_exporter.views.terminal.problems import Paragraph, problems
@@ -37,7 +37,8 @@ def health(client: SidecarClient, *, json: bool) -> None:
     if json:
         show_json(found)
     else:
-        show("confirming" if found.status == OK and found.confirming else found.status)
+        word = headline(found.status, found.checks, found.confirming)
+        show(OK if word == MUTED else word)  # scripts read this line, and know no such word
         Terminal().show(*problems(found))
     sys.exit(_EXIT_CODES[found.status])
 

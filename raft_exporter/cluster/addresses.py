@@ -9,6 +9,7 @@ from functools import lru_cache
 from raft_exporter.cluster.evidence import Server
 
 
+@lru_cache(maxsize=1024)
 def host_of(address: str) -> str:
     """Return the host of an address, without brackets."""
     return address.rpartition(":")[0].strip("[]").lower()

@@ -359,13 +359,13 @@ class ReportedLog(Struct, frozen=True):
     term: int | None = None
 
 
-class ReportedVoter(Struct, frozen=True):
+class ReportedVoter(Struct, frozen=True, rename={"takes_part": "confirms"}):
     """The standing of a voter for another sidecar, with the values of :mod:`raft_exporter.health.voters`."""
 
     peer: str
     standing: str
     absence: str = ""
-    confirms: bool = False
+    takes_part: bool = False
 
 
 class ReportedOverride(Struct, frozen=True):
@@ -376,23 +376,44 @@ class ReportedOverride(Struct, frozen=True):
     until_online: bool = False
 
 
-class Assessment(Struct, frozen=True):
-    """What another sidecar concludes from its own evidence, besides its active checks.
+class ReportedProblem(Struct, frozen=True):
+    """A problem of the ``members``, which the ``sidecars`` had found while ``leader`` led."""
 
-    ``leader`` is empty if it knows none. ``confirming`` are the checks that are true, but not active yet. It
-    can't run the ``blind`` checks, and its configuration turns off the ``disabled`` ones. ``reserved`` is
-    the member for which it has reserved the next restart. ``api_expired``: the API of its node has a
-    certificate that has expired.
-    """
+    check: str
+    peer: str = ""
+    cause: str = ""
+    members: tuple[str, ...] = ()
+    sidecars: tuple[str, ...] = ()
+    leader: str = ""
+
+
+class Assessment(Struct, frozen=True):
+    """What another sidecar concludes from its own evidence, besides the checks that fire there."""
 
     leader: str = ""
+    """Empty if it knows none."""
     voters: tuple[ReportedVoter, ...] = ()
     confirming: tuple[tuple[str, str], ...] = ()
+    """Its pending problems."""
     blind: tuple[str, ...] = ()
+    """The checks on which it does not vote: they lack a source, or are ``unsure``."""
     disabled: tuple[str, ...] = ()
     overrides: tuple[ReportedOverride, ...] = ()
-    reserved: str = ""
+    reserved: str | None = ""
+    """The member for which it has reserved the next restart. None: it accepts any member."""
     api_expired: bool = False
+    """The API of its node has a certificate that has expired."""
+    leaderless: bool = False
+    """Its node runs, and has no leader."""
+    applies_nothing: bool = False
+    """The state machine of its node hangs."""
+    unsure: tuple[str, ...] = ()
+    """The checks that it has not watched for long enough, or that have raised an exception."""
+    unseen: tuple[str, ...] = ()
+    """The members that it can't judge."""
+    unverified: tuple[ReportedProblem, ...] = ()
+    resolved: tuple[tuple[str, str], ...] = ()
+    """The problems whose end it has seen lately."""
 
 
 class Report(Struct, frozen=True, tag=True):
@@ -406,7 +427,7 @@ class Report(Struct, frozen=True, tag=True):
     ``api_down``: its API does not answer its sidecar. ``causes`` has the name of the cause for some of the
     ``checks``. ``address`` and ``cluster_id`` are those of that node, ``leader`` is the id of its leader, and
     ``commit_seconds`` how long a commit usually took while it led. ``follows``: that node reports that it
-    is not the leader. Sidecars before version 0.3.0 send no ``assessment``.
+    is not the leader. ``assessment`` is None in a report with evidence only.
     """
 
     reporter: str

@@ -7,7 +7,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from raft_exporter.cluster.evidence import Report, ReportedMember
+from raft_exporter.cluster.evidence import Assessment, Report, ReportedMember
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.cluster.thresholds import Thresholds
 
@@ -41,6 +41,12 @@ class ReceivedReport(Struct, frozen=True):
     report: Report
     at: float
     members: dict[str, ReportedContact]
+    assessment: Assessment
+
+    @property
+    def leader(self) -> str:
+        """The leader that this sidecar names, or an empty text."""
+        return self.report.reporter if self.report.leads else self.assessment.leader
 
     @classmethod
     def of(cls, report: Report, thresholds: Thresholds, now: float) -> ReceivedReport:
@@ -52,7 +58,7 @@ class ReceivedReport(Struct, frozen=True):
         suspect_after = (report.heartbeat_timeout or thresholds.unit) * thresholds.policy.suspect_after
         shifted_at = at + max(suspect_after - thresholds.suspect_after, 0.0)
         members = {row.peer: _contact(row, shifted_at, thresholds) for row in report.members}
-        return cls(report=report, at=at, members=members)
+        return cls(report=report, at=at, members=members, assessment=report.assessment or Assessment())
 
 
 class ReportSummary(Struct, frozen=True):
@@ -83,7 +89,9 @@ class Reports:
 
     def keep_only(self, members: Collection[str]) -> None:
         """Remove the reports of sidecars whose nodes are not in ``members``."""
-        self._latest = {reporter: each for reporter, each in self._latest.items() if reporter in members}
+        self._latest = {
+            reporter: received for reporter, received in self._latest.items() if reporter in members
+        }
 
     def forget(self, peer: str) -> None:
         """Remove what was reported about a member that left or has a new address."""
@@ -105,7 +113,7 @@ class Reports:
 
     def leader(self, thresholds: Thresholds, now: float) -> str | None:
         """Return the only member whose credible report says that it leads, or None."""
-        leaders = [peer for peer, each in self.credible(thresholds, now).items() if each.report.leads]
+        leaders = [peer for peer, received in self.credible(thresholds, now).items() if received.report.leads]
         return leaders[0] if len(leaders) == 1 else None
 
     def muted(self, now: float) -> set[str]:

@@ -74,7 +74,7 @@ class ClusterState:
         """The last Raft configuration of this node. Reports of other sidecars never change it."""
         self.isolated = False
         """Whether this node reaches no majority of the voters."""
-        self.current_members: frozenset[str] | None = None
+        self.remaining_members: frozenset[str] | None = None
         """The members of the cluster if it has a leader, and has removed this node without its knowledge."""
         self.reports = Reports()
         self.members = Members(self.reports)
@@ -156,9 +156,9 @@ class ClusterState:
 
     def detection_interval(self, now: float) -> float:
         """Return the seconds until :meth:`detect` has to be called again."""
-        return self.thresholds.unit / (2 if self.is_calm(now) else 10)
+        return self.thresholds.unit / (2 if self.all_answer(now) else 10)
 
-    def is_calm(self, now: float) -> bool:
+    def all_answer(self, now: float) -> bool:
         """Return whether all members are online and were heard within the last T."""
         return bool(self.members) and all(
             member.detected.state is State.ONLINE and member.without_contact(now) < self.thresholds.unit
@@ -240,9 +240,19 @@ class ClusterState:
         """Return the members that have an override at any sidecar."""
         return {*self.overrides, *self.reports.muted(now)}
 
+    @property
+    def was_removed(self) -> bool:
+        """Whether the cluster goes on without this node, which does not know that."""
+        return self.remaining_members is not None
+
+    @property
+    def woke_at(self) -> float:
+        """When this sidecar started, or when its last pause or the last isolation of its node ended."""
+        return max(self.resumed_at, self.started_at)
+
     def has_just_woken(self, now: float) -> bool:
         """Return whether the evidence may be from before a start, a pause or an isolation of the sidecar."""
-        return now - max(self.resumed_at, self.started_at) < self.thresholds.suspect_after
+        return now - self.woke_at < self.thresholds.suspect_after
 
     def names(self) -> dict[str, str]:
         """Return the name of each member, by id. It is the id if there is no name or if it is not unique."""
@@ -252,10 +262,19 @@ class ClusterState:
             for peer, member in self.members.items()
         }
 
+    def unique_name(self, peer: str) -> str:
+        """Return the entry of :meth:`names` for one member. Another id stays as it is."""
+        name = self.members[peer].server.name if peer in self.members else ""
+        return (
+            name
+            if name and [member.server.name for member in self.members.values()].count(name) == 1
+            else peer
+        )
+
     def name_of(self, peer: str) -> str:
         """Return how a text names a member, or this node. A UUID is the last choice, after the address."""
         if peer in self.members:
-            return readable(self.names()[peer], self.members[peer].server.address)
+            return readable(self.unique_name(peer), self.members[peer].server.address)
         return readable(peer, self.node.opinion.name, self.node.opinion.address, self.node.address)
 
     def names_of(self, peers: Iterable[str]) -> str:
@@ -271,14 +290,14 @@ class ClusterState:
     @property
     def is_member(self) -> bool | None:
         """Whether this node is in the Raft configuration of the cluster. None if that is unknown."""
-        if self.current_members is not None:
+        if self.was_removed:
             return False
         return None if self.configuration is None or self.node.id is None else self.own is not None
 
     @property
     def speaks_for_cluster(self) -> bool:
         """Whether this sidecar can judge the cluster: its node is not isolated, and belongs to it."""
-        return not self.isolated and self.current_members is None and not self.identities.is_outsider
+        return not self.isolated and not self.was_removed and not self.identities.is_outsider
 
     @property
     def own(self) -> Member | None:
@@ -407,7 +426,7 @@ class ClusterState:
             if log := report.log:
                 reporter.add_witnessed_log(log.index, log.term, now - report.age - log.age)
             self._take_name(reporter, report)
-            self._update_current_members(now)
+            self._update_remaining_members(now)
 
     def _take_other_report(self, other: OtherReport, now: float) -> None:
         if other.peer in self.members:
@@ -421,14 +440,14 @@ class ClusterState:
             )
             reporter.server = replace(reporter.server, name=name)
 
-    def _update_current_members(self, now: float) -> None:
+    def _update_remaining_members(self, now: float) -> None:
         """Find out whether the cluster goes on without this node, which has no leader to tell it."""
         if self.own is None or self._has_leader(now):
             return
         reports = (each.report for each in self.reports.credible(self.thresholds, now).values())
         current = (each.configuration for each in reports if each.has_leader and each.configuration)
         if members := frozenset(server.id for each in current for server in each.servers):
-            self.current_members = None if self.node.id in members else members
+            self.remaining_members = None if self.node.id in members else members
 
     def _take_probe(self, result: ProbeResult, now: float) -> None:
         member = self.members.get(result.peer)
@@ -475,7 +494,7 @@ class ClusterState:
         if own := self.own:
             own.add_status(status, at, self.thresholds)
         if node.has_leader:
-            self.current_members = None
+            self.remaining_members = None
         if status.last_contact is not None and status.role is Role.FOLLOWER:
             self._add_leader_contact(at - status.last_contact, forgeable=status.forgeable)
         if self._held_configuration is not None:
@@ -567,9 +586,10 @@ class ClusterState:
             if node.id is not None:
                 self.members.forget_restored(now)
             elif self.configuration is None and node.address != identity.id:
-                self.members.pop(node.address, None)  # it stood for this node, so no member leaves
+                # Until now, the node was listed by its address. Dropping that entry is not a removal.
+                self.members.pop(node.address, None)
             self._reachable_since = NEVER
-            node.address, self.current_members = "", None
+            node.address, self.remaining_members = "", None
         node.id = identity.id
         node.address = identity.address or node.address  # some sources know only the id
         node.introduced_at = now

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
+from itertools import islice
 from typing import Final
 
 from msgspec import Struct
@@ -40,12 +41,15 @@ class About(Struct, frozen=True):
         names = {peer: state.name_of(peer) for peer in sorted(peers, key=state.name_of)}
         if not all(names.values()):
             return cls([sidecar.host or "this node"], profile=sidecar.profile, is_name=bool(sidecar.host))
-        voters = (each.server.id for each in state.members.voters)
-        others = sorted(state.name_of(peer) for peer in voters if peer not in peers)
+        voters = (peer for peer, member in state.members.items() if member.is_voter and peer not in peers)
+        others = [*islice(voters, _MOST_OTHERS + 1)]
+        hosts = [host_of(member.server.address) for member in state.members.values()]
         return cls(
             [*names.values()],
-            [_located(state, peer, name) for peer, name in names.items()],
-            " or ".join(others) if 0 < len(others) <= _MOST_OTHERS else _ANY_OTHER,
+            [_located(state, peer, name, hosts) for peer, name in names.items()],
+            " or ".join(sorted(map(state.name_of, others)))
+            if 0 < len(others) <= _MOST_OTHERS
+            else _ANY_OTHER,
             sidecar.profile,
         )
 
@@ -66,9 +70,8 @@ class About(Struct, frozen=True):
         return template.format(first=listed(first), member=listed(self.names), others=self.others, **grammar)
 
 
-def _located(state: ClusterState, peer: str, name: str) -> str:
+def _located(state: ClusterState, peer: str, name: str, hosts: Sequence[str]) -> str:
     """Return a name with its host, unless it shows the host already. Members on one host get their port."""
     address = state.members[peer].server.address if peer in state.members else ""
-    hosts = [host_of(each.server.address) for each in state.members.values()]
     where = address if hosts.count(host_of(address)) > 1 else host_of(address)
     return name if not where or name in {address, where, where.partition(".")[0]} else f"{name} ({where})"

@@ -1,8 +1,8 @@
-"""Runs the health checks of one sidecar, and asks for the verdict. The folder ``checks`` has all checks."""
+"""Connects the steps of this package: findings, report, vote, verdict, notices and ledger."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Final
 
 from msgspec.structs import replace
@@ -10,54 +10,50 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import Assessment, Report, ReportedVoter
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import NEVER, State
-from raft_exporter.health.alerts import Alert, AlertHistory, Cleared
-from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.check import HealthCheck, Key, Need, Problem, Seen, Subject, problems
+from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.checks import BY_NAME, CHECKS
+from raft_exporter.health.checks.check import HealthCheck, Need, Seen, Severity
 from raft_exporter.health.checks.members import COMMIT_STALLED, PEER_UNREACHABLE, REPLICATION_STALLED
 from raft_exporter.health.checks.needs import WORKING_CODE
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED, NODE_REMOVED
-from raft_exporter.health.checks.quorum import NO_LEADER, QUORUM_LOST, TWO_CLUSTERS
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
+from raft_exporter.health.findings import Findings
+from raft_exporter.health.ledger import Ledger
 from raft_exporter.health.logs import LogHistory
-from raft_exporter.health.published import Published, Sight, sight_of, suspected_loss
+from raft_exporter.health.notify import Notices, loss_by_isolation, notices_of
+from raft_exporter.health.problem import Problem
+from raft_exporter.health.published import Published, Witness, alert_ends_at, witness_of
 from raft_exporter.health.reservation import Reservation, own_overrides
+from raft_exporter.health.status import HealthStatus, status_of
 from raft_exporter.health.trends import SidecarStatus, Trends
-from raft_exporter.health.verdict import OwnView, Verdict, judge
-from raft_exporter.health.voters import Standing, Troubles, Voter, voters_of
+from raft_exporter.health.verdict import Verdict, judge
+from raft_exporter.health.vote import Vote
+from raft_exporter.health.voters import Standing, Troubles, Voter, applies_nothing, not_applying, voters_of
 
-_START: Final = 60.0
-"""Seconds after which a cluster is no longer starting, even if not all voters were online yet."""
-
-_NEEDED_BY: Final = {
-    need: [each for each in CHECKS if need in each.needs] for check in CHECKS for need in check.needs
-}
 _NOTHING: Final = SidecarStatus()
+_DISSENT_AFTER: Final = 60.0
+"""Seconds in which the other sidecars can still confirm a problem of this one."""
 
 
 class HealthChecks:
-    """The problems that this sidecar finds by itself: first they are being confirmed, and then active."""
+    """The health of the cluster at one sidecar. Only :meth:`update` changes it."""
 
     def __init__(self) -> None:
-        self._active: dict[Key, Problem] = {}
-        self._confirming: dict[Key, Problem] = {}
-        self._true: dict[Key, tuple[Problem, float]] = {}
-        """All problems whose condition was true lately, and when it was last true."""
-        self._blind: dict[Need, list[HealthCheck]] = {}
-        self._started = False
-        self._compared_at = NEVER
-        self._trends = Trends()
-        self.errors: dict[str, Exception] = {}
-        """The exception of each check that failed in the last update. The other checks go on."""
-        self.history = AlertHistory()
+        self.findings = Findings()
+        self.ledger = Ledger()
         self.published = Published()
         self.reservation = Reservation()
         self.sidecar = _NOTHING
         """What the sidecar last reported about itself."""
+        self._trends = Trends()
+        self._updated_at = NEVER
+        self._was_well = False
+        """Whether the cluster had no critical problem, before those that are pending now."""
 
     @property
-    def free_disk(self) -> int | None:
-        """The free bytes on the disk of the node's data."""
-        return self.sidecar.free_disk
+    def errors(self) -> Mapping[str, Exception]:
+        """The exception of each check that failed in the last update."""
+        return self.findings.errors
 
     @property
     def log(self) -> LogHistory:
@@ -66,18 +62,47 @@ class HealthChecks:
 
     @property
     def active(self) -> Sequence[Problem]:
-        """The active checks of this sidecar that are not turned off, the most important first."""
-        return [each for each in self._active.values() if each.check.name not in self.sidecar.disabled]
+        """What fires at this sidecar, whatever the others report, without checks that are turned off."""
+        return [
+            problem
+            for problem in self.findings.firing.values()
+            if problem.check.name not in self.sidecar.disabled
+        ]
 
     @property
     def blind(self) -> Mapping[Need, Sequence[HealthCheck]]:
         """What the sidecar can't see at the moment, and the checks that can't work without it."""
-        blind = self._blind | {WORKING_CODE: [each for each in CHECKS if each.name in self.errors]}
+        blind = self.findings.blind | {WORKING_CODE: [check for check in CHECKS if check.name in self.errors]}
         wanted = {
-            need: [each for each in of if each.name not in self.sidecar.disabled]
-            for need, of in blind.items()
+            need: [check for check in checks if check.name not in self.sidecar.disabled]
+            for need, checks in blind.items()
         }
         return {need: checks for need, checks in wanted.items() if checks}
+
+    def is_due(self, state: ClusterState, now: float) -> bool:
+        """Return whether :meth:`update` should run although no member has changed its state.
+
+        While a member is down, the failure detector runs ten times per T. The checks need that rate only
+        for a problem that is about to fire.
+        """
+        is_expiring = any(
+            0 <= now - problem.since - problem.raise_after < 1 for problem in self.findings.pending.values()
+        )
+        return is_expiring or now - self._updated_at >= 0.45 * state.thresholds.unit
+
+    def update(
+        self, state: ClusterState, now: float, sidecar: SidecarStatus = _NOTHING
+    ) -> tuple[list[Problem], list[Problem]]:
+        """Check the cluster at the observed time ``now``. Return the problems that began and ended."""
+        self.sidecar, self._updated_at = sidecar, now
+        try:
+            self._trends.update(state, now, sidecar)
+            self.findings.update(self._seen(state, now))
+            self.reservation.update(state, now)
+            return self._enter_verdict(state, now)
+        except Exception as error:  # all sidecars see the same cluster, so they would all end together
+            self.findings.errors = dict.fromkeys(BY_NAME, error)
+            return [], []
 
     def report(self, state: ClusterState, now: float) -> Report | None:
         """Return the report for the other sidecars. None while the id of the node is unknown."""
@@ -90,164 +115,154 @@ class HealthChecks:
     def verdict(self, state: ClusterState, now: float) -> Verdict:
         """Return what the sidecars together know about the cluster at the observed time ``now``."""
         voters = self.voters(state, now)
-        report, found = self._report(state, voters, now), self._confirming | self._active
-        own = OwnView(report, voters, found, self.sidecar, self.errors.keys() - self.sidecar.disabled)
-        return judge(state, own, self.history.since, now)
+        vote = Vote(state, self._report(state, voters, now), now)
+        return judge(state, vote, voters, self.findings, self.ledger)
 
-    def sight(self, state: ClusterState, verdict: Verdict) -> Sight:
+    def notices(self, state: ClusterState, verdict: Verdict, now: float) -> Notices:
+        """Return the problems of a verdict with their mutes and texts."""
+        return notices_of(state, self.sidecar, verdict, now)
+
+    def status(self, state: ClusterState, verdict: Verdict, notices: Notices, now: float) -> HealthStatus:
+        """Return the state of the cluster in one word."""
+        failed = self.errors.keys() - self.sidecar.disabled
+        return status_of(
+            state, self.sidecar, verdict, notices, now, failed_checks=failed, was_well=self._was_well
+        )
+
+    def witness(self, state: ClusterState, verdict: Verdict) -> Witness:
         """Return how much this sidecar knows about its cluster."""
-        return sight_of(state, verdict, started=self._started)
+        return witness_of(state, verdict, started=self.findings.has_started)
 
-    def update(
-        self, state: ClusterState, now: float, sidecar: SidecarStatus = _NOTHING
-    ) -> tuple[list[Alert], list[Cleared]]:
-        """Check the cluster at the observed time ``now``. Return the agreed problems that began and ended."""
-        self.sidecar, self.errors = sidecar, {}
-        try:
-            before = self._active.keys()
-            self._check(state, now)
-            self.reservation.update(state, now)
-            # Reports arrive twice per T, so the verdict changes no more often unless a check here does.
-            is_due = now - self._compared_at >= state.thresholds.unit / 2 or before != self._active.keys()
-            return self._compare(state, now) if is_due else ([], [])
-        except Exception as error:  # all sidecars see the same cluster, so they would all end together
-            self.errors = {each.name: error for each in CHECKS}
-            return [], []
+    def ending(self, now: float) -> list[Problem]:
+        """Return the problems that are solved, although their alerts still fire."""
+        return [
+            problem
+            for key, problem in self.ledger.resolved.items()
+            if problem.has_notified and alert_ends_at(problem) > now
+            if not problem.replaced_by and key not in self.ledger.unconfirmed
+        ]
 
-    def _check(self, state: ClusterState, now: float) -> None:
-        """Update the checks. One is cleared when its condition has been false for one HeartbeatTimeout."""
-        self._trends.update(state, now, self.sidecar)
+    def outvoted(self, now: float) -> list[Problem]:
+        """Return the problems of this sidecar that the others have not confirmed for a minute."""
+        agreed = {*self.published.series, *self.ledger.fired}
+        return [
+            problem
+            for problem in self.active
+            if problem.key not in agreed and now - problem.since >= problem.raise_after + _DISSENT_AFTER
+        ]
+
+    def _seen(self, state: ClusterState, now: float) -> Seen:
         troubles = self._troubles(state, now)
-        seen = Seen(
+        return Seen(
             state,
             now,
             self.sidecar,
             self._trends,
             voters_of(state, self.log, troubles, now),
-            without_entries={*troubles.without_entries, *troubles.full_disk},
-            full_disk=troubles.full_disk,
-            commits_nothing=(COMMIT_STALLED.name, "") in self._active,
+            troubles,
+            commits_nothing=(COMMIT_STALLED.name, "") in self.findings.firing,
         )
-        self._observe(seen)
-        self._started |= now - state.started_at >= _START or _has_run(state)
-        self._blind = {need: of for need, of in _NEEDED_BY.items() if self._started and not need.is_met(seen)}
-        before, self._active, self._confirming = self._active, {}, {}
-        for problem, at in sorted(self._true.values(), key=_importance):
-            wait = problem.raise_after + (0.0 if problem.key in before else problem.hold)
-            lasts = self._started and now - problem.since >= wait
-            if lasts and (
-                at == now or problem.key in before
-            ):  # a condition that has just ended raises no check
-                self._active[problem.key] = problem
-            elif problem.check.evident:
-                self._confirming[problem.key] = problem._replace(
-                    raise_after=problem.raise_after + problem.hold
-                )
 
-    def _compare(self, state: ClusterState, now: float) -> tuple[list[Alert], list[Cleared]]:
-        reports = (each.report for each in state.reports.latest().values())
-        is_quiet = not any(
-            each.checks or (each.assessment and each.assessment.confirming) for each in reports
+    def _troubles(self, state: ClusterState, now: float) -> Troubles:
+        def members(check: HealthCheck) -> set[str]:
+            keys = (*self.findings.firing, *(self.ledger.open if check.needs_one_sidecar else ()))
+            return {peer for name, peer in keys if name == check.name}
+
+        at_risk = self.findings.firing.get((QUORUM_AT_RISK.name, ""))
+        return Troubles(
+            missing=at_risk.members if at_risk else (),
+            without_entries=members(REPLICATION_STALLED),
+            full_disk=members(DISK_FULL),
+            partitioned=members(PEER_UNREACHABLE),
+            not_applying=not_applying(state, self._trends, now),
         )
-        is_quiet = is_quiet and self.history.is_empty and not (self._true or self.published.problems)
+
+    def _enter_verdict(self, state: ClusterState, now: float) -> tuple[list[Problem], list[Problem]]:
+        is_quiet = self._is_quiet(state)
         silent = state.members.keys() - {state.node.id, *state.reports.credible(state.thresholds, now)}
         if silent or not is_quiet or state.has_just_woken(now):
             self.published.troubled_at = now
-        if is_quiet:
-            return [], []  # the usual case costs no verdict
-        verdict, self._compared_at = self.verdict(state, now), now
-        isolated = self._active.get((NODE_ISOLATED.name, state.node.id or ""))
-        since = isolated.since if isolated and QUORUM_LOST.name not in self.sidecar.disabled else None
-        lost = None if since is None else suspected_loss(state, self.sidecar, since)
-        self.published.update(verdict, self.sight(state, verdict), lost, now)
-        blinded_by = _blinded_by(state, verdict)
-        return self.history.update(verdict.alerts, verdict.suspected, verdict.confirming, blinded_by, now)
+        is_sure = QUORUM_AT_RISK.name not in self.findings.unsure and not state.isolated
+        if is_quiet:  # the usual case costs no verdict
+            self._was_well = is_sure
+            return [], []
+        verdict = self.verdict(state, now)
+        notices = self.notices(state, verdict, now)
+        self.published.update(notices, self.witness(state, verdict), self._loss_by_isolation(state), now)
+        published = [series.problem for series in self.published.series.values()]
+        is_well = is_sure and not verdict.alone and not _pages(published)
+        self._was_well = is_well and (self._was_well or not _pages(notices.pending))
+        # A check that is turned off has a record too, because the advice needs it. It has no texts or events.
+        agreed = {problem.key: replace(problem, muted=True) for problem in verdict.problems}
+        agreed |= {problem.key: problem for problem in notices.problems}
+        unconfirmed = (*notices.pending, *notices.suspected)
+        began, ended = self.ledger.enter([*agreed.values()], unconfirmed, _blinded_by(state, verdict), now)
+        return _with_texts(began), _with_texts(ended)
+
+    def _is_quiet(self, state: ClusterState) -> bool:
+        """Return whether no sidecar has a problem, or had one lately."""
+        if self.findings.firing or self.findings.pending or self.published.series or not self.ledger.is_empty:
+            return False
+        return not any(
+            received.report.checks or received.assessment.confirming or received.assessment.unverified
+            for received in state.reports.latest().values()
+        )
+
+    def _loss_by_isolation(self, state: ClusterState) -> Problem | None:
+        isolation = self.findings.firing.get((NODE_ISOLATED.name, state.node.id or ""))
+        if isolation is None or QUORUM_LOST.name in self.sidecar.disabled:
+            return None
+        return loss_by_isolation(state, self.sidecar, isolation.since)
 
     def _report(self, state: ClusterState, voters: Mapping[str, Voter], now: float) -> Report:
-        assessment = Assessment(
-            leader=leadership(state, now).id or "",
+        firing = self.findings.firing
+        return replace(
+            state.report(now) or Report("", (), isolated=state.isolated),
+            checks=tuple(firing),
+            causes=tuple((*key, problem.cause.name) for key, problem in firing.items() if problem.cause),
+            commit_seconds=self._trends.usual_commit,
+            assessment=self._assessment(state, voters, now),
+        )
+
+    def _assessment(self, state: ClusterState, voters: Mapping[str, Voter], now: float) -> Assessment:
+        findings, leader, has_just_woken = self.findings, leadership(state, now), state.has_just_woken(now)
+        unsure = set(BY_NAME) if has_just_woken else {*findings.unsure, *findings.errors}
+        return Assessment(
+            leader=leader.id or "",
+            leaderless=leader.exists is False,
             voters=tuple(
-                ReportedVoter(peer, each.standing, each.absence or "", each.confirms)
-                for peer, each in voters.items()
-                if not (state.has_just_woken(now) and each.standing is Standing.COUNTS)
+                ReportedVoter(peer, voter.standing, voter.absence or "", voter.takes_part)
+                for peer, voter in voters.items()
+                if not (has_just_woken and voter.standing is Standing.COUNTS)
             ),
-            confirming=tuple(self._confirming),
-            blind=tuple(sorted({*self.errors, *(each.name for of in self._blind.values() for each in of)})),
+            confirming=tuple(findings.pending),
+            blind=tuple(
+                sorted(unsure.union(check.name for checks in findings.blind.values() for check in checks))
+            ),
+            unsure=tuple(sorted(unsure)),
+            unseen=tuple(sorted(findings.unseen)),
+            unverified=self.ledger.reported_unverified(),
+            resolved=self.ledger.reported_resolved(),
             disabled=tuple(sorted(self.sidecar.disabled)),
             overrides=own_overrides(state),
             reserved=self.reservation.member,
             api_expired=self.sidecar.api_expired,
-        )
-        return replace(
-            state.report(now) or Report("", (), isolated=state.isolated),
-            checks=tuple(self._active),
-            causes=tuple((*key, each.cause.name) for key, each in self._active.items() if each.cause),
-            commit_seconds=self._trends.usual_commit,
-            assessment=assessment,
+            applies_nothing=applies_nothing(state, self._trends, now),
         )
 
-    def _troubles(self, state: ClusterState, now: float) -> Troubles:
-        credible = state.reports.credible(state.thresholds, now)
-        reports = {peer: each.report for peer, each in credible.items()}
 
-        def members(check: HealthCheck) -> set[str]:
-            keys = (*self._active, *(self.history.active if check.needs_one_sidecar else ()))
-            return {peer for name, peer in keys if name == check.name}
+def _pages(problems: Sequence[Problem]) -> bool:
+    return any(problem.check.severity is Severity.CRITICAL and not problem.muted for problem in problems)
 
-        return Troubles(
-            without_entries=members(REPLICATION_STALLED),
-            full_disk=members(DISK_FULL),
-            partitioned=members(PEER_UNREACHABLE),
-            without_leader={
-                peer
-                for peer, each in reports.items()
-                if state.node.has_leader and (NO_LEADER.name, "") in each.checks and not each.has_leader
-            },
-        )
 
-    def _observe(self, seen: Seen) -> None:
-        """Update since when the condition of each check has been true."""
-        state, now = seen.state, seen.now
-        for problem in self._find(seen):
-            known, _ = self._true.get(problem.key, (problem, now))
-            since = problem.since if problem.progress > known.progress else min(problem.since, known.since)
-            progress = max(problem.progress, known.progress)
-            self._true[problem.key] = problem._replace(since=since, progress=progress), now
-        is_whole = not seen.failing and not any(each.absence for each in seen.voters.values())
-        for key, (problem, at) in list(self._true.items()):
-            gone = problem.peer not in {"", state.node.id, *state.members}
-            # Otherwise, the short failures of a rolling restart would add up to a long one.
-            over = problem.check.evident and at < now and is_whole and key not in self._active
-            if gone or over or now - at >= state.thresholds.heartbeat_timeout:
-                del self._true[key]
-
-    def _find(self, seen: Seen) -> Iterator[Problem]:
-        """Yield every problem whose condition is true."""
-        speaks_for_cluster = seen.state.speaks_for_cluster
-        for check in CHECKS:
-            if speaks_for_cluster or check.subject is Subject.NODE or check is TWO_CLUSTERS:
-                try:
-                    yield from problems(check, seen)
-                except Exception as error:
-                    self.errors[check.name] = error
+def _with_texts(problems: Sequence[Problem]) -> list[Problem]:
+    return [problem for problem in problems if problem.summary]
 
 
 def _blinded_by(state: ClusterState, verdict: Verdict) -> str:
     """Return the check that keeps this sidecar from judging the cluster, or an empty text."""
-    if state.current_members is not None:
+    if state.was_removed:
         return NODE_REMOVED.name
     if state.identities.is_outsider:
         return TWO_CLUSTERS.name
     return NODE_ISOLATED.name if verdict.alone else ""
-
-
-def _importance(item: tuple[Problem, float]) -> tuple[int, str]:
-    problem, _ = item
-    return CHECKS.index(problem.check), problem.peer
-
-
-def _has_run(state: ClusterState) -> bool:
-    """Return whether the cluster has run before: all voters are online, or this sidecar restarted."""
-    voters = state.members.voters
-    online = bool(voters) and all(member.detected.state is State.ONLINE for member in voters)
-    return online or bool(state.members.remembered)

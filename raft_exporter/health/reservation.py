@@ -57,11 +57,9 @@ class Reservation:
         }
 
     def _choices(self, state: ClusterState, now: float) -> dict[str, str | None]:
-        """Return the member that the sidecar of each voter names. None: its version knows no reservations."""
-        reports = {peer: each.report for peer, each in state.reports.credible(state.thresholds, now).items()}
-        choices = {
-            peer: each.assessment.reserved if each.assessment else None for peer, each in reports.items()
-        }
+        """Return the member that the sidecar of each voter names. None: it accepts any member."""
+        reports = state.reports.credible(state.thresholds, now)
+        choices = {peer: received.assessment.reserved for peer, received in reports.items()}
         choices[state.node.id or ""] = self.member
         return {
             each.server.id: choices[each.server.id]
@@ -87,7 +85,7 @@ def own_overrides(state: ClusterState) -> tuple[ReportedOverride, ...]:
 def _requests(state: ClusterState, now: float) -> list[ReportedOverride]:
     """Return the overrides of this sidecar, and those that only others have, also if they do not answer."""
     muted = state.reports.muted(now)
-    assessments = (each.report.assessment for each in state.reports.latest().values() if muted)
-    reported = {each.peer: each for found in assessments if found for each in found.overrides}
+    assessments = (received.assessment for received in state.reports.latest().values() if muted)
+    reported = {each.peer: each for assessment in assessments for each in assessment.overrides}
     others = (reported.get(peer) or ReportedOverride(peer, 0.0) for peer in muted)
     return [each for each in (*own_overrides(state), *others) if each.peer in state.members]

@@ -10,19 +10,20 @@ from msgspec import Struct
 from raft_exporter.cluster.names import readable
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.alerts import Alert
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.causes import EXPIRED
 from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.needs import LOGS
 from raft_exporter.health.checks.node import SEAL_FAILING
 from raft_exporter.health.health_checks import HealthChecks
-from raft_exporter.health.verdict import ALONE, REMOVED, Verdict
+from raft_exporter.health.notify import worded
+from raft_exporter.health.problem import Problem
+from raft_exporter.health.status import ALONE, JUST_WOKEN, REMOVED
+from raft_exporter.health.verdict import Verdict
 from raft_exporter.health.voters import UNSEEN_LOG, Absence, Standing
 
 _TRAILING_LOGS: Final = 10_240
 """The log entries that hashicorp/raft keeps after a snapshot (``Config.TrailingLogs``)."""
-_PAUSED: Final = "This sidecar has just started, or was paused or cut off. Ask again in a few seconds."
 
 
 class RestartAdvice(Struct, frozen=True):
@@ -58,24 +59,28 @@ def restart_advice(
     not_reserved = _why_not_reserved(state, health, peer, now)
     waiting = () if not not_reserved else tuple(_overrides(state, health, peer, now))
     is_early = state.has_just_woken(now)
-    reasons = (_PAUSED,) if is_early else tuple(_reasons(state, health, verdict, peer, waiting))
-    first, kept = _with(Restart.FIRST, verdict.alerts), state.node.opinion.trailing_logs or _TRAILING_LOGS
+    reasons = (JUST_WOKEN,) if is_early else tuple(_reasons(state, health, verdict, peer, waiting))
+    first, kept = _with(Restart.FIRST, verdict.problems), state.node.opinion.trailing_logs or _TRAILING_LOGS
     return RestartAdvice(
         id=peer,
-        name=state.names()[peer],
+        name=state.unique_name(peer),
         safe=not reasons,
         reasons=reasons,
         leader=peer == verdict.leader,
         away_seconds=kept / health.log.growth if health.log.growth else None,
-        urgent=first.step if first is not None and first.peer == peer else "",
+        urgent=worded(first, state, health.sidecar).step if first is not None and first.peer == peer else "",
         reserved=not not_reserved,
         not_reserved=not_reserved,
         address=state.members[peer].server.address,
     )
 
 
-def _with(restart: Restart, alerts: Iterable[Alert]) -> Alert | None:
-    return next((each for each in alerts if each.restart is restart), None)
+def _with(restart: Restart, problems: Iterable[Problem]) -> Problem | None:
+    return next((each for each in problems if each.restart is restart), None)
+
+
+def _summary(problem: Problem, state: ClusterState, health: HealthChecks) -> str:
+    return worded(problem, state, health.sidecar).summary
 
 
 def _why_not_reserved(state: ClusterState, health: HealthChecks, peer: str, now: float) -> str:
@@ -103,7 +108,7 @@ def _reasons(
     state: ClusterState, health: HealthChecks, verdict: Verdict, peer: str, waiting: Iterable[str]
 ) -> Iterator[str]:
     """Yield why the member must not be restarted now. ``waiting`` are the reasons of other overrides."""
-    if state.current_members is not None:
+    if state.was_removed:
         if peer != state.node.id:
             yield REMOVED
         return
@@ -114,16 +119,16 @@ def _reasons(
     if any(BY_NAME[name].restart is not Restart.ANY for name in health.errors):
         yield "A health check has failed with an internal error. Ask the sidecar of another node."
         return
-    first = _with(Restart.FIRST, verdict.alerts)
-    if first is None and _with(Restart.FIRST, verdict.confirming) is not None:
+    first = _with(Restart.FIRST, verdict.problems)
+    if first is None and _with(Restart.FIRST, verdict.pending) is not None:
         yield "The leader may be stalled. Ask again in a few seconds."
         return
     if first is None or first.peer != peer:
-        yield from () if first is None else (f"{first.summary} Restart it first.",)
+        yield from () if first is None else (f"{_summary(first, state, health)} Restart it first.",)
         yield from waiting
-    seals = [each for each in (*verdict.alerts, *verdict.confirming) if each.check is SEAL_FAILING]
+    seals = [each for each in (*verdict.problems, *verdict.pending) if each.check is SEAL_FAILING]
     if seals and not verdict.vote.is_down(peer):
-        yield f"{seals[0].summary} A server that restarts can't unseal."
+        yield f"{_summary(seals[0], state, health)} A server that restarts can't unseal."
     if state.members[peer].is_voter:
         yield from _reasons_of_voter(
             state, health, verdict, peer, is_first=first is not None and first.peer == peer
@@ -142,17 +147,17 @@ def _reasons_of_voter(
         yield f"{state.name_of(peer)} is probably installing a snapshot. A restart would make it start over."
     elif is_lost and voter.absence is not Absence.RECOVERING and is_unused:
         return  # the quorum does not depend on it
-    elif expired := [each for each in verdict.alerts if each.cause is EXPIRED]:
-        yield f"{expired[0].summary} A server that restarts can't reconnect."
+    elif expired := [each for each in verdict.problems if each.cause is EXPIRED]:
+        yield f"{_summary(expired[0], state, health)} A server that restarts can't reconnect."
     elif verdict.has_leader is False:
         yield "The cluster has no leader."
     elif risk := list(_risk(state, health, verdict, peer, keeps_reserve=not (is_lost or is_first))):
         yield from risk
     elif not (is_lost or is_first or voter.absence):
         forbidding = (
-            each for each in verdict.alerts if each.restart is Restart.NO_OTHER or each.blocks_writes
+            each for each in verdict.problems if each.restart is Restart.NO_OTHER or each.blocks_writes
         )
-        yield from [each.summary for each in forbidding if each.peer != peer][:1]
+        yield from [_summary(each, state, health) for each in forbidding if each.peer != peer][:1]
 
 
 def _risk(
@@ -161,7 +166,7 @@ def _risk(
     """Yield why the other voters can't do without this one."""
     quorum = verdict.quorum
     if quorum is None:
-        yield verdict.unknown
+        yield "The sidecar does not know the members of the cluster."
         return
     others = [each.server.id for each in state.members.voters if each.server.id != peer]
     doubts = {each: text for each in others if (text := _doubt(state, verdict, each, peer))}
@@ -194,7 +199,7 @@ def _doubt(state: ClusterState, verdict: Verdict, peer: str, restarted: str) -> 
         return voter.why
     if member.evidence.unanswered or member.evidence.refusals:
         return "has not answered the last probe"
-    cut_off = {each for each in verdict.vote.cannot_connect(peer) if verdict.voters[each].confirms} - {
+    cut_off = {each for each in verdict.vote.cannot_connect(peer) if verdict.voters[each].takes_part} - {
         restarted
     }
     return f"is unreachable from {state.names_of(cut_off)}" if cut_off else ""

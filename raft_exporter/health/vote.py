@@ -6,28 +6,31 @@ The report of this sidecar counts like any other, so sidecars with the same repo
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Mapping
-from functools import cached_property
-from typing import Final, NamedTuple
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from functools import cached_property, lru_cache
+from typing import Final
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Report, ReportedVoter
+from raft_exporter.cluster.evidence import Report
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.reports import MAX_REPORTERS, ReceivedReport
 from raft_exporter.cluster.state import ClusterState
+from raft_exporter.health.ballot import Ballot, ballot
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Key, Subject
-from raft_exporter.health.checks.members import PEER_OFFLINE
-from raft_exporter.health.checks.quorum import NO_LEADER, QUORUM_LOST
+from raft_exporter.health.checks.quorum import NO_LEADER, QUORUM_AT_RISK, QUORUM_LOST
+from raft_exporter.health.links import broken_links
+from raft_exporter.health.problem import Phase, Problem
 from raft_exporter.health.voters import UNSEEN_LOG, Absence, Standing, Voter
 
-ABOUT_ALL: Final = frozenset({QUORUM_LOST.name, NO_LEADER.name})
+NO_MAJORITY: Final = frozenset({QUORUM_LOST.name, NO_LEADER.name})
 """The checks that say that no majority works. To a node that is cut off, it always looks like that."""
 
-_STANDINGS: Final = {str(each): each for each in Standing}
-_ABSENCES: Final = {str(each): each for each in Absence}
+_STANDINGS: Final = {str(standing): standing for standing in Standing}
+_ABSENCES: Final = {str(absence): absence for absence in Absence}
+_LOST: Final = Voter(Standing.LOST, "is unavailable, according to most sidecars")
 
 
 def is_most(votes: int, of: int) -> bool:
@@ -35,33 +38,30 @@ def is_most(votes: int, of: int) -> bool:
     return 2 * votes > of
 
 
-class Agreed(NamedTuple):
-    """A problem that enough ``sidecars`` have. If it is not active, it is being confirmed."""
-
-    check: HealthCheck
-    peer: str
-    sidecars: frozenset[str]
-    is_active: bool
-
-
 class Vote:
     """The reports at the observed time ``now``. ``own`` is that of this sidecar."""
 
     def __init__(self, state: ClusterState, own: Report, now: float) -> None:
-        self._state, self._now, limits = state, now, state.thresholds
-        belongs = state.current_members is None and not state.identities.is_outsider
+        self._state, self.now, limits = state, now, state.thresholds
+        belongs = not state.was_removed and not state.identities.is_outsider
         others = state.reports.latest() if belongs else {}
-        self._recent = {peer: each for peer, each in others.items() if now - each.at < limits.gone_after}
-        """A late report still counts for the problems that it has, so that they do not come and go."""
-        self._recent[own.reporter] = ReceivedReport.of(own, limits, now)
-        self._fresh = {
-            peer: each for peer, each in self._recent.items() if now - each.at < limits.suspect_after
+        self.recent = {
+            peer: received for peer, received in others.items() if now - received.at < limits.gone_after
         }
-        self.witnesses = {
-            peer: each for peer, each in self._fresh.items() if belongs and not each.report.isolated
+        """A late report still counts for the problems that it has, so that they do not come and go."""
+        self.recent[own.reporter] = ReceivedReport.of(own, limits, now)
+        self.fresh = {
+            peer: received
+            for peer, received in self.recent.items()
+            if now - received.at < limits.suspect_after
+        }
+        self.credible = {
+            peer: received
+            for peer, received in self.fresh.items()
+            if belongs and not received.report.isolated
         }
         """The reports of the sidecars that have a vote."""
-        self._voters = {each.server.id for each in state.members.voters}
+        self._voters = {member.server.id for member in state.members.voters}
 
     def is_in_each_majority(self, members: Iterable[str]) -> bool:
         """Return whether no majority of the voters can work without one of these members."""
@@ -70,7 +70,7 @@ class Vote:
 
     def process_runs(self, peer: str) -> bool | None:
         """Return whether the process of a member runs, as the sidecar on its host sees it. None: unknown."""
-        received = self._fresh.get(peer)
+        received = self.fresh.get(peer)
         contact = None if received is None else received.members.get(peer)
         if received is None or contact is None:
             return None
@@ -80,31 +80,29 @@ class Vote:
 
     def is_down(self, peer: str) -> bool:
         """Return whether the sidecar on the host of a member says that its process is gone, or is sealed."""
-        return self.process_runs(peer) is False or self._state.is_sealed(peer, self._now)
+        return self.process_runs(peer) is False or self._state.is_sealed(peer, self.now)
 
     def cannot_connect(self, peer: str) -> set[str]:
         """Return the voters whose sidecars can't connect to a member."""
-        contacts = ((each, received.members.get(peer)) for each, received in self.witnesses.items())
-        failing = {each for each, contact in contacts if contact and contact.unconnected is not None}
+        contacts = ((reporter, received.members.get(peer)) for reporter, received in self.credible.items())
+        failing = {reporter for reporter, contact in contacts if contact and contact.unconnected is not None}
         return (failing & self._voters) - {peer}
 
     def known_to(self, reporter: str) -> set[str]:
-        """Return the voters whose standing a sidecar knows. A sidecar before 0.3.0 counts as knowing all."""
-        if reporter not in self.witnesses:
+        """Return the voters whose standing a sidecar knows."""
+        if reporter not in self.credible:
             return set()
-        if reporter not in self._assessing:
-            return set(self._voters)
         return {reporter, *(peer for peer, opinions in self._opinions.items() if reporter in opinions)}
 
     @cached_property
     def leader(self) -> str | None:
         """The member that most sidecars name, unless its own sidecar contradicts. The term breaks a tie."""
         support: dict[str, list[int]] = defaultdict(list)
-        for report in (each.report for each in self.witnesses.values()):
-            leader = _leader_of(report)
-            own = self.witnesses.get(leader)
-            if leader in self._state.members and not (own and own.report.follows):
-                support[leader].append((report.log and report.log.term) or 0)
+        for received in self.credible.values():
+            leader, log = received.leader, received.report.log
+            denies = leader in self.credible and self.credible[leader].report.follows
+            if leader in self._state.members and not denies:
+                support[leader].append((log and log.term) or 0)
         ranks = sorted(((len(terms), max(terms)), leader) for leader, terms in support.items())
         return ranks[-1][1] if ranks and (len(ranks) == 1 or ranks[-1][0] > ranks[-2][0]) else None
 
@@ -116,9 +114,10 @@ class Vote:
         lost = {
             peer
             for peer, opinions in self._opinions.items()
-            if is_most(sum(each.standing is Standing.LOST for each in opinions.values()), len(opinions))
+            if is_most(sum(voter.standing is Standing.LOST for voter in opinions.values()), len(opinions))
         }
-        return {peer: self._voter(peer, voter, lost) for peer, voter in own.items()}
+        working = self._voters - lost
+        return {peer: self._voter(peer, voter, working) for peer, voter in own.items()}
 
     def is_proven_lost(self, peer: str) -> bool:
         """Return whether no majority can be using a voter.
@@ -126,10 +125,9 @@ class Vote:
         Only the leader has to connect to it. So a follower proves nothing, unless its leader agrees.
         """
         opinions = self._opinions.get(peer, {})
-        claims = {each for each, voter in opinions.items() if voter.standing is Standing.LOST}
-        claims |= self._detectors.get((PEER_OFFLINE.name, peer), set()) - self._assessing
+        claims = {reporter for reporter, voter in opinions.items() if voter.standing is Standing.LOST}
         contradicts = peer in opinions and peer not in claims
-        proofs = (each for each in claims if _leader_of(self._recent[each].report) in {"", *claims})
+        proofs = (reporter for reporter in claims if self.recent[reporter].leader in {"", *claims})
         return self.is_down(peer) or (self.is_in_each_majority(proofs) and not contradicts)
 
     def proves_no_quorum(self) -> bool:
@@ -142,52 +140,99 @@ class Vote:
         )
         spare = len(self._voters) - majority(len(self._voters))
         claims = {reporter for reporter, count in missing.items() if count > spare}
-        return self.proves(claims | self._detectors.get((QUORUM_LOST.name, ""), set()))
+        return self.proves(claims | self.failing.get((QUORUM_LOST.name, ""), set()))
 
     def proves(self, claims: Iterable[str]) -> bool:
         """Return whether each majority has one of these members, or one that is down."""
         return self.is_in_each_majority({*claims, *filter(self.is_down, self._voters)})
 
-    def problems(self) -> Iterator[Agreed]:
-        """Yield each problem that most sidecars have, or one sidecar if only one can detect it."""
-        active, confirming = self._detectors, self._keys(confirming=True)
-        for name, peer in active.keys() | confirming.keys():
-            check, detectors = BY_NAME[name], active.get((name, peer), set())
-            if self._is_agreed(check, detectors):
-                yield Agreed(check, peer, frozenset(detectors), is_active=True)
-            elif check.evident and self._is_agreed(check, everyone := detectors | confirming[name, peer]):
-                yield Agreed(check, peer, frozenset(everyone), is_active=False)
-
-    def reports_of(self, sidecars: Iterable[str]) -> list[Report]:
-        """Return the reports of some sidecars that have a problem."""
-        return [self._recent[each].report for each in sorted(sidecars)]
-
-    def _is_agreed(self, check: HealthCheck, detectors: set[str]) -> bool:
-        if check.needs_one_sidecar:
-            return bool(detectors)
-        able = {
-            peer
-            for peer, each in self.witnesses.items()
-            if check.name in ABOUT_ALL
-            or not (each.report.assessment and check.name in each.report.assessment.blind)
-        }
-        return is_most(len(detectors), len(able | detectors))
-
     @cached_property
-    def _detectors(self) -> dict[Key, set[str]]:
-        return self._keys(confirming=False)
+    def failing(self) -> dict[Key, set[str]]:
+        """The sidecars at which each problem fires."""
+        return self._reporters(lambda received: received.report.checks)
 
-    @cached_property
-    def _assessing(self) -> set[str]:
-        return {peer for peer, each in self._recent.items() if each.report.assessment is not None}
+    def problems(self, own: Mapping[Key, Problem], voters: Mapping[str, Voter]) -> Iterator[Problem]:
+        """Yield each problem that most sidecars have, or one sidecar if only one can detect it.
 
-    def _keys(self, *, confirming: bool) -> dict[Key, set[str]]:
+        ``own`` are the problems of this sidecar, which have more details than a report.
+        """
+        pending = self._reporters(lambda received: received.assessment.confirming)
+        for key in self.failing.keys() | pending.keys():
+            sidecars = self.failing.get(key, set())
+            problem = own.get(key) or self._reported(key, sidecars, voters)
+            awaits_proof = key[0] in NO_MAJORITY and pending[key] and not self.proves(sidecars)
+            if self._is_agreed(problem, sidecars) and not awaits_proof:
+                yield self._agreed(problem, Phase.FIRING, sidecars)
+            elif problem.check.evident and self._is_agreed(problem, sidecars | pending[key]):
+                yield self._agreed(problem, Phase.PENDING, sidecars | pending[key])
+
+    def has_passed(self, problem: Problem) -> bool:
+        """Return whether a sidecar that can detect a problem reports that it does not exist."""
+        able = problem.sidecars & self.fresh.keys() if problem.check.needs_one_sidecar else self.credible
+        return any(ballot(self.fresh[reporter], problem) is Ballot.PASSING for reporter in able)
+
+    def _is_agreed(self, problem: Problem, sidecars: set[str]) -> bool:
+        name = problem.check.name
+        if problem.check.needs_one_sidecar:
+            return bool(sidecars)
+        against = sum(
+            reporter not in sidecars
+            and ballot(received, problem) is Ballot.PASSING
+            and (name in NO_MAJORITY or name not in received.assessment.blind)
+            for reporter, received in self.credible.items()
+        )
+        return len(sidecars) > against
+
+    def _agreed(self, problem: Problem, phase: Phase, sidecars: set[str]) -> Problem:
+        blocks_writes = problem.check.affects_writes and (
+            problem.cause is None or problem.cause.blocks_writes
+        )
+        if blocks_writes is None and is_most(len(sidecars), len(self._voters)):
+            blocks_writes = True
+        return replace(
+            problem,
+            phase=phase,
+            raise_after=problem.raise_after if problem.own or phase is Phase.PENDING else 0.0,
+            sidecars=frozenset(sidecars),
+            disabled=all(
+                problem.check.name in self.recent[reporter].assessment.disabled for reporter in sidecars
+            ),
+            leader=self.leader or "",
+            blocks_writes=blocks_writes,
+        )
+
+    def _reported(self, key: Key, sidecars: Iterable[str], voters: Mapping[str, Voter]) -> Problem:
+        """Return a problem that only other sidecars have, with the cause that most of them name."""
+        check, peer = BY_NAME[key[0]], key[1]
+        named = Counter(
+            row[2] for reporter in sidecars for row in self.recent[reporter].report.causes if row[:2] == key
+        )
+        causes = (cause for cause in check.causes if named[cause.name])
+        members = self._missing(check, voters) if check.subject is Subject.CLUSTER else [peer]
+        return Problem(
+            check=check,
+            peer=peer,
+            since=self.now,
+            raise_after=check.raise_after(self._state.thresholds),
+            cause=max(causes, key=lambda cause: named[cause.name], default=None),
+            members=members,
+            abandoned=bool(check.abandoned_step)
+            and any(self._state.members[member].abandoned for member in members),
+        )
+
+    def _missing(self, check: HealthCheck, voters: Mapping[str, Voter]) -> list[str]:
+        """Return the members that a problem of the cluster is about."""
+        if check not in (QUORUM_LOST, QUORUM_AT_RISK):
+            return []
+        absent = [peer for peer, voter in voters.items() if voter.absence]
+        return absent or sorted(set().union(*broken_links(self._state, self._voters, self.now)))
+
+    def _reporters(self, keys: Callable[[ReceivedReport], Iterable[Key]]) -> dict[Key, set[str]]:
         """Return the sidecars that have each problem. Checks of later versions are ignored."""
         found: dict[Key, set[str]] = defaultdict(set)
-        for reporter, report in ((peer, each.report) for peer, each in self._recent.items()):
-            pending = report.assessment.confirming if report.assessment else ()
-            for name, peer in pending if confirming else report.checks:
-                if (check := BY_NAME.get(name)) and self._may_report(report, check, peer):
+        for reporter, received in self.recent.items():
+            for name, peer in keys(received):
+                if (check := BY_NAME.get(name)) and self._may_report(received.report, check, peer):
                     found[name, peer].add(reporter)
         return found
 
@@ -195,54 +240,54 @@ class Vote:
         if check.subject is Subject.NODE:
             return peer == report.reporter
         is_known = peer in self._state.members if check.subject is Subject.MEMBER else not peer
-        return is_known and (check.needs_one_sidecar or (bool(self.witnesses) and not report.isolated))
+        return is_known and (check.needs_one_sidecar or (bool(self.credible) and not report.isolated))
 
     @cached_property
     def _opinions(self) -> dict[str, dict[str, Voter]]:
         """The standing of each voter for each sidecar that knows something about it."""
         found: dict[str, dict[str, Voter]] = defaultdict(dict)
-        for reporter, received in self.witnesses.items():
-            for each in received.report.assessment.voters if received.report.assessment else ():
-                if each.peer in self._voters and not (voter := _decoded(each)).is_unknown:
-                    found[each.peer][reporter] = voter
+        for reporter, received in self.credible.items():
+            for row in received.assessment.voters:
+                if row.peer in self._voters and (
+                    voter := _opinion(row.standing, row.absence, row.takes_part)
+                ):
+                    found[row.peer][reporter] = voter
         return dict(found)
 
-    def _voter(self, peer: str, own: Voter, lost: set[str]) -> Voter:
+    def _voter(self, peer: str, own: Voter, working: set[str]) -> Voter:
+        """Return the standing of one voter. The ``working`` voters are those that are not lost."""
         opinions = self._opinions.get(peer)
-        if not opinions:
+        if not opinions or set(opinions.values()) == {own}:
             return own
-        working = {each: voter for each, voter in opinions.items() if each in self._voters - lost} or opinions
-        doubting = [
-            each for each, voter in working.items() if voter.standing in {Standing.AT_RISK, Standing.LOST}
-        ]
-        if peer in lost:
-            standing, cause = Standing.LOST, "is unavailable, according to most sidecars"
-        elif doubting:
-            standing, cause = (
-                Standing.AT_RISK,
-                f"is not healthy, according to the sidecar on {self._names(doubting)}",
-            )
-        elif any(each.standing is Standing.COUNTS for each in working.values()):
-            standing, cause = Standing.COUNTS, ""
-        else:
-            return UNSEEN_LOG
-        ((absence, count),) = Counter(each.absence for each in opinions.values()).most_common(1)
+        trusted = {reporter: voter for reporter, voter in opinions.items() if reporter in working} or opinions
+        agreed = self._standing(trusted) if peer in working else _LOST
+        if agreed == UNSEEN_LOG:
+            return agreed
+        absences = [voter.absence for voter in opinions.values() if voter.absence]
         return replace(
-            own if own.standing is standing else Voter(standing, cause),
-            absence=absence if is_most(count, len(opinions)) or peer in lost else None,
-            confirms=is_most(sum(each.confirms for each in working.values()), len(working))
-            and peer not in lost,
+            own if own.standing is agreed.standing else agreed,
+            absence=max(absences, key=absences.count) if is_most(len(absences), len(opinions)) else None,
+            takes_part=peer in working
+            and is_most(sum(voter.takes_part for voter in trusted.values()), len(trusted)),
         )
 
-    def _names(self, sidecars: Iterable[str]) -> str:
-        return listed(sorted(self._state.name_of(each) or "this node" for each in sidecars))
+    def _standing(self, opinions: Mapping[str, Voter]) -> Voter:
+        """Return the worst opinion about a voter that is not lost."""
+        doubting = [
+            self._state.name_of(reporter) or "this node"
+            for reporter, voter in opinions.items()
+            if voter.standing in {Standing.AT_RISK, Standing.LOST}
+        ]
+        if doubting:
+            return Voter(
+                Standing.AT_RISK, f"is not healthy, according to the sidecar on {listed(sorted(doubting))}"
+            )
+        counts = any(voter.standing is Standing.COUNTS for voter in opinions.values())
+        return Voter(Standing.COUNTS) if counts else UNSEEN_LOG
 
 
-def _leader_of(report: Report) -> str:
-    named = report.leader if report.assessment is None else report.assessment.leader
-    return report.reporter if report.leads else named
-
-
-def _decoded(voter: ReportedVoter) -> Voter:
-    standing = _STANDINGS.get(voter.standing, Standing.UNKNOWN)
-    return Voter(standing, absence=_ABSENCES.get(voter.absence), confirms=voter.confirms)
+@lru_cache
+def _opinion(standing: str, absence: str, takes_part: bool) -> Voter | None:
+    """Return what a report says about a voter. None if its sidecar knows nothing about it."""
+    voter = Voter(_STANDINGS.get(standing, Standing.UNKNOWN), "", _ABSENCES.get(absence), takes_part)
+    return None if voter.is_unknown else voter

@@ -18,7 +18,15 @@ from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health import progress
+from raft_exporter.health.following import following
 from raft_exporter.health.logs import CAUGHT_UP, LogHistory, has_recent_log
+from raft_exporter.health.trends import Trends
+
+REJOIN_TIME: Final = 25.0
+"""Seconds that a running voter gets to find the leader, besides those for its restart."""
+
+_NOT_APPLYING: Final = 60.0
+"""Seconds in which a follower's state machine applies an entry, even if a source reports that late."""
 
 
 class Standing(StrEnum):
@@ -38,6 +46,8 @@ class Absence(StrEnum):
     FAILED = auto()
     RECOVERING = auto()
     CATCHING_UP = auto()
+    NOT_FOLLOWING = auto()
+    """It does not follow the leader, although nothing else is known to be wrong with it."""
 
 
 class Voter(Struct, frozen=True):
@@ -48,13 +58,13 @@ class Voter(Struct, frozen=True):
     """Why it does not count. It completes a sentence that begins with its name."""
     absence: Absence | None = None
     """None: it is not missing, or that is not certain."""
-    confirms: bool = False
+    takes_part: bool = False
     """The present leader can use it for a majority."""
 
     @property
     def is_unknown(self) -> bool:
         """Whether nothing is known about it. With an unknown log alone, it still confirms writes."""
-        return self.standing is Standing.UNKNOWN and not self.confirms
+        return self.standing is Standing.UNKNOWN and not self.takes_part
 
 
 class Quorum(Struct, frozen=True):
@@ -75,29 +85,53 @@ class Quorum(Struct, frozen=True):
 
 
 class Troubles(Struct, frozen=True):
-    """What the active health checks know about members that are online."""
+    """What the health checks have found about members."""
 
     without_entries: Collection[str] = ()
     full_disk: Collection[str] = ()
     partitioned: Collection[str] = ()
     """The members that another node can't reach."""
-    without_leader: Collection[str] = ()
-    """The members whose sidecars report that they have no leader, although this node has one."""
+    missing: Collection[str] = ()
+    """The voters that a page is about. If one becomes suspect, its fault has only changed."""
+    not_applying: Collection[str] = ()
+    """The members whose state machine hangs."""
 
 
-_COUNTS: Final = Voter(Standing.COUNTS, confirms=True)
-UNSEEN_LOG: Final = Voter(Standing.UNKNOWN, "has a log that the sidecar can't see", confirms=True)
-_UNREACHABLE: Final = Voter(Standing.AT_RISK, "works, but this node can't connect to it", confirms=True)
+_COUNTS: Final = Voter(Standing.COUNTS, takes_part=True)
+UNSEEN_LOG: Final = Voter(Standing.UNKNOWN, "has a log that the sidecar can't see", takes_part=True)
+_UNREACHABLE: Final = Voter(Standing.AT_RISK, "works, but this node can't connect to it", takes_part=True)
+_NOT_FOLLOWING: Final = Voter(Standing.AT_RISK, "has no contact with the leader", Absence.NOT_FOLLOWING)
 _PROBABLY_SNAPSHOT: Final = "is back, but is probably still installing a snapshot"
 
 
 def voters_of(state: ClusterState, log: LogHistory, troubles: Troubles, now: float) -> dict[str, Voter]:
     """Return the standing of each voter, by id. Removed members are lost until they are replaced."""
-    return {
+    voters = {
         peer: _removed(state, peer) if member.removed else _voter(state, member, log, troubles, now)
         for peer, member in state.members.items()
         if member.is_voter or member.removed
     }
+    for peer, follows in following(state, now).items():
+        is_present = peer in voters and not voters[peer].absence
+        if is_present and not follows and not progress.stores_entries(state.members[peer], log, now):
+            voters[peer] = _NOT_FOLLOWING
+    return voters
+
+
+def applies_nothing(state: ClusterState, trends: Trends, now: float) -> bool:
+    """Return whether the state machine of this node hangs. It also pauses while it restores a snapshot."""
+    is_stuck = trends.stuck_since is not None and now - trends.stuck_since >= _NOT_APPLYING
+    return is_stuck and state.node.id not in trends.log.returning
+
+
+def not_applying(state: ClusterState, trends: Trends, now: float) -> set[str]:
+    """Return the members whose state machine hung at the last report, and that have not restarted since."""
+    reported = {
+        peer
+        for peer, received in state.reports.latest().items()
+        if received.assessment.applies_nothing and not state.members[peer].failed_since(received.at)
+    }
+    return reported | {state.own.server.id} if state.own and applies_nothing(state, trends, now) else reported
 
 
 def quorum_of(state: ClusterState, voters: Mapping[str, Voter], now: float) -> Quorum | None:
@@ -110,7 +144,7 @@ def quorum_of(state: ClusterState, voters: Mapping[str, Voter], now: float) -> Q
     for peer, voter in present.items():
         forced = state.overrides[peer].state if peer in state.overrides else IGNORE
         is_online = state.members[peer].detected.state is State.ONLINE
-        works = voter.confirms or (is_online and voter.standing is not Standing.LOST)
+        works = voter.takes_part or (is_online and voter.standing is not Standing.LOST)
         online += works if forced == IGNORE else forced == State.ONLINE
         unknown += voter.is_unknown if forced == IGNORE else forced == State.UNKNOWN
         counting += voter.standing is Standing.COUNTS and forced in {IGNORE, State.ONLINE}
@@ -137,8 +171,8 @@ def _voter(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
         voter = _unless_refuted(failure, state, member, log, now)
     if _fails_repeatedly(state, member, now):
         if voter in {_COUNTS, UNSEEN_LOG}:
-            return Voter(Standing.AT_RISK, "keeps going offline", Absence.REPEATED, confirms=True)
-        return Voter(voter.standing, voter.why, Absence.REPEATED, voter.confirms)
+            return Voter(Standing.AT_RISK, "keeps going offline", Absence.REPEATED, takes_part=True)
+        return Voter(voter.standing, voter.why, Absence.REPEATED, voter.takes_part)
     if voter.absence is None and log.is_catching_up(peer):
         standing = Standing.AT_RISK if voter in {_COUNTS, UNSEEN_LOG} else voter.standing
         return Voter(standing, "is back, but has not caught up yet", Absence.CATCHING_UP)
@@ -184,7 +218,7 @@ def _unless_refuted(
         return replace(failure, standing=Standing.AT_RISK) if may_confirm else failure
     if member.detected.state in {State.OFFLINE, State.STALLED}:
         return _UNREACHABLE
-    return replace(failure, standing=Standing.AT_RISK, confirms=True)
+    return replace(failure, standing=Standing.AT_RISK, takes_part=True)
 
 
 def _doubt(state: ClusterState, member: Member, log: LogHistory, troubles: Troubles, now: float) -> Voter:
@@ -193,20 +227,20 @@ def _doubt(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
     if detected is State.UNKNOWN:
         return Voter(Standing.UNKNOWN, "is in an unknown state")
     if detected is State.SUSPECT:
-        return Voter(Standing.AT_RISK, "is suspect")
+        return Voter(Standing.AT_RISK, "is suspect", Absence.FAILED if peer in troubles.missing else None)
     if detected is State.ASYMMETRIC:
         # If the leader fails, the two ends of the broken connection can't vote for each other.
         return Voter(
             Standing.AT_RISK,
             "is reachable from only some nodes",
-            confirms=progress.leader_reaches(state, peer, now),
+            takes_part=progress.leader_reaches(state, peer, now),
         )
-    if peer in troubles.without_leader:
-        return Voter(Standing.AT_RISK, "has no contact with the leader")
+    if peer in troubles.not_applying:
+        return Voter(Standing.AT_RISK, "is not applying log entries", takes_part=True)
     if peer in troubles.partitioned:
-        return Voter(Standing.AT_RISK, "is unreachable from another node", confirms=True)
+        return Voter(Standing.AT_RISK, "is unreachable from another node", takes_part=True)
     if (behind := log.behind.get(peer) or 0.0) > CAUGHT_UP:
-        return Voter(Standing.AT_RISK, f"is {behind:.0f} s behind the leader", confirms=True)
+        return Voter(Standing.AT_RISK, f"is {behind:.0f} s behind the leader", takes_part=True)
     return _COUNTS if has_recent_log(member, now) else UNSEEN_LOG
 
 

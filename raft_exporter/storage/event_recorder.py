@@ -11,7 +11,7 @@ from raft_exporter.cluster.member import Transition
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
-from raft_exporter.health.alerts import Alert, Cleared
+from raft_exporter.health.problem import Problem
 from raft_exporter.runtime.logs import event
 from raft_exporter.storage.events import Entry, EntryKind, EventLog, evidence_ages
 
@@ -76,23 +76,26 @@ class EventRecorder:
         missing = leader.exists is False or (member is not None and member.detected.state in _FAILED)
         self._leaderless_since = (since or now) if missing and not state.isolated else None
 
-    def raised(self, alerts: Iterable[Alert]) -> None:
+    def raised(self, problems: Iterable[Problem]) -> None:
         """Record that problems of the verdict began."""
         self._record(
-            [self._check(EntryKind.CHECK_RAISED, each, blocks_writes=each.blocks_writes) for each in alerts]
+            [
+                self._check(EntryKind.CHECK_RAISED, problem, blocks_writes=problem.blocks_writes)
+                for problem in problems
+            ]
         )
 
-    def cleared(self, ended: Iterable[Cleared]) -> None:
+    def cleared(self, ended: Iterable[Problem]) -> None:
         """Record that problems of the verdict ended."""
         self._record(
             [
                 self._check(
                     EntryKind.CHECK_CLEARED,
-                    each.alert,
-                    before_for=max(each.at - each.alert.since, 0.0),
-                    replaced_by=each.replaced_by or None,
+                    problem,
+                    before_for=max(problem.resolved_at - problem.since, 0.0),
+                    replaced_by=problem.replaced_by or None,
                 )
-                for each in ended
+                for problem in ended
             ]
         )
 
@@ -117,13 +120,13 @@ class EventRecorder:
             evidence=evidence_ages(evidence, now) if evidence else {},
         )
 
-    def _check(self, kind: EntryKind, alert: Alert, **fields: Any) -> Entry:
+    def _check(self, kind: EntryKind, problem: Problem, **fields: Any) -> Entry:
         return self._entry(
             kind,
-            peer=alert.peer or None,
-            name=alert.name if alert.name != alert.peer else None,
-            check=alert.check.name,
-            summary=alert.summary,
+            peer=problem.peer or None,
+            name=problem.name if problem.name != problem.peer else None,
+            check=problem.check.name,
+            summary=problem.summary,
             **fields,
         )
 

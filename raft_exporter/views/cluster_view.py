@@ -20,15 +20,16 @@ from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.config.schema import DEFAULT_LISTEN
-from raft_exporter.health.alerts import Alert
 from raft_exporter.health.checks import past_summary
 from raft_exporter.health.checks.check import Need, Severity
 from raft_exporter.health.health_checks import HealthChecks
-from raft_exporter.health.parts import is_form
-from raft_exporter.health.verdict import OK, Verdict
+from raft_exporter.health.parts import is_form, main_problem
+from raft_exporter.health.problem import Phase, Problem
+from raft_exporter.health.published import alert_ends_at
+from raft_exporter.health.status import OK, headline
+from raft_exporter.health.verdict import Verdict
 from raft_exporter.health.voters import Quorum, Standing
 from raft_exporter.views.discovery import RUNBOOK_PATH
-from raft_exporter.views.grouping import main_problem
 
 
 class NodeView(Struct, frozen=True):
@@ -207,6 +208,8 @@ class CheckView(Struct, frozen=True):
     """The title of its notification: the members, the cause and the effect. Empty for a solved problem."""
     text: str = ""
     """What its notification says between title and first step. Empty for a solved problem."""
+    unverified: bool = False
+    """No sidecar can tell whether it has ended, so it still notifies."""
 
 
 class BlindSpot(Struct, frozen=True):
@@ -224,8 +227,9 @@ class BlindSpot(Struct, frozen=True):
 class HealthView(Struct, frozen=True):
     """The verdict: the agreed problems, the most important first, and those being confirmed or ending.
 
-    ``status`` is ``critical`` while writes are blocked, else the highest severity of a check that is not
-    muted. Without one, it is ``ok``, or ``unknown`` if the sidecar can't tell: ``unknown`` says why.
+    ``status`` is ``critical`` while writes are blocked or a critical check is not muted, else ``unknown`` if
+    the sidecar can't tell whether writes work, else ``warning`` for such a check. ``ok`` needs proof. Without
+    it, the status is ``unknown``, and the field ``unknown`` says why.
     ``writes``: whether clients can write through most servers, null if that is unknown.
     """
 
@@ -244,6 +248,8 @@ class HealthView(Struct, frozen=True):
     """Whether the cluster has a leader. Its id can be unknown. Null if the sidecars can't tell."""
     alone: bool = False
     """It looks as if no majority works, but too few other sidecars report to confirm it."""
+    headline: str = ""
+    """The status, but ``confirming`` or ``muted`` in place of an ``ok`` that has such a problem."""
 
 
 class ClusterView(Struct, frozen=True):
@@ -304,7 +310,7 @@ def cluster_view(
 def _with_standing(member: MemberView, state: ClusterState, verdict: Verdict) -> MemberView:
     voter, role = verdict.voters.get(member.id), member.role
     if not member.own and verdict.leader is not None:
-        is_away = member.judged_state is State.OFFLINE and not (voter and voter.confirms)
+        is_away = member.judged_state is State.OFFLINE and not (voter and voter.takes_part)
         role = Role.UNKNOWN if is_away else Role.LEADER if member.id == verdict.leader else Role.FOLLOWER
     return replace(
         member,
@@ -319,41 +325,44 @@ def _with_standing(member: MemberView, state: ClusterState, verdict: Verdict) ->
 def _health_view(
     state: ClusterState, health: HealthChecks, verdict: Verdict, now: float, runbook: str
 ) -> HealthView:
-    current = [each.key for each in (*verdict.alerts, *verdict.confirming)]
+    notices = health.notices(state, verdict, now)
+    status = health.status(state, verdict, notices, now)
+    current = [problem.key for problem in (*notices.problems, *notices.pending)]
     missing = {peer for peer, each in verdict.voters.items() if each.standing is not Standing.COUNTS}
 
-    def view(alert: Alert) -> CheckView:
-        check, whole, since = alert.check, alert.part_of, max(now - alert.since, 0.0)
+    def view(problem: Problem) -> CheckView:
+        check, whole, since = problem.check, problem.part_of, max(now - problem.since, 0.0)
         return CheckView(
             check=check.name,
             severity=check.severity,
-            peer=alert.peer or None,
-            summary=alert.summary,
-            action=f"Solve {whole[0]} first." if whole and is_form(alert.key, whole) else alert.step,
+            peer=problem.peer or None,
+            summary=problem.summary,
+            action=f"Solve {whole[0]} first." if whole and is_form(problem.key, whole) else problem.step,
             since_seconds=since,
-            muted=alert.muted,
+            muted=problem.muted,
             runbook_url=f"{runbook}#{check.alert.lower()}",
-            active_in_seconds=max(alert.raise_after - since, 0.0),
-            effect=check.effect or ("Writes still work." if verdict.writes else ""),
+            active_in_seconds=max(problem.raise_after - since, 0.0),
+            effect=problem.effect,
             part_of=whole[0] if whole else "",
-            incident=" ".join(main_problem(alert.key, current, missing)).strip(),
-            title=alert.title,
-            text=alert.text,
+            incident=" ".join(main_problem(problem.key, current, missing)).strip(),
+            title=problem.title,
+            text=problem.text,
+            unverified=problem.phase is Phase.UNVERIFIED,
         )
 
     ending = (
         replace(
-            view(each.alert),
+            view(problem),
             summary=past_summary(
-                each.alert.check.name,
-                state.name_of(each.alert.peer) if each.alert.peer in state.members else each.alert.name,
+                problem.check.name,
+                state.name_of(problem.peer) if problem.peer in state.members else problem.name,
             ),
-            ends_in_seconds=max(each.ends_at - now, 0.0),
+            ends_in_seconds=max(alert_ends_at(problem) - now, 0.0),
             incident="",
             title="",
             text="",
         )
-        for each in health.history.ending
+        for problem in health.ending(now)
     )
     blind = (
         BlindSpot(
@@ -365,14 +374,15 @@ def _health_view(
         for need, checks in health.blind.items()
     )
     return HealthView(
-        status=verdict.status,
-        checks=tuple(map(view, verdict.alerts)),
-        unknown=verdict.unknown,
-        confirming=tuple(map(view, verdict.confirming)),
+        status=status.word,
+        headline=headline(status.word, notices.problems, notices.pending),
+        checks=tuple(map(view, notices.problems)),
+        unknown=status.doubt.text,
+        confirming=tuple(map(view, notices.pending)),
         ending=tuple(ending),
         writes=verdict.writes,
         blind=tuple(blind),
-        unknown_check=verdict.unknown_check,
+        unknown_check=status.doubt.check,
         leader=verdict.leader,
         has_leader=verdict.has_leader,
         alone=verdict.alone,
@@ -410,7 +420,7 @@ def node_view(state: ClusterState, now: float, system: str | None = None) -> Nod
         has_leader=leader.exists,
         system=system,
         reports_members=state.configuration is not None,
-        removed=state.current_members is not None,
+        removed=state.was_removed,
         protocol_version=node.status.protocol_version if node.status else None,
     )
 

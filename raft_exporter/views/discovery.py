@@ -40,7 +40,7 @@ def target_groups(state: ClusterState, urls: Mapping[str, str]) -> tuple[TargetG
     own = state.node.id
     if own is None or (state.configuration is None and not state.members.keys() - {own}):
         return None
-    current = state.members.keys() if state.current_members is None else state.current_members
+    current = state.members.keys() if state.remaining_members is None else state.remaining_members
     members = sorted((peer, member) for peer, member in state.members.items() if peer in current)
     return tuple(_group(member.server, urls[peer]) for peer, member in members if peer in urls) or None
 

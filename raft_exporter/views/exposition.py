@@ -23,7 +23,6 @@ from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.verdict import Verdict
-from raft_exporter.health.voters import quorum_of
 from raft_exporter.runtime.logs import OUTPUT
 from raft_exporter.views import metrics
 from raft_exporter.views.cluster_view import NodeView, member_view, node_view
@@ -161,7 +160,7 @@ class Exposition:
         yield metrics.NODE_APPLIED_INDEX, _one(view.applied_index)
         yield metrics.NODE_SNAPSHOT_INDEX, _one(status.snapshot_index if status else None)
         yield metrics.NODE_FSM_PENDING, _one(status.fsm_pending if status else None)
-        yield metrics.NODE_DISK_FREE, _one(self._health.free_disk)
+        yield metrics.NODE_DISK_FREE, _one(self._health.sidecar.free_disk)
         yield metrics.NODE_DATA, [((part,), size) for part, size in self._health.sidecar.data_bytes.items()]
         own, is_member = state.own, state.is_member
         yield metrics.NODE_VOTER, _one(is_member and own is not None and own.is_voter)
@@ -199,10 +198,7 @@ class Exposition:
             metrics.CLUSTER_MEMBERS,
             [((each,), suffrages.count(each) if suffrages else None) for each in Suffrage],
         )
-        quorum, writes = verdict.quorum, verdict.writes
-        if verdict.alone:  # Prometheus can still compare what each sidecar finds by itself
-            quorum = quorum_of(state, self._health.voters(state, now), now)
-            writes = False if any(each.check.stops_writes for each in verdict.suspected) else None
+        quorum, writes = verdict.suspected_quorum, verdict.suspected_writes
         yield metrics.CLUSTER_QUORUM, _one(quorum.quorum if quorum else None)
         online = quorum.voters_online if quorum and not quorum.voters_unknown else None
         yield metrics.CLUSTER_VOTERS_ONLINE, _one(online)
@@ -215,7 +211,7 @@ class Exposition:
         zeros = {(NODE_ISOLATED.name, own): 0} if small else _inactive_checks(own, tuple(state.members))
         yield metrics.HEALTH_CHECK, (zeros | ones).items()
         yield metrics.HEALTH_CHECK_ACTIVE, ones.items()
-        yield metrics.HEALTH_CHECK_CAUSE, self._texts.causes(problems, self._health.sidecar.profile, now)
+        yield metrics.HEALTH_CHECK_CAUSE, self._texts.causes(problems, self._health.sidecar, now)
         yield metrics.HEALTH_CHECK_SINCE, sorted(active.items())
         yield metrics.WRITES, _one(writes)
 
@@ -233,9 +229,7 @@ class Exposition:
         rows: dict[Metric, list[Sample]] = {metric: [] for metric in _OF_PEERS}
         wall, led_lately = self._wall(), self._led_lately(now)
         autopilot = dict(self._state.recent_opinion(now).autopilot)
-        named = {peer for _, peer in self._health.history.active} | {
-            each.peer for each in self._health.active
-        }
+        named = {peer for _, peer in self._health.ledger.fired} | {each.peer for each in self._health.active}
         if self._state.role(now) is Role.LEADER:
             named.add(self._state.node.id or "")
         for peer, member in self._state.members.items():

@@ -8,7 +8,7 @@ from typing import Final, TypeAlias
 
 from msgspec import Struct
 
-from raft_exporter.health.checks import CHECKS, STOP_WRITES, past_summary
+from raft_exporter.health.checks import ABOUT_WRITES, CHECKS, past_summary
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.vote import is_most
 from raft_exporter.runtime.text import one_line
@@ -106,7 +106,7 @@ def blocked(events: Mapping[str, Sequence[Event]], periods: Mapping[str, Sequenc
     """
     certain, changes = [], []
     for reporter, own in events.items():
-        stops = [each for each in periods[reporter] if each.raised.check in STOP_WRITES]
+        stops = [each for each in periods[reporter] if each.raised.check in ABOUT_WRITES]
         stops = [each for each in stops if each.raised.blocks_writes is not False]
         elections = [(each.at - each.leaderless_for, each.at) for each in own if each.leaderless_for]
         certain += [

@@ -8,8 +8,11 @@ from typing import Final
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
-from raft_exporter.health.checks.check import Key, Problem
-from raft_exporter.health.profile import Profile
+from raft_exporter.health.about import About
+from raft_exporter.health.checks.check import Key
+from raft_exporter.health.notify import what_is_wrong
+from raft_exporter.health.problem import Problem
+from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.views.text_format import Sample
 
 LENGTH: Final = 200
@@ -39,16 +42,17 @@ class SteadyTexts:
             self._shown[form] = (known, at) if now - at < _STEADY else (short(text), now)
         return {key: text for (key, _), (text, _) in self._shown.items()}
 
-    def causes(self, problems: Iterable[Problem], profile: Profile, now: float) -> list[Sample]:
+    def causes(self, problems: Iterable[Problem], sidecar: SidecarStatus, now: float) -> list[Sample]:
         """Return a sample for each problem with a known cause, or with details."""
         details, steps = {}, {}
-        for each in problems:
-            usual = each.check.summary.format(member=self._state.name_of(each.peer))
-            if (text := f"{each.summary.removesuffix(usual)} {each.detail}".strip()) or each.cause:
-                step = each.cause.name if each.cause else ""
-                details[each.key], steps[each.key] = (
-                    " ".join(text.split()),
-                    profile.released_steps.get(step, step),
+        for problem in problems:
+            about = About.of(self._state, sidecar, problem.members)
+            cause = what_is_wrong(problem, about).removesuffix(about.text(problem.check.summary))
+            if (text := " ".join(f"{cause} {problem.detail}".split())) or problem.cause:
+                step = problem.cause.name if problem.cause else ""
+                details[problem.key], steps[problem.key] = (
+                    text,
+                    sidecar.profile.released_steps.get(step, step),
                 )
         return [((*key, text, steps[key]), 1) for key, text in self.of(details, now).items()]
 

@@ -13,7 +13,7 @@ from raft_exporter.cluster.names import listed, readable
 from raft_exporter.cluster.states import REASONS
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.about import About
-from raft_exporter.health.checks import STOP_WRITES
+from raft_exporter.health.checks import ABOUT_WRITES
 from raft_exporter.health.profile import Profile
 from raft_exporter.health.recovery import RecoveryPlan, Remedy, hangs, plan_recovery, runs
 from raft_exporter.runtime.text import one_line
@@ -34,7 +34,7 @@ _IDS_SINCE: Final = 3
 def plan_of(view: ClusterView, lost: Iterable[str] = ()) -> Plan:
     """Return the plan for the cluster that a sidecar reports. ``lost`` are the ids of destroyed members."""
     problems = (*view.health.checks, *view.health.confirming)
-    blocked = view.quorum.lost or view.health.alone or any(each.check in STOP_WRITES for each in problems)
+    blocked = view.quorum.lost or view.health.alone or any(each.check in ABOUT_WRITES for each in problems)
     return plan_recovery(view.members, set(lost), blocked=blocked, works=bool(view.health.writes))
 
 

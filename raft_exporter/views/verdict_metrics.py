@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Iterator
+from functools import lru_cache
 from typing import Final
 
 from raft_exporter.cluster.evidence import Role
@@ -11,7 +12,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Subject
 from raft_exporter.health.health_checks import HealthChecks
-from raft_exporter.health.published import Sight
+from raft_exporter.health.published import Witness
 from raft_exporter.health.verdict import Verdict
 from raft_exporter.views import metrics
 from raft_exporter.views.problem_labels import LENGTH, EndedSeries, SteadyTexts, short
@@ -19,8 +20,6 @@ from raft_exporter.views.text_format import Family, Sample
 
 _DISSENT: Final = 0.5
 """The weight of a problem that the other sidecars do not confirm. It raises no alert of its check."""
-_DISSENT_AFTER: Final = 60.0
-"""Seconds in which the other sidecars can still confirm it."""
 
 
 class VerdictMetrics:
@@ -33,50 +32,51 @@ class VerdictMetrics:
 
     def collect(self, verdict: Verdict, term: int | None, url: str, now: float) -> Iterator[Family]:
         """Yield the metrics. ``term`` is that of the node, ``url`` the address that the scraper has used."""
-        state, sight = self._state, self._health.sight(self._state, verdict)
+        state, witness = self._state, self._health.witness(self._state, verdict)
         own, names = state.node.id or "", state.names()
         node = own, short(names.get(own, own))
-        members = {} if sight is Sight.NO_MEMBER else state.members
+        members = {} if witness is Witness.NO_MEMBER else state.members
         present = [peer for peer, each in members.items() if not each.removed]
         muted = state.muted(now)
-        is_watchful = self._health.published.is_watchful(sight, now)
+        is_watchful = self._health.published.is_watchful(witness, now)
         listed = present if is_watchful else sorted({_next(own, present), *muted.intersection(present)})
         peers: list[Sample] = [
             ((peer, short(state.name_of(peer)), self._override(peer)), peer not in muted) for peer in listed
         ]
         leads = own and state.role(now) is Role.LEADER
         terms = [((own, short(state.name_of(own))), term)] if leads and term else []
-        if sight <= Sight.ALONE:  # a 0 would say that the problem is solved
+        if witness <= Witness.ALONE:  # a 0 would say that the problem is solved
             self._ended_alerts.keep(lambda labels: BY_NAME[labels[0]].subject is Subject.NODE)
         for metric, samples in (
-            (metrics.ALERT, self._ended_alerts.added_to(self._alerts(sight, now), now)),
-            (metrics.WITNESS, [(node, int(sight))]),
+            (metrics.ALERT, self._ended_alerts.added_to(self._alerts(witness, now), now)),
+            (metrics.WITNESS, [(node, int(witness))]),
             (metrics.PEER, peers),
             (metrics.LEADER_TERM, self._ended_terms.added_to(terms, now)),
         ):
             yield metric, [((*labels, url), value) for labels, value in samples]
-        yield metrics.VETO, [((), int(sight))] if is_watchful else []
+        yield metrics.VETO, [((), int(witness))] if is_watchful else []
         yield metrics.SHARE, [((), 1 / len(present) if present else 0)]
 
-    def _alerts(self, sight: Sight, now: float) -> Iterator[Sample]:
-        published = self._health.published.problems
-        titles = self._titles.of({key: each.alert.title for key, each in published.items()}, now)
-        texts = self._texts.of({key: each.alert.text for key, each in published.items()}, now)
-        for key, (alert, weight, *_) in published.items():
-            step, *rest = textwrap.wrap(alert.step, LENGTH, break_on_hyphens=False)
-            words = titles[key], texts[key], step, short(" ".join(rest))
-            yield (*_about(alert.check, alert.peer, short(alert.name)), *words), weight
-        agreed = {*published, *self._health.history.active}
-        for each in self._health.active if sight >= Sight.FEW_REPORTS else ():
-            if each.key not in agreed and now - each.since >= each.raise_after + _DISSENT_AFTER:
-                yield (*_about(each.check, each.peer, self._name(each.peer)), "", "", "", ""), _DISSENT
-
-    def _name(self, peer: str) -> str:
-        return short(self._state.names().get(peer, peer))
+    def _alerts(self, witness: Witness, now: float) -> Iterator[Sample]:
+        published = self._health.published.series
+        titles = self._titles.of({key: series.problem.title for key, series in published.items()}, now)
+        texts = self._texts.of({key: series.problem.text for key, series in published.items()}, now)
+        for key, (problem, weight, *_) in published.items():
+            words = titles[key], texts[key], *_in_two_labels(problem.step)
+            yield (*_about(problem.check, problem.peer, short(problem.name)), *words), weight
+        for problem in self._health.outvoted(now) if witness >= Witness.FEW_REPORTS else ():
+            name = short(self._state.unique_name(problem.peer))
+            yield (*_about(problem.check, problem.peer, name), "", "", "", ""), _DISSENT
 
     def _override(self, peer: str) -> str:
         override = self._state.overrides.get(peer)
         return override.state if override else ""
+
+
+@lru_cache
+def _in_two_labels(step: str) -> tuple[str, str]:
+    first, *rest = textwrap.wrap(step, LENGTH, break_on_hyphens=False)
+    return first, short(" ".join(rest))
 
 
 def _next(own: str, members: list[str]) -> str:

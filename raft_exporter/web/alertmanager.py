@@ -22,7 +22,7 @@ import aiohttp
 from raft_exporter.cluster.evidence import Server
 from raft_exporter.config.alert_labels import dashboard_link
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
-from raft_exporter.health.alerts import Alert
+from raft_exporter.health.problem import Problem
 from raft_exporter.runtime.errors import RaftExporterError, StartError, system_reason
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.tasks import Tasks
@@ -87,7 +87,7 @@ def pod_namespace(file: Path = _NAMESPACE_FILE) -> str:
 
 
 def alert(
-    problem: Alert, members: Mapping[str, Server], origin: Origin, age: float, wall: float
+    problem: Problem, members: Mapping[str, Server], origin: Origin, age: float, wall: float
 ) -> dict[str, Any]:
     """Return the alert for a problem that is ``age`` seconds old. ``members`` has the members by id."""
     check, member = problem.check, members.get(problem.peer)

@@ -73,7 +73,7 @@ class Sidecars:
             (
                 each.leader,
                 each.writes,
-                *(f"{one.check.name} {one.peer}".strip() for one in each.alerts if one.notifies),
+                *(f"{one.check.name} {one.peer}".strip() for one in each.problems if one.notifies),
             )
             for each in self.verdicts()
         }

@@ -1,6 +1,9 @@
 """A cluster state that receives evidence over time, and functions that create evidence. H is one second."""
 
+from types import SimpleNamespace
+
 import pytest
+from msgspec.structs import asdict
 
 from raft_exporter.cluster.evidence import (
     Configuration,
@@ -20,9 +23,11 @@ from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.about import About
-from raft_exporter.health.alerts import Alert
 from raft_exporter.health.health_checks import HealthChecks
+from raft_exporter.health.notify import worded
+from raft_exporter.health.problem import Problem
 from raft_exporter.health.trends import SidecarStatus
+from raft_exporter.sources.sidecars.earlier_reports import converted
 from raft_exporter.views.cluster_view import cluster_view, member_view, node_view
 from raft_exporter.views.recovery import plan_of
 
@@ -99,7 +104,17 @@ class Story:
         return raised
 
     def verdict(self):
-        return self.health.verdict(self.table, self.now)
+        """Return the facts of the verdict, together with its status and its finished problems."""
+        verdict = self.health.verdict(self.table, self.now)
+        notices = self.health.notices(self.table, verdict, self.now)
+        status = self.health.status(self.table, verdict, notices, self.now)
+        return SimpleNamespace(
+            **asdict(verdict) | asdict(notices),
+            if_it_fails=verdict.if_it_fails,
+            notifications=tuple(notices.for_alertmanager(self.table)),
+            status=status.word,
+            unknown=status.doubt.text,
+        )
 
     def plan(self):
         return plan_of(cluster_view(self.table, self.now, 0.0, self.health))
@@ -109,11 +124,11 @@ class Story:
         return set(map(name_of, self.health.active))
 
     def summaries(self):
-        return [f"{each.summary} {each.detail}".strip() for each in self.health.active]
+        return [worded(problem, self.table, self.sidecar).summary for problem in self.health.active]
 
     def agreed(self):
         """Return the problems of the verdict."""
-        return set(map(name_of, self.verdict().alerts))
+        return set(map(name_of, self.verdict().problems))
 
     def override(self, peer, state):
         self.table.overrides[peer] = Override(self.now, "n1", state, 1e9, "ann", "planned work", peer)
@@ -205,7 +220,8 @@ def row(peer, *, raft=None, **more):
 
 
 def report(reporter, *rows, **more):
-    return Report(reporter=reporter, members=rows, **more)
+    """A report with evidence and checks only."""
+    return converted(Report(reporter=reporter, members=rows, **more))
 
 
 def gone(reporter, *checks):
@@ -231,4 +247,6 @@ def unreachable(peer):
 def agreed(check, peer="", name="", summary=""):
     """A problem of a verdict, with the usual texts of its check."""
     title, step = check.headline.format(member=name), check.step_for(None, About([name]))
-    return Alert(check, peer, name, None, title, summary or check.summary, step, 0.0, 0.0, own=True)
+    return Problem(
+        check=check, peer=peer, name=name, title=title, summary=summary or check.summary, step=step, own=True
+    )

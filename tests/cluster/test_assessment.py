@@ -176,9 +176,7 @@ def test_a_problem_that_got_worse_is_not_solved(hosts_off):
     sidecars.dead, sidecars.stopped, sidecars.leader = {"n2", "n3"}, off, ""
     for _ in range(60):
         assert sidecars.run(0.5).view("n1").health.ending == ()
-    cleared = {
-        each.alert.check.name: each.replaced_by for _, ended in sidecars.events["n1"] for each in ended
-    }
+    cleared = {each.check.name: each.replaced_by for _, ended in sidecars.events["n1"] for each in ended}
     assert cleared["quorum_at_risk"] in {"quorum_lost", "node_isolated"}
 
 
@@ -225,7 +223,7 @@ def test_rolling_restarts_are_no_crashes():
     story = healthy(own=status())
     for _ in range(5):
         for peer in ("n3", "n1", "n2"):
-            story.take(reaches("n2" if peer == "n3" else "n3"))
+            story.take(reaches("n2" if peer == "n3" else "n3", "n1", "n2", "n3"))
             assert advice(story, peer).safe
             restart(story, peer)
             assert "quorum_at_risk" not in story.names()

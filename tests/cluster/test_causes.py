@@ -130,7 +130,7 @@ def test_a_lost_quorum_is_not_solved_when_the_lost_hosts_vanish():
     story.run(30.0, leading(), probe("n1"), refused("n2"), refused("n3"))
     gone = (probe(peer, Outcome.LOCAL_ERROR, None) for peer in ("n2", "n3"))
     story.run(60.0, status(Role.CANDIDATE, "", None), probe("n1"), *gone)
-    assert (story.names(), story.health.history.ending) == ({"node_isolated n1"}, [])
+    assert (story.names(), story.health.ending(story.now)) == ({"node_isolated n1"}, [])
 
 
 def test_a_proxy_does_not_hide_that_the_own_node_has_ended():
@@ -242,7 +242,7 @@ def test_another_sidecar_reports_the_cause_that_only_it_can_see():
     story = healthy("consul", node=status())
     checks, why = (("leader_unresponsive", "n2"),), (("leader_unresponsive", "n2", "gossip"),)
     story.run(12.0, status(), *ALL, report("n2", row("n2", raft=0.1), checks=checks, causes=why))
-    (alert,) = story.verdict().alerts
+    (alert,) = story.verdict().problems
     assert (alert.key, alert.cause.name) == (checks[0], "gossip")
     assert names_all(alert.summary.lower(), "gossip", "n2")
     assert story.health.report(story.table, story.now).causes == ()

@@ -26,11 +26,11 @@ from raft_exporter.cluster.override import IGNORE
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.health.alerts import keep_firing
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.health_checks import HealthChecks
+from raft_exporter.health.published import keep_firing
 from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.health.voters import Quorum
 from raft_exporter.views.cluster_view import cluster_view
@@ -468,8 +468,8 @@ def test_a_member_that_answers_with_another_id_is_a_problem():
         ProbeResult(peer, ProbeKind.RAFT, Outcome.BAD_ANSWER, host_age=0.0, other_id=f"x{peer}")
         for peer in ("n2", "n3")
     ]
-    assert checks(story.run(90.0, probe("n1"), *wrong)) == ["state_unknown n1"]
-    assert names_all(story.summaries()[0], "unknown", "n2 answers as xn2", "n3 answers as xn3")
+    assert checks(story.run(90.0, probe("n1"), *wrong)) == ["writes_unknown", "state_unknown n1"]
+    assert names_all(story.summaries()[1], "unknown", "n2 answers as xn2", "n3 answers as xn3")
     assert names_all(story.verdict().unknown, "n2 and n3", "unknown")
     story.run(100.0, *ANSWERS)
     assert (story.names(), story.verdict().unknown) == (set(), "")
@@ -555,7 +555,7 @@ def test_problems_that_only_another_sidecar_can_detect_are_shown_but_not_passed_
     active = ("store_failing", "n2"), ("store_failing", "n3"), ("commit_stalled", ""), ("peer_offline", "n3")
     report = vote("n2", *active, ("follower_lagging", "n9"), ("unheard_of", ""))
     assert story.run(6.0, leading(), *ANSWERS, report) == []
-    assert [name_of(each) for each in story.verdict().alerts] == ["commit_stalled", "store_failing n2"]
+    assert [name_of(each) for each in story.verdict().problems] == ["commit_stalled", "store_failing n2"]
     assert story.verdict().notifications == ()
     assert story.health.report(story.table, story.now).checks == ()
 
@@ -565,16 +565,19 @@ def test_every_text_can_name_the_member():
         assert "{member}" in check.summary + check.step or check.subject is Subject.CLUSTER
 
 
-def test_a_sidecar_without_members_has_no_problem():
+def test_a_sidecar_without_members_only_says_that_it_sees_nothing():
     state, health = ClusterState(POLICY, (), 0.0), HealthChecks()
-    for now, leader in ((0.0, "n1"), (30.0, "n2"), (59.0, "n1")):
+    for now, leader in ((0.0, "n1"), (15.0, "n2"), (30.0, "n1")):
         state.take(LeaderChanged(leader, ""), now)
         assert health.update(state, now, SidecarStatus(expected_voters=3)) == ([], [])
     health.update(state, 60.0)
-    assert list(map(name_of, health.active)) == ["state_unknown"]
-    assert health.verdict(state, 0.0).unknown == "The sidecar does not know the members of the cluster."
+    assert list(map(name_of, health.active)) == ["writes_unknown", "state_unknown"]
+    assert (
+        cluster_view(state, 61.0, 0.0, health).health.unknown
+        == "The sidecar does not know the members of the cluster."
+    )
     health.update(state, 61.0, SidecarStatus(node_error="the node is sealed"))
-    assert health.verdict(state, 0.0).unknown.endswith(
+    assert cluster_view(state, 61.0, 0.0, health).health.unknown.endswith(
         "does not know the members of the cluster: the node is sealed."
     )
     ((problem,), _) = HealthChecks().update(state, 120.0, SidecarStatus(store_errors=1))
@@ -690,7 +693,7 @@ def test_a_full_disk_is_named_by_its_own_sidecar(story, free, names):
     story.sidecar = SidecarStatus(free_disk=free)
     story.run(70.0, IDLE, *ANSWERS)
     assert names <= story.names() <= names | {"quorum_at_risk"}
-    assert story.health.free_disk == free
+    assert story.health.sidecar.free_disk == free
 
 
 def unserved(story, until, *evidence):
@@ -761,7 +764,7 @@ def test_a_leader_that_is_frozen_or_killed_is_not_only_unresponsive(story):
 def test_a_solved_problem_is_shown_until_its_alert_ends(story, repaired):
     alive = (leading(), probe("n1"), probe("n2"))
     story.run(repaired, *alive, refused("n3"))
-    assert story.health.history.ending == []
+    assert story.health.ending(story.now) == []
     story.run(repaired + 10, *alive, probe("n3"))
     view = cluster_view(story.table, story.now, 0.0, story.health).health
     assert [each.check for each in view.ending] == ["quorum_at_risk", "peer_offline"]
@@ -769,9 +772,9 @@ def test_a_solved_problem_is_shown_until_its_alert_ends(story, repaired):
     last_sample = round(story.now + view.ending[0].ends_in_seconds) - keep_firing(QUORUM_AT_RISK)
     for at, published in ((last_sample - 2, True), (last_sample + 2, False)):
         story.run(at, *alive, probe("n3"))
-        assert (("quorum_at_risk", "") in story.health.published.problems) is published
+        assert (("quorum_at_risk", "") in story.health.published.series) is published
     story.run(250.0, *alive, probe("n3"), every=1.0)
-    assert story.health.history.ending == []
+    assert story.health.ending(story.now) == []
 
 
 def test_a_sidecar_that_only_lost_its_own_leader_does_not_say_that_the_cluster_has_none(story):
@@ -839,4 +842,4 @@ def test_the_restarts_of_a_rolling_restart_do_not_add_up(story, heartbeat_timeou
     for down, up in (("n2", "n3"), ("n3", "n2")):
         assert story.run(story.now + 9, IDLE, probe("n1"), probe(up), refused(down)) == []
         assert story.run(story.now + 3.25, IDLE, probe("n1"), probe(up), probe(down)) == []
-    assert story.verdict().confirming == ()
+    assert story.verdict().pending == ()

@@ -12,11 +12,11 @@ from raft_exporter.cluster.evidence import StatusLost
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.causes import MAY_LEAD
-from raft_exporter.health.checks.check import Found, Seen, Subject, problems
+from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.quorum import QUORUM_LOST
-from raft_exporter.health.texts import Texts, with_writes
-from raft_exporter.health.trends import SidecarStatus, Trends
-from raft_exporter.health.vote import Agreed
+from raft_exporter.health.notify import with_writes, worded
+from raft_exporter.health.problem import Problem
+from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.views.problem_labels import LENGTH
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import unanswered
@@ -50,7 +50,9 @@ def incident(*, dead=(), sealed=(), stalled="", leader="n1"):
         sidecars.blocked |= {(node, stalled): unanswered}
     sidecars.run(60)
     return [
-        each for each in sidecars["n3" if "n1" in dead or stalled else "n1"].verdict().alerts if each.notifies
+        each
+        for each in sidecars["n3" if "n1" in dead or stalled else "n1"].verdict().problems
+        if each.notifies
     ]
 
 
@@ -66,16 +68,13 @@ INCIDENTS = {
 
 def of_cause(story, check, cause, profile):
     """Return the notification without the details, which depend on the incident."""
-    state, sidecar, verdict = story.table, SidecarStatus(profile=profile), story.verdict()
-    members = ["n2", "n3"] if check is QUORUM_LOST else ["n2"]
-    found = Found(peer="" if check.subject is Subject.CLUSTER else "n2", cause=cause, members=members)
-    seen = Seen(state, story.now, sidecar, Trends(), verdict.voters)
-    (problem,) = problems(replace(check, condition=lambda _: [found]), seen)
-    report = story.health.report(state, story.now)
-    texts = Texts(state, sidecar, verdict.vote, verdict.voters, {problem.key: problem}, report, {}, story.now)
-    alert = texts.alert(Agreed(check, problem.peer, frozenset({"n1"}), is_active=True))
+    members = ["n2", "n3"] if check is QUORUM_LOST or (cause and cause.name == "broken_link") else ["n2"]
+    problem = Problem(
+        check=check, cause=cause, members=["n1"] if check.subject is Subject.NODE else members, own=True
+    )
     may_lead = cause is not None and cause.name == MAY_LEAD.name
-    return with_writes(alert, verdict.quorum, writes=None if may_lead else True)
+    verdict = replace(story.health.verdict(story.table, story.now), writes=None if may_lead else True)
+    return with_writes(worded(problem, story.table, SidecarStatus(profile=profile)), verdict)
 
 
 def of_all_causes():

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_exporter.health.published import Published, Sight
+from raft_exporter.health.published import Published, Witness
 from raft_exporter.health.trends import SidecarStatus
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import N2, N3, Configuration, Story, unreachable
@@ -11,15 +11,15 @@ AT_RISK = {"quorum_at_risk", "peer_offline n3"}
 
 
 def sight(story):
-    return story.health.sight(story.table, story.verdict())
+    return story.health.witness(story.table, story.verdict())
 
 
 def firing(sidecars, scraped=None):
     """Return the problems whose alerts the rules raise if only these sidecars answer."""
     stories = [sidecars[node] for node in scraped or sidecars.stories.keys() - sidecars.stopped]
     best = max(map(sight, stories))
-    found = (each for story in stories for each in story.health.published.problems.values())
-    return {" ".join(each.alert.key).strip() for each in found if each.weight > best}
+    found = (each for story in stories for each in story.health.published.series.values())
+    return {" ".join(each.problem.key).strip() for each in found if each.weight > best}
 
 
 @pytest.mark.parametrize(("down_for", "ends_after"), [(20, 75), (100, 125)])
@@ -95,19 +95,19 @@ def test_a_sidecar_without_reports_is_outvoted_by_those_that_have_them():
     sidecars.blocked["n3", "n2"], sidecars.deaf = unreachable, {("n3", "n1"), ("n3", "n2")}
     assert "peer_offline n2" in firing(sidecars.run(30), ["n3"])
     assert "peer_offline n2" not in firing(sidecars)
-    assert [sight(sidecars[node]) for node in ("n1", "n3")] == [Sight.MOST_REPORTS, Sight.FEW_REPORTS]
+    assert [sight(sidecars[node]) for node in ("n1", "n3")] == [Witness.MOST_REPORTS, Witness.FEW_REPORTS]
 
 
 def test_a_sidecar_that_starts_or_whose_node_is_no_member_has_no_sight():
     story = Story()
-    assert sight(story) is Sight.STARTING
+    assert sight(story) is Witness.STARTING
     story.detect(Configuration((N2, N3), 5))
-    assert sight(story) is Sight.NO_MEMBER
+    assert sight(story) is Witness.NO_MEMBER
 
 
-@pytest.mark.parametrize(("seen", "published"), [(Sight.FEW_REPORTS, 2), (Sight.NO_MEMBER, 0)])
+@pytest.mark.parametrize(("seen", "published"), [(Witness.FEW_REPORTS, 2), (Witness.NO_MEMBER, 0)])
 def test_the_sidecar_of_a_node_that_is_no_member_accuses_no_member(seen, published):
     sidecars, gauge = Sidecars(), Published()
     sidecars.dead = {"n3"}
     gauge.update(sidecars.run(20)["n1"].verdict(), seen, None, sidecars.now)
-    assert len(gauge.problems) == published
+    assert len(gauge.series) == published

@@ -16,6 +16,7 @@ from tests.cluster.story import (
     leading,
     names_all,
     probe,
+    reaches,
     refused,
     report,
     status,
@@ -31,7 +32,8 @@ def story_of(*servers, instead=None):
     story = Story(*servers)
     story.run(20.0, leading(), *(probe(each.id) for each in servers))
     story.run(90.0, leading(), *((instead or {}).get(each.id, probe(each.id)) for each in servers))
-    story.take(*(report(each.id) for each in servers[1:] if each.id not in (instead or {})))
+    working = [server.id for server in servers if server.id not in (instead or {})]
+    story.take(*(reaches(peer, *working) for peer in working if peer != "n1"))
     return story
 
 
@@ -81,7 +83,7 @@ def test_while_it_is_unclear_whether_the_leader_is_stalled_nothing_is_restarted(
     story = story_of(N1, N2, N3)
     stalled = (status(leader="n2", contact=0.1), probe("n1"), unanswered("n2"), probe("n3"))
     story.run(story.now + 4.0, *stalled)
-    assert story.verdict().confirming
+    assert story.verdict().pending
     for peer in ("n1", "n2", "n3"):
         assert advice(story, peer).reasons == ("The leader may be stalled. Ask again in a few seconds.",)
         assert not advice(story, peer).urgent
@@ -126,7 +128,7 @@ def test_without_a_source_for_the_leader_the_longest_log_counts(story):
             probe("n2", last_log_index=index),
             probe("n3", last_log_index=max(behind, 0)),
         )
-        story.take(report("n2"))
+        story.take(reaches("n2", "n1", "n3"))
         if second == 70:
             assert advice(story, "n1").safe
     assert "n3 is 8 s behind" in advice(story, "n1").reasons[0]

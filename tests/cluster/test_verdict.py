@@ -14,12 +14,13 @@ from raft_exporter.cluster.evidence import (
     SidecarPaused,
 )
 from raft_exporter.cluster.override import IGNORE
-from raft_exporter.health import health_checks
+from raft_exporter.health import findings, health_checks
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.parts import PARTS, is_part
 from raft_exporter.health.recovery import Remedy
 from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.health.voters import Standing
+from raft_exporter.sources.sidecars.earlier_reports import converted
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import examples, probe, refused, status, unreachable
 
@@ -32,11 +33,11 @@ busy_or_idle = pytest.mark.parametrize("writes", [True, False], ids=["busy", "id
 def as_released(report):
     """Return a report as version 0.2.0 writes it."""
     members = tuple(replace(each, unconnected=None, never_connected=False) for each in report.members)
-    return replace(report, assessment=None, members=members)
+    return converted(replace(report, assessment=None, members=members))
 
 
 def alert(sidecars, node, check):
-    return next(each for each in sidecars[node].verdict().alerts if each.check.name == check)
+    return next(each for each in sidecars[node].verdict().problems if each.check.name == check)
 
 
 def test_a_healthy_cluster_releases_each_member():
@@ -348,9 +349,7 @@ def test_a_sidecar_that_is_blind_for_a_check_does_not_vote_against_it():
 
 def test_a_check_that_raises_an_exception_is_blind_and_the_others_go_on(monkeypatch):
     broken = replace(BY_NAME["clock_differs"], condition=lambda _: 1 / 0)
-    monkeypatch.setattr(
-        health_checks, "CHECKS", [broken if each.name == broken.name else each for each in CHECKS]
-    )
+    monkeypatch.setattr(findings, "CHECKS", [broken if each.name == broken.name else each for each in CHECKS])
     sidecars = Sidecars()
     assert {(each.status, "clock_differs" in each.unknown) for each in sidecars.verdicts()} == {
         ("unknown", True)
@@ -444,7 +443,7 @@ def test_all_sidecars_name_an_expired_certificate_that_only_one_can_see(error, c
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
     sidecars["n3"].sidecar = SidecarStatus(node_failure="tls", node_error=f"not trusted ({error})")
-    assert {each.alerts[-1].cause.name for each in sidecars.run(20).verdicts()} == {cause}
+    assert {each.problems[-1].cause.name for each in sidecars.run(20).verdicts()} == {cause}
 
 
 @pytest.mark.parametrize(

@@ -3,13 +3,13 @@
 import runpy
 
 from raft_exporter.cluster import member
-from raft_exporter.health import alerts
+from raft_exporter.health import published
 
 SPEED = 9.0
 """The default divisor for the durations in the rules and the Alertmanager configuration."""
 
 if __name__ == "__main__":
     member.FLAPPING_SECONDS /= SPEED
-    alerts.HELD /= SPEED
-    alerts.SHORTEST /= SPEED
+    published.HELD /= SPEED
+    published.SHORTEST /= SPEED
     runpy.run_module("raft_exporter.demo.network", run_name="__main__", alter_sys=True)

@@ -10,7 +10,7 @@ import yaml
 from raft_exporter import __version__
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Subject
-from raft_exporter.health.published import Sight
+from raft_exporter.health.published import Witness
 from raft_exporter.runtime.packaged_files import ALERT_FILE, rule_texts
 from tests.harness.monitoring import ADDED_LABEL, with_added_label
 
@@ -133,7 +133,7 @@ class Cluster:
             self.set(node, "raft_node_info", 1, id=node)
             self.set(node, "raft_cluster_quorum", len(nodes) // 2 + 1)
             self.size(node, len(nodes))
-            self.sight(node, Sight.MOST_REPORTS)
+            self.sight(node, Witness.MOST_REPORTS)
             for peer in self.nodes:
                 self.member(node, peer, 1)
 
@@ -149,8 +149,8 @@ class Cluster:
 
     def sight(self, node, values):
         """Set how much a sidecar knows."""
-        self.set(node, "raft_node_isolated", scaled(values, lambda each: each == Sight.ALONE))
-        self.set(node, "raft_node_in_configuration", scaled(values, lambda each: each != Sight.NO_MEMBER))
+        self.set(node, "raft_node_isolated", scaled(values, lambda each: each == Witness.ALONE))
+        self.set(node, "raft_node_in_configuration", scaled(values, lambda each: each != Witness.NO_MEMBER))
         self._set_new(node, "raft_cluster_witness", scaled(values, int), node)
         self._sights[node] = scaled(values, int)
         self.trouble(min((at for at, each in self._sights[node].items() if each < 4), default=sys.maxsize))
@@ -193,7 +193,7 @@ class Cluster:
 
     def isolate(self, node, start, end=sys.maxsize):
         """Let a sidecar be alone, and suspect that the quorum is lost."""
-        self.sight(node, {0: Sight.MOST_REPORTS, start: Sight.ALONE, end: Sight.MOST_REPORTS})
+        self.sight(node, {0: Witness.MOST_REPORTS, start: Witness.ALONE, end: Witness.MOST_REPORTS})
         self.report("node_isolated", node, **{node: {start: 1, end: 0}})
         if not self.is_older:
             self.report("quorum_lost", weight=1.3, **{node: {start: 1, end: 0}})

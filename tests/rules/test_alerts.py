@@ -4,7 +4,7 @@ import pytest
 
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
-from raft_exporter.health.published import Sight
+from raft_exporter.health.published import Witness
 from tests.rules.scenario import WITHOUT_DETAILS, Scenario, other, sidecar_down
 
 pytestmark = pytest.mark.slow
@@ -49,7 +49,7 @@ def test_a_new_text_is_no_new_alert(run):
 def test_a_sidecar_with_few_reports_raises_an_alert_only_if_no_better_one_answers(check, run):
     scenario = Scenario()
     cluster, peer = scenario.cluster(), "" if check == "quorum_at_risk" else "n2"
-    cluster.sight("n3", Sight.FEW_REPORTS)
+    cluster.sight("n3", Witness.FEW_REPORTS)
     cluster.report(check, peer, weight=3.4, n3=1)
     for node in ("n1", "n2"):
         cluster.stop(node, FOR_EVER)
@@ -101,7 +101,7 @@ def test_if_every_sidecar_that_answers_is_alone_the_quorum_is_lost(scenario, run
     run(scenario)
 
 
-@pytest.mark.parametrize("sight", [Sight.STARTING, Sight.NO_MEMBER])
+@pytest.mark.parametrize("sight", [Witness.STARTING, Witness.NO_MEMBER])
 def test_a_sidecar_that_knows_nothing_hides_no_lost_quorum(sight, run):
     scenario = Scenario()
     cluster = scenario.cluster()
@@ -114,7 +114,7 @@ def test_a_sidecar_that_knows_nothing_hides_no_lost_quorum(sight, run):
 
 def test_the_sidecar_of_a_removed_node_does_not_hide_that_all_others_are_down(scenario, run):
     cluster = scenario.cluster()
-    cluster.sight("n3", Sight.NO_MEMBER)
+    cluster.sight("n3", Witness.NO_MEMBER)
     for node in ("n1", "n2"):
         cluster.end(node, 120)
     scenario.firing(420, "RaftNoReporters")

@@ -1,9 +1,9 @@
 """New leaders in the event log, and the elections in the report of an incident."""
 
 import pytest
+from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import NodeIdentity, NodeStatus, Role, Server
-from raft_exporter.health.alerts import Cleared
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.incident import blocked
@@ -47,5 +47,5 @@ def test_an_election_blocks_the_writes_while_most_nodes_have_no_leader():
 @pytest.mark.parametrize(("replacement", "expected"), [("", None), ("quorum_lost", "quorum_lost")])
 def test_a_cleared_check_names_the_check_that_replaced_it(replacement, expected):
     sidecar = Sidecar()
-    sidecar.recorder.cleared([Cleared(agreed(QUORUM_AT_RISK), 1.0, replacement)])
+    sidecar.recorder.cleared([replace(agreed(QUORUM_AT_RISK), resolved_at=1.0, replaced_by=replacement)])
     assert [each.replaced_by for each in sidecar.events()] == [expected]

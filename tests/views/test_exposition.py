@@ -40,10 +40,10 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config.reloader import Reloads
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.check import Problem
 from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.health_checks import HealthChecks
+from raft_exporter.health.problem import Problem
 from raft_exporter.runtime.log_rate import LogRate
 from raft_exporter.runtime.logs import Output
 from raft_exporter.views.cluster_view import cluster_view
@@ -240,8 +240,8 @@ def with_active(problems):
 def test_an_active_check_is_1_unless_an_override_mutes_it() -> None:
     table = watched()
     active = [
-        Problem(PEER_OFFLINE, NOW - 9, 0.0, "n3 is offline.", "n3"),
-        Problem(QUORUM_AT_RISK, NOW - 9, 0.0, ""),
+        Problem(check=PEER_OFFLINE, since=NOW - 9, peer="n3"),
+        Problem(check=QUORUM_AT_RISK, since=NOW - 9),
     ]
 
     def checks(small=True, metric=HEALTH_CHECK) -> dict[tuple[str, str], bool]:
@@ -284,12 +284,12 @@ def test_a_cause_has_the_details_and_is_no_new_series_for_each_number() -> None:
         health=with_active(lambda: active),
     )
 
-    def causes(summary: str, later: float = 1.0) -> list[str]:
-        active[:] = [Problem(PEER_OFFLINE, 0.0, 0.0, summary, "n3")]
+    def causes(detail: str, later: float = 1.0) -> list[str]:
+        active[:] = [Problem(check=PEER_OFFLINE, peer="n3", members=["n3"], detail=detail)]
         clock.now += later
         return [labels[2] for labels, _ in dict(exposition.collect())[HEALTH_CHECK_CAUSE]]
 
-    assert causes("n3 is offline.") == []
+    assert causes("") == []
     assert causes("n3 lacks 5 entries.") == ["n3 lacks 5 entries."]
     assert causes("n3 lacks 80 entries.", later=599) == ["n3 lacks 5 entries."]
     assert causes("n3 lacks 90 entries.") == ["n3 lacks 90 entries."]

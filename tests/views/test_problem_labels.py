@@ -84,7 +84,7 @@ def test_a_sidecar_that_is_alone_keeps_its_own_view_for_the_released_rules():
 
 def test_a_problem_that_the_others_do_not_confirm_weighs_less_than_any_witness():
     sidecars = Sidecars(5)
-    sidecars["n5"].health._compare = lambda *_: ([], [])  # as if the vote had rejected it
+    sidecars["n5"].health._enter_verdict = lambda *_: ([], [])  # as if the vote had rejected it
     sidecars.dead = {"n2"}
     scrape = scraper(sidecars.run(70), "n5")
     assert weights(scrape) == {}

@@ -10,6 +10,7 @@ from unittest.mock import Mock
 import pytest
 from aiohttp import web
 from aiohttp.test_utils import TestServer
+from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Server
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
@@ -64,7 +65,7 @@ async def sending(alerts, *urls, token_file=None):
 
 
 def test_an_alert_has_the_labels_of_the_prometheus_rules():
-    problem = OFFLINE._replace(text="Writes still work.", step="Start web-3.")
+    problem = replace(OFFLINE, text="Writes still work.", step="Start web-3.")
     assert alert(problem, MEMBERS, ORIGIN, age=30.0, wall=1_800_000_000.0) == {
         "labels": {
             "alertname": "RaftPeerOffline",

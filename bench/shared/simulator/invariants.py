@@ -28,6 +28,8 @@ class Invariant(StrEnum):
     FALSE_QUORUM_LOST = "a sidecar reports a lost quorum while a leader commits"
     DISAGREEMENT = "sidecars with the same reports disagree"
     NO_PERMISSION = "a healthy cluster gets no yes for a restart"
+    NO_PAGE = "no page fires while writes fail, or while the next failure would stop them"
+    FALSE_OK = "a sidecar says ok at such a time"
 
 
 class Violation(NamedTuple):

@@ -72,6 +72,8 @@ class Script:
     process_frozen: dict[str, list[Span]] = field(default_factory=_by_node)
     main_loop_hung: dict[str, list[Span]] = field(default_factory=_by_node)
     """By node: when its main loop waits for the log store."""
+    requests_fail: dict[str, list[Span]] = field(default_factory=_by_node)
+    """By node: when it serves no client although its Raft works, as with a full audit log."""
     host_down: dict[str, list[Span]] = field(default_factory=_by_node)
     host_paused: dict[str, list[Span]] = field(default_factory=_by_node)
     sidecar_down: dict[str, list[Span]] = field(default_factory=_by_node)
@@ -99,6 +101,8 @@ class Script:
     """By node: when an operator on its host has started a maintenance for it."""
     shares_overrides: bool = False
     """Whether the sidecars have the same ``web.token_file``."""
+    has_store: bool = True
+    """Whether a sidecar that restarts finds its saved state."""
 
     @property
     def majority(self) -> int:

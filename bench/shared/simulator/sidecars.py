@@ -115,7 +115,7 @@ class Simulation:
     def _starter(self, node: str, ends: float) -> Call:
         def start(now: float) -> None:
             before = self.sidecars.get(node)
-            kept = None if before is None else before.kept
+            kept = before.kept if before is not None and self.world.script.has_store else None
             self.sidecars[node] = self.new_sidecar(node, now, ends, kept)
 
         return start
@@ -187,7 +187,7 @@ class Sidecar:
         observed = self._clock.tick(now)
         isolated = self.state.isolated
         self._detect(observed, now)
-        calm = self.state.is_calm(observed)
+        calm = self.state.all_answer(observed)
         for fetcher in self._fetchers:
             fetcher.calm = calm
         for peer in self.nodes:

@@ -160,6 +160,18 @@ class World:
         """Return whether the main loop of a node runs."""
         return at not in self.down[Service.RAFT][node] and at not in self.paused[Service.MAIN_LOOP][node]
 
+    def serves(self, node: str, at: float) -> bool:
+        """Return whether a node would serve its clients as the leader."""
+        return not any(start <= at < end for start, end in self.script.requests_fail[node])
+
+    def has_quorum(self, at: float, without: str = "") -> bool:
+        """Return whether any node can reach a majority of working voters, if the node ``without`` fails."""
+        working = [node for node in self.script.nodes if node != without and self.works(node, at)]
+        return any(
+            sum(node == leader or self.reaches(leader, node, at) for node in working) >= self.script.majority
+            for leader in working
+        )
+
     def send(self, source: str, target: str, at: float, kind: int, until: float) -> Sent:
         """Send data on an open connection.
 

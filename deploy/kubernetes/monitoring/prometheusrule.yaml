@@ -12,7 +12,7 @@ spec:
 
         '
     - record: instance:raft_health_check:timestamp
-      expr: 'max by (cluster, namespace, job, instance, check, peer) (label_replace(label_replace(label_replace(time() * raft_cluster_check_active, "check", "$1", "exported_check", "(.+)"), "peer", "$1", "exported_peer", "(.+)"), "peer", "", "check", "quorum_.+|no_leader|commit_.+|voters_missing|leader_unstable"))
+      expr: 'max by (cluster, namespace, job, instance, check, peer) (label_replace(label_replace(label_replace(time() * raft_cluster_check_active, "check", "$1", "exported_check", "(.+)"), "peer", "$1", "exported_peer", "(.+)"), "peer", "", "check", "quorum_.+|no_leader|writes_unknown|commit_.+|voters_missing|leader_unstable"))
 
         '
     - record: instance:raft_health_check:last
@@ -28,7 +28,7 @@ spec:
 
         '
     - record: cluster:raft_health_check:ratio
-      expr: 'max by (cluster, namespace, check, peer) (label_replace(cluster:raft_all_isolated:group, "check", "quorum_lost", "", "") or instance:raft_health_check:last{check!~"quorum_.+|no_leader|(leader|peer|replication)_stalled|peer_(offline|flapping)|voters_missing|term_too_high|leader_unstable|certificate_expiring"} ^ 0 or cluster:raft_health_check:share) unless on (cluster, namespace, peer) instance_peer:raft_override_expiry:last
+      expr: 'max by (cluster, namespace, check, peer) (label_replace(cluster:raft_all_isolated:group, "check", "quorum_lost", "", "") or instance:raft_health_check:last{check!~"quorum_.+|no_leader|writes_unknown|(leader|peer|replication)_stalled|peer_(offline|flapping)|voters_missing|term_too_high|leader_unstable|certificate_expiring"} ^ 0 or cluster:raft_health_check:share) unless on (cluster, namespace, peer) instance_peer:raft_override_expiry:last
 
         '
     - record: cluster:raft_health_check:active
@@ -48,7 +48,7 @@ spec:
 
         '
     - record: instance:raft_older_problem:labels
-      expr: 'label_replace(label_replace(label_replace(label_replace(label_replace(instance:raft_older_problem:texts, "raft_check", "$1", "check", "(.+)"), "raft_check", "$1", "exported_check", "(.+)"), "raft_peer", "$1", "peer", "(.+)"), "raft_peer", "$1", "exported_peer", "(.+)"), "raft_peer", "", "raft_check", "quorum_.+|no_leader|commit_.+|voters_missing|leader_unstable")
+      expr: 'label_replace(label_replace(label_replace(label_replace(label_replace(instance:raft_older_problem:texts, "raft_check", "$1", "check", "(.+)"), "raft_check", "$1", "exported_check", "(.+)"), "raft_peer", "$1", "peer", "(.+)"), "raft_peer", "$1", "exported_peer", "(.+)"), "raft_peer", "", "raft_check", "quorum_.+|no_leader|writes_unknown|commit_.+|voters_missing|leader_unstable")
 
         '
     - record: cluster:raft_older_problem:factor
@@ -603,6 +603,27 @@ spec:
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `One more failure stops writes.`}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumatrisk{{end}}'
+    - alert: RaftWritesUnknown
+      expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="writes_unknown"})) > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_witness)
+      keep_firing_for: 45s
+      labels:
+        raft_check: ''
+        raft_peer: ''
+        raft_member: ''
+        raft_override: ''
+        raft_title: ''
+        raft_text: ''
+        raft_step: ''
+        raft_more: ''
+        raft_url: ''
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        severity: critical
+        check: writes_unknown
+      annotations:
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `No sidecar can see a leader. Writes may be blocked.`}}'
+        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftwritesunknown'
     - alert: RaftTestAlert
       expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="test_alert"})) > 0
       keep_firing_for: 45s

@@ -25,7 +25,7 @@ class Target(NamedTuple):
     """Its node knows that it is no member of any cluster, so the rules give it no vote."""
 
 
-class Finding(NamedTuple):
+class ScrapeFinding(NamedTuple):
     """A mistake in the set-up, or else a reason why the set-up is not known to be right."""
 
     text: str
@@ -40,15 +40,17 @@ def own_clusters(view: ClusterView, targets: Sequence[Target]) -> list[dict[str,
     return list({written(each): each for each in own}.values())
 
 
-def findings(view: ClusterView, targets: Sequence[Target]) -> list[Finding]:
+def findings(view: ClusterView, targets: Sequence[Target]) -> list[ScrapeFinding]:
     """Return nothing if the labels of the cluster select one sidecar of each member, and no others."""
     members = {each.id: each for each in view.members if not each.removed}
     clusters = own_clusters(view, targets)
     if not clusters:
-        return [Finding("can't check the targets: Prometheus has no raft_node_info from this sidecar")]
+        return [ScrapeFinding("can't check the targets: Prometheus has no raft_node_info from this sidecar")]
     if view.node.removed or view.node.id not in members:
-        return [Finding("can't check the targets: this sidecar does not know the members. Run doctor there")]
-    found: list[Finding] = []
+        return [
+            ScrapeFinding("can't check the targets: this sidecar does not know the members. Run doctor there")
+        ]
+    found: list[ScrapeFinding] = []
     for cluster in clusters:
         found += _strangers(view, [each for each in targets if each.cluster == cluster])
         for member in members.values():
@@ -56,14 +58,16 @@ def findings(view: ClusterView, targets: Sequence[Target]) -> list[Finding]:
     return found
 
 
-def _strangers(view: ClusterView, targets: Sequence[Target]) -> Iterator[Finding]:
+def _strangers(view: ClusterView, targets: Sequence[Target]) -> Iterator[ScrapeFinding]:
     """Name the targets of a cluster whose node is not one of its members."""
     targets = [each for each in targets if not each.is_outside]
     if nameless := [each for each in targets if not each.node]:
-        yield Finding(f"can't tell the cluster of {_listed(nameless)}: the node has no id. Run doctor there")
+        yield ScrapeFinding(
+            f"can't tell the cluster of {_listed(nameless)}: the node has no id. Run doctor there"
+        )
     known = {id_ for each in view.members for id_ in (each.id, each.address, each.raft_id)}
     if others := [each for each in targets if each.node and each.node not in known]:
-        yield Finding(
+        yield ScrapeFinding(
             f"the labels {written(targets[0].cluster)} are also on sidecars of nodes that are not members: "
             f"{_listed(others)}. Give each cluster its own label, or remove the targets of former members",
             is_mistake=True,
@@ -72,7 +76,7 @@ def _strangers(view: ClusterView, targets: Sequence[Target]) -> Iterator[Finding
 
 def _of_member(
     view: ClusterView, member: MemberView, cluster: dict[str, str], targets: Sequence[Target]
-) -> Iterator[Finding]:
+) -> Iterator[ScrapeFinding]:
     ids = {member.id, member.address, member.raft_id} - {""}
     found = [each for each in targets if each.node in ids]
     here = [each for each in found if each.cluster == cluster]
@@ -83,7 +87,7 @@ def _of_member(
     is_one = len({each.instance for each in here}) == 1 and len({each.job for each in here}) == len(here)
     is_late = member.id == view.node.id and not all(each.raised for each in here)
     if len(here) > 1 and (not is_one or is_late):
-        yield Finding(
+        yield ScrapeFinding(
             f"{len(here)} sidecars with the labels {written(cluster)} have the node {member.name}: "
             f"{_listed(here)}. Give each cluster its own label, and scrape each sidecar once",
             is_mistake=True,
@@ -91,24 +95,28 @@ def _of_member(
         )
     elif len(here) > 1:
         jobs = ", ".join(sorted(each.job for each in here))
-        yield Finding(f"the sidecar of {member.name} has a vote for each of the jobs {jobs}. Scrape it once")
+        yield ScrapeFinding(
+            f"the sidecar of {member.name} has a vote for each of the jobs {jobs}. Scrape it once"
+        )
     elif here:
         return
     elif elsewhere:
-        yield Finding(
+        yield ScrapeFinding(
             f"the sidecar of {member.name} has the labels {written(elsewhere[0].cluster)}, and this one has "
             f"{written(cluster)}. Give all sidecars of a cluster the same labels",
             is_mistake=True,
         )
     elif any(each.id == member.id and each.credible for each in view.reporters):
-        yield Finding(
+        yield ScrapeFinding(
             f"the sidecar of {member.name} runs, but Prometheus does not scrape it with the labels "
             f"{written(cluster)}. Check its target, and the firewall or network policy",
             is_mistake=True,
             can_end=True,
         )
     else:
-        yield Finding(f"Prometheus scrapes no sidecar for {member.name}. Check that it runs, and is a target")
+        yield ScrapeFinding(
+            f"Prometheus scrapes no sidecar for {member.name}. Check that it runs, and is a target"
+        )
 
 
 def _listed(targets: Sequence[Target]) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from raft_exporter.health.checks import members, node, quorum
+from raft_exporter.health.checks.check import Key
 
 CHECKS: Final = (
     quorum.QUORUM_LOST,
@@ -15,6 +16,7 @@ CHECKS: Final = (
     quorum.APPLY_STALLED,
     quorum.LEADER_DEPOSED,
     quorum.QUORUM_AT_RISK,
+    quorum.WRITES_UNKNOWN,
     members.PEER_OFFLINE,
     members.PEER_STALLED,
     members.REPLICATION_STALLED,
@@ -48,10 +50,16 @@ CHECKS: Final = (
 
 BY_NAME: Final = {check.name: check for check in CHECKS}
 
-STOP_WRITES: Final = frozenset(check.name for check in CHECKS if check.stops_writes)
-"""The names of the checks during which the cluster accepts no writes."""
+ABOUT_WRITES: Final = frozenset(check.name for check in CHECKS if check.affects_writes)
+"""The names of the checks during which writes fail, or may fail."""
 
 _SOLVED: Final = {check.name: check.solved for check in CHECKS}
+_POSITIONS: Final = {check.name: position for position, check in enumerate(CHECKS)}
+
+
+def importance(key: Key) -> tuple[int, str]:
+    """Return what sorts problems, the most important first."""
+    return _POSITIONS[key[0]], key[1]
 
 
 def past_summary(check: str, name: str) -> str:

@@ -87,6 +87,12 @@ SNAPSHOT_LOOP: Final = Cause(
     "Keep {member} running. The leader truncates its log before each transfer is done. {trailing_logs}",
     "{member} can't catch up, and {is} probably stuck in a snapshot loop.",
 )
+NOT_FOLLOWING: Final = Cause(
+    "not_following",
+    "Read the log on {member}, and what the leader logs about {it}. Check the network between them.",
+    "{member} {is} not following the leader.",
+)
+"""What is observed if nothing shows the reason."""
 SNAPSHOTS: Final = (SNAPSHOT, SNAPSHOT_LOOP)
 
 OFFLINE: Final = (
@@ -94,7 +100,7 @@ OFFLINE: Final = (
     *(MAY_LEAD, FIREWALL),
 )
 """The results of :func:`why_offline`."""
-LOST: Final = (*OFFLINE, *SNAPSHOTS, FULL_DISK, CRASHES)
+LOST: Final = (*OFFLINE, *SNAPSHOTS, FULL_DISK, CRASHES, NOT_FOLLOWING)
 """The results of :func:`why_lost`."""
 
 _BY_REASON: Final = {
@@ -162,7 +168,7 @@ def _has_expired_api(seen: Seen, peer: str) -> bool:
     if peer == seen.state.node.id:
         return seen.sidecar.api_expired
     received = seen.state.reports.own_report(peer, seen.state.thresholds, seen.now)
-    return bool(received and received.report.assessment and received.report.assessment.api_expired)
+    return received is not None and received.assessment.api_expired
 
 
 def snapshot(seen: Seen, peer: str) -> Cause | None:
@@ -187,10 +193,12 @@ def _why_lost(seen: Seen, peer: str) -> Cause | None:
     crashes = member.is_flapping(seen.now) and seen.quorum is not None and seen.quorum.lost
     if (crashes or absence is Absence.REPEATED) and not seen.state.is_sealed(peer, seen.now):
         return CRASHES
+    if absence is Absence.NOT_FOLLOWING:
+        return NOT_FOLLOWING
     if absence is Absence.CATCHING_UP:
         return None if member.removed else snapshot(seen, peer)
     if member.detected.state in {State.OFFLINE, State.RECOVERING}:
         return why_offline(seen, peer)
     if may_lead(seen, peer):
         return MAY_LEAD
-    return FULL_DISK if peer in seen.full_disk else None
+    return FULL_DISK if peer in seen.troubles.full_disk else None

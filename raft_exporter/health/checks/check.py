@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum, StrEnum, auto
 from functools import cached_property
@@ -18,10 +18,12 @@ from raft_exporter.cluster.states import State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.about import About
 from raft_exporter.health.trends import SidecarStatus, Trends
-from raft_exporter.health.voters import Quorum, Voter, quorum_of
+from raft_exporter.health.voters import Quorum, Troubles, Voter, quorum_of
 
 _FULL: Final = 2**20
 """Free bytes below which a disk is full."""
+
+_NO_TROUBLES: Final = Troubles()
 
 NO_WRITES: Final = "No writes are possible."
 
@@ -47,7 +49,7 @@ class Subject(Enum):
 
 
 class Restart(Enum):
-    """What an active check means for restarts."""
+    """What a firing check means for restarts."""
 
     ANY = auto()
     FIRST = auto()
@@ -66,11 +68,9 @@ class Seen:
     trends: Trends
     voters: Mapping[str, Voter]
     """The standing of each voter, and of each removed member."""
-    without_entries: Collection[str] = ()
-    """The members for which an active check says that they store no log entries."""
-    full_disk: Collection[str] = ()
+    troubles: Troubles = _NO_TROUBLES
     commits_nothing: bool = False
-    """This node leads, and the check ``commit_stalled`` is active."""
+    """This node leads, and the check ``commit_stalled`` fires."""
 
     @cached_property
     def status(self) -> NodeStatus | None:
@@ -97,6 +97,25 @@ class Seen:
             if member.detected.state is not State.ONLINE and not members.successor(peer)
         }
 
+    @cached_property
+    def is_whole(self) -> bool:
+        """Whether the members are known, all are online, and no voter is missing."""
+        is_missing = any(voter.absence for voter in self.voters.values())
+        return self.state.knows_members and not self.failing and not is_missing
+
+    @property
+    def is_never_initialized(self) -> bool:
+        """Whether the server says that it is new, and this sidecar has never known it as a member."""
+        state = self.state
+        if state.configuration is not None or len(state.members.remembered) > 1:
+            return False
+        has_empty_log = self.status is not None and self.status.log_index == 0 and not state.knows_members
+        return (
+            has_empty_log
+            or state.node.opinion.has_no_members
+            or self.sidecar.node_failure == "not_initialized"
+        )
+
     @property
     def disk_is_full(self) -> bool:
         """The data directory of the node has no space for another entry."""
@@ -107,11 +126,11 @@ class Seen:
         """Return whether a voter takes part in the cluster, although it is offline or stalled here."""
         voter = self.voters.get(peer)
         has_failed = self.state.members[peer].detected.state in {State.OFFLINE, State.STALLED}
-        return has_failed and voter is not None and voter.confirms
+        return has_failed and voter is not None and voter.takes_part
 
     def name(self, peer: str) -> str:
         """Return the name of a member, or of this node."""
-        return self.about(peer).names[0]
+        return self.state.name_of(peer) or self.about(peer).names[0]
 
     def about(self, *peers: str) -> About:
         """Return the words for a text about some members, or about this node."""
@@ -132,7 +151,7 @@ class Cause(Struct, frozen=True):
     """Whether the restart that its check asks for is the remedy."""
 
 
-class Found(NamedTuple):
+class Finding(NamedTuple):
     """The condition of a check is true.
 
     Its summary is that of its cause or check, because the other sidecars only learn their names.
@@ -149,7 +168,7 @@ class Found(NamedTuple):
     abandoned: bool = False
     """It is about a member without which the cluster was recovered."""
     hold: float = 0.0
-    """More seconds for which it does not become active, because it is about to end."""
+    """More seconds for which it stays pending, because it is about to end."""
     cause: Cause | None = None
     detail: str = ""
     """More sentences, which the title of a notification omits."""
@@ -173,7 +192,7 @@ class Need(Struct, frozen=True):
 
 
 class HealthCheck(Struct, frozen=True, kw_only=True):
-    """A kind of problem. It is active when its condition has been true for ``raise_after`` seconds."""
+    """A kind of problem. It fires when its condition has been true for ``raise_after`` seconds."""
 
     name: str
     alert: str
@@ -186,7 +205,7 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     """The summary in the past tense."""
     step: str
     """The first thing to do."""
-    condition: Callable[[Seen], Iterable[Found]]
+    condition: Callable[[Seen], Iterable[Finding]]
     """Yields each member for which the check is true, or one value for the cluster or the node."""
     subject: Subject = Subject.CLUSTER
     needs: tuple[Need, ...] = ()
@@ -195,8 +214,14 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     """The effect on writes. Empty: none, if the cluster has a leader and a quorum."""
     one_sidecar: bool = False
     """Only the sidecar of the leader, or at one end of a broken connection, can detect the problem."""
+    of_leader: bool = False
+    """It is about the leader, or only the leader's sidecar detects it. So a new leader resolves it."""
+    ends_with_sidecar: bool = False
+    """It describes the sidecar, or what the sidecar reaches. Other problems outlast their sidecar."""
+    warm_up: float = 0.0
+    """Seconds that a sidecar needs after its start until the condition can be true."""
     evident: bool = False
-    """It is shown while it is being confirmed. Others are true for moments in a healthy cluster, too."""
+    """It is shown while it is pending. Others are true for moments in a healthy cluster, too."""
     abandoned_step: str = ""
     """Replaces ``step`` if the cluster was recovered without the member: it can form a second cluster."""
     restart: Restart = Restart.ANY
@@ -219,36 +244,14 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
         return about.step(self.abandoned_step if abandoned else (cause or self).step)
 
     @property
-    def stops_writes(self) -> bool:
-        """Whether the cluster accepts no writes while it is active."""
+    def affects_writes(self) -> bool:
+        """Whether writes fail, or may fail, while it fires."""
         return bool(self.effect)
 
     @property
     def needs_one_sidecar(self) -> bool:
         """Whether an alert needs no majority, because only one sidecar can detect the problem."""
         return self.one_sidecar or self.subject is Subject.NODE
-
-
-class Problem(NamedTuple):
-    """The condition of a check is true for a member, or for the cluster (``peer`` is empty)."""
-
-    check: HealthCheck
-    since: float
-    raise_after: float
-    """It is active when the condition has been true for so many seconds."""
-    summary: str
-    peer: str = ""
-    progress: float = 0.0
-    abandoned: bool = False
-    hold: float = 0.0
-    cause: Cause | None = None
-    detail: str = ""
-    members: Sequence[str] = ()
-
-    @property
-    def key(self) -> Key:
-        """What identifies it at all sidecars."""
-        return self.check.name, self.peer
 
 
 def after(multiple: float) -> Callable[[Thresholds], float]:
@@ -272,25 +275,3 @@ def in_words(seconds: float) -> str:
 def recovery_time(thresholds: Thresholds) -> float:
     """Return the seconds from the first answer of a member that was offline until it is online."""
     return thresholds.rise_span + thresholds.suspect_after
-
-
-def problems(check: HealthCheck, seen: Seen) -> Iterable[Problem]:
-    """Yield a problem for each member, or for the cluster, for which the check is true."""
-    for found in check.condition(seen):
-        peer = (seen.state.node.id or "") if check.subject is Subject.NODE else found.peer
-        members = found.members if check.subject is Subject.CLUSTER else (peer,)
-        wait = check.raise_after(seen.state.thresholds) if found.raise_after is None else found.raise_after
-        about = seen.about(*members)
-        yield Problem(
-            check,
-            seen.now if found.since is None else found.since,
-            wait,
-            f"{found.missing} {check.summary}" if found.missing else check.text(found.cause, about),
-            peer,
-            found.progress,
-            abandoned=found.abandoned,
-            hold=found.hold,
-            cause=found.cause,
-            detail=found.detail,
-            members=members,
-        )

@@ -7,7 +7,7 @@ from typing import Final
 
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health import progress
-from raft_exporter.health.checks.check import Cause, Found, Seen
+from raft_exporter.health.checks.check import Cause, Finding, Seen
 
 _LOOPBACK: Final = Cause(
     "loopback",
@@ -43,20 +43,37 @@ PORT_OF_LEADER: Final = Cause(
     urgent=False,
 )
 """The leader stays leader, because it opens the connections for heartbeats and entries itself."""
-CAUSES: Final = (_LOOPBACK, _ONE_WAY, _GOSSIP)
+_NO_FORWARDING: Final = Cause(
+    "no_forwarding",
+    "Check that the other servers can resolve and reach the cluster address of {member}. Their logs show the "
+    "error. Until then, clients must follow redirects.",
+    "Not all servers can forward requests to the leader {member}.",
+)
+CAUSES: Final = (_LOOPBACK, _ONE_WAY, _GOSSIP, _NO_FORWARDING)
 
 _UNREACHABLE_AFTER: Final = 10.0
 """Seconds for which most servers must be unable to connect to the leader, at least."""
 _GOSSIP_AFTER: Final = 20.0
 """Seconds for which the gossip of a follower must fail."""
+_RECONNECT: Final = 25.0
+"""Seconds that a follower gets to connect to a new leader."""
 _REJOIN: Final = 35.0
 """Seconds after the return of a member in which gossip finds it again: it tries every 30 s."""
 
 
-def broken(seen: Seen) -> Iterator[Found]:
+def broken(seen: Seen) -> Iterator[Finding]:
     """Yield each such member with its cause. The gossip of the leader is a problem of its own."""
     state = seen.state
-    yield from (Found(peer=peer, cause=_LOOPBACK) for peer in sorted(state.identities.at_loopback))
+    if state.recent_opinion(seen.now).cannot_forward and seen.leader.id:
+        yield Finding(peer=seen.leader.id, hold=_RECONNECT, cause=_NO_FORWARDING)
+    yield from (Finding(peer=peer, cause=_LOOPBACK) for peer in sorted(state.identities.at_loopback))
+    yield from _failed_connections(seen)
+    followers = (peer for peer in failed_in_gossip(seen) if peer != seen.leader.id)
+    yield from (Finding(peer=peer, raise_after=_GOSSIP_AFTER, cause=_GOSSIP) for peer in followers)
+
+
+def _failed_connections(seen: Seen) -> Iterator[Finding]:
+    state = seen.state
     for peer, member in state.members.items():
         # Its heartbeats arrive. But a follower forwards writes to the Raft port of its leader.
         known = member.evidence
@@ -68,20 +85,18 @@ def broken(seen: Seen) -> Iterator[Found]:
         for peer, member in seen.failing.items():
             if seen.is_refuted(peer) or progress.runs_but_refuses(state, member, seen.now):
                 yield _one_way(seen, peer)
-    followers = (peer for peer in failed_in_gossip(seen) if peer != seen.leader.id)
-    yield from (Found(peer=peer, raise_after=_GOSSIP_AFTER, cause=_GOSSIP) for peer in followers)
 
 
-def _one_way(seen: Seen, peer: str) -> Found:
+def _one_way(seen: Seen, peer: str) -> Finding:
     own = seen.name(seen.state.node.id or "")
-    return Found(peer=peer, cause=_ONE_WAY, detail=f"Connections from {own} fail.")
+    return Finding(peer=peer, cause=_ONE_WAY, detail=f"Connections from {own} fail.")
 
 
-def unreachable_leader(seen: Seen) -> Iterator[Found]:
+def unreachable_leader(seen: Seen) -> Iterator[Finding]:
     """Yield the leader if it works, but the sidecars of most voters can't connect to it any more."""
     state, thresholds = seen.state, seen.state.thresholds
     leader = progress.leader_of_any(state, seen.now) or ""
-    if leader not in seen.voters or not seen.voters[leader].confirms:
+    if leader not in seen.voters or not seen.voters[leader].takes_part:
         return
     member = state.members[leader]
     own = None if member.never_connected else member.unconnected_for(thresholds, seen.now)
@@ -94,7 +109,7 @@ def unreachable_leader(seen: Seen) -> Iterator[Found]:
     if seen.quorum is not None and len(failing) >= seen.quorum.quorum:
         # A leader that can't send either is replaced within this time.
         wait = max(_UNREACHABLE_AFTER, 4 * thresholds.heartbeat_timeout)
-        yield Found(peer=leader, since=seen.now - min(failing), raise_after=wait, cause=PORT_OF_LEADER)
+        yield Finding(peer=leader, since=seen.now - min(failing), raise_after=wait, cause=PORT_OF_LEADER)
 
 
 def failed_in_gossip(seen: Seen) -> list[str]:

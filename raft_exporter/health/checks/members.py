@@ -11,7 +11,7 @@ from raft_exporter.health.checks import causes, connections, size
 from raft_exporter.health.checks.check import (
     NO_WRITES,
     Cause,
-    Found,
+    Finding,
     HealthCheck,
     Seen,
     Severity,
@@ -30,20 +30,22 @@ from raft_exporter.health.checks.needs import (
     MAIN_LOOPS,
     TERMS,
 )
+from raft_exporter.health.following import following
 from raft_exporter.health.logs import CATCH_UP_TIME, has_answered
+from raft_exporter.health.voters import REJOIN_TIME, Absence
 
 _BEHIND: Final = 15.0
 """Seconds that the log of a follower can be behind that of the leader."""
 
 _WITHOUT_ENTRIES: Final = 9.5
-"""Seconds. Less than the time of three reports to the leader.
+"""Seconds. A Vault standby reports its log every 5 s, so the third report with the same index is enough.
 
 After failures, the leader waits for up to 10.24 s until it sends entries to a follower again. But a follower
 that returns is online only after 3 T. After an interruption of less than T, the leader waits much less.
 """
 
 
-def _in_state(seen: Seen, states: Collection[State]) -> Iterator[Found]:
+def _in_state(seen: Seen, states: Collection[State]) -> Iterator[Finding]:
     """Yield the members in one of these states, with the reason."""
     for peer, member in seen.failing.items():
         detected = member.detected
@@ -58,7 +60,7 @@ def _in_state(seen: Seen, states: Collection[State]) -> Iterator[Found]:
             cause = causes.snapshot(seen, peer)
         elif detected.reason is Reason.PROCESS_SILENT:
             cause = causes.FROZEN
-        yield Found(
+        yield Finding(
             peer,
             detected.since,
             abandoned=member.abandoned,
@@ -102,6 +104,21 @@ PEER_OFFLINE: Final = HealthCheck(
     "Add a server with an empty data directory instead.",
     causes=causes.OFFLINE,
 )
+_NOT_APPLYING: Final = Cause(
+    "not_applying",
+    "Read the log on {member}. If it is restoring a snapshot, wait. Otherwise, check its disk, and restart "
+    f"it {causes.IF_SAFE}.",
+    "{member} stores log entries, but is not applying them.",
+)
+
+
+def _peer_stalled(seen: Seen) -> Iterator[Finding]:
+    stuck = (Finding(peer=peer, cause=_NOT_APPLYING) for peer in seen.troubles.not_applying)
+    return (
+        finding for finding in (*stuck, *_in_state(seen, {State.STALLED})) if finding.peer != seen.leader.id
+    )
+
+
 PEER_STALLED: Final = HealthCheck(
     name="peer_stalled",
     alert="RaftNodeStalled",
@@ -111,22 +128,22 @@ PEER_STALLED: Final = HealthCheck(
     solved="{member} was stalled.",
     step="Read the log on {member}. If it is installing a snapshot, wait: a restart makes the transfer "
     "start over. Otherwise, check for a hung disk with iostat -x 1.",
-    condition=lambda seen: (each for each in _in_state(seen, {State.STALLED}) if each.peer != seen.leader.id),
+    condition=_peer_stalled,
     subject=Subject.MEMBER,
     evident=True,
     needs=(MAIN_LOOPS,),
-    causes=(causes.FROZEN, causes.MAY_LEAD, *causes.SNAPSHOTS),
+    causes=(causes.FROZEN, causes.MAY_LEAD, *causes.SNAPSHOTS, _NOT_APPLYING),
 )
 
 
-def _replication_stalled(seen: Seen) -> Iterator[Found]:
+def _replication_stalled(seen: Seen) -> Iterator[Finding]:
     """Yield the members whose last report shows the same log as their first one after the leader had more."""
     for peer, member in seen.state.members.items():
         exceeded_at = seen.trends.log.exceeded_at(member.last_log_index, seen.now)
         since = max(exceeded_at, member.log_changed_at, member.returned_at)
         if member.log_at - since >= _WITHOUT_ENTRIES and has_answered(seen.state, peer, seen.now):
-            cause = causes.FULL_DISK if peer in seen.full_disk else causes.snapshot(seen, peer)
-            yield Found(
+            cause = causes.FULL_DISK if peer in seen.troubles.full_disk else causes.snapshot(seen, peer)
+            yield Finding(
                 peer=peer, since=since, cause=cause, detail="Its log is not growing." if cause else ""
             )
 
@@ -144,16 +161,17 @@ REPLICATION_STALLED: Final = HealthCheck(
     subject=Subject.MEMBER,
     needs=(LOGS,),
     causes=(causes.FULL_DISK, *causes.SNAPSHOTS),
+    warm_up=2 * _WITHOUT_ENTRIES,
 )
 
 
-def _commit_stalled(seen: Seen) -> Iterator[Found]:
+def _commit_stalled(seen: Seen) -> Iterator[Finding]:
     status = seen.status
     if status is None or status.commit_index is None or status.last_log_index is None:
         return
     waiting = status.last_log_index - status.commit_index
     if seen.state.role(seen.now) is Role.LEADER and waiting > 0:
-        yield Found(progress=status.commit_index, detail=f"Entries that are waiting: {waiting}.")
+        yield Finding(progress=status.commit_index, detail=f"Entries that are waiting: {waiting}.")
 
 
 COMMIT_STALLED: Final = HealthCheck(
@@ -168,13 +186,14 @@ COMMIT_STALLED: Final = HealthCheck(
     effect=NO_WRITES,
     one_sidecar=True,
     needs=(COMMITS,),
+    of_leader=True,
 )
 
 
-def _commit_slow(seen: Seen) -> Iterator[Found]:
+def _commit_slow(seen: Seen) -> Iterator[Finding]:
     # The times are up to a minute old. The node may have lost the leadership since then.
     if seen.trends.slow_commits and seen.state.role(seen.now) is Role.LEADER:
-        yield Found(detail=seen.trends.slow_commits)
+        yield Finding(detail=seen.trends.slow_commits)
 
 
 COMMIT_SLOW: Final = HealthCheck(
@@ -189,6 +208,8 @@ COMMIT_SLOW: Final = HealthCheck(
     condition=_commit_slow,
     one_sidecar=True,
     needs=(COMMIT_TIMES,),
+    of_leader=True,
+    warm_up=65.0,
 )
 
 
@@ -206,10 +227,10 @@ VOTERS_MISSING: Final = HealthCheck(
 )
 
 
-def _flapping(seen: Seen) -> Iterator[Found]:
+def _flapping(seen: Seen) -> Iterator[Finding]:
     for peer, member in seen.state.members.items():
         if member.is_flapping(seen.now):
-            yield Found(peer=peer, detail="That happened four times in 15 minutes.")
+            yield Finding(peer=peer, detail="That happened four times in 15 minutes.")
 
 
 PEER_FLAPPING: Final = HealthCheck(
@@ -225,10 +246,18 @@ PEER_FLAPPING: Final = HealthCheck(
 )
 
 
-def _peer_unreachable(seen: Seen) -> Iterator[Found]:
-    at_loopback = seen.state.identities.at_loopback
-    yield from (each for each in _in_state(seen, {State.ASYMMETRIC}) if each.peer not in at_loopback)
-    yield from connections.broken(seen)
+def _peer_unreachable(seen: Seen) -> Iterator[Finding]:
+    """A later finding about the same member replaces an earlier one, because it is more precise."""
+    state = seen.state
+    not_following = [peer for peer, voter in seen.voters.items() if voter.absence is Absence.NOT_FOLLOWING]
+    hold = state.thresholds.join_grace + REJOIN_TIME
+    yield from (Finding(peer=peer, hold=hold, cause=causes.NOT_FOLLOWING) for peer in not_following)
+    asymmetric = _in_state(seen, {State.ASYMMETRIC})
+    findings = [finding for finding in asymmetric if finding.peer not in state.identities.at_loopback]
+    findings += connections.broken(seen)
+    # If this node has lost the leader of a working cluster, it is the broken end of each link.
+    is_cut_off = bool(findings) and following(state, seen.now).get(state.node.id or "") is False
+    yield from (finding for finding in findings if not is_cut_off or finding.peer == state.node.id)
 
 
 PEER_UNREACHABLE: Final = HealthCheck(
@@ -244,24 +273,25 @@ PEER_UNREACHABLE: Final = HealthCheck(
     subject=Subject.MEMBER,
     one_sidecar=True,
     evident=True,
-    causes=connections.CAUSES,
+    causes=(*connections.CAUSES, causes.NOT_FOLLOWING),
 )
 
 
-def _follower_lagging(seen: Seen) -> Iterator[Found]:
+def _follower_lagging(seen: Seen) -> Iterator[Finding]:
     state = seen.state
     if state.role(seen.now) is not Role.LEADER:
         return
+    stores_nothing = {*seen.troubles.without_entries, *seen.troubles.full_disk}
     lagging = dict(seen.trends.log.lagging(seen.now))
     for peer, member in state.members.items():
         behind, tried = lagging.get(peer, 0.0), seen.trends.log.catches_up_for(peer, seen.now)
-        if peer in seen.without_entries or member.detected.state is not State.ONLINE:
+        if peer in stores_nothing or member.detected.state is not State.ONLINE:
             continue
         if member.detected.reason is Reason.INSTALLING_SNAPSHOT and tried > CATCH_UP_TIME:
             detail = f"It has been trying for {tried:.0f} s."
-            yield Found(peer=peer, cause=causes.snapshot(seen, peer), detail=detail)
+            yield Finding(peer=peer, cause=causes.snapshot(seen, peer), detail=detail)
         elif behind > _BEHIND:
-            yield Found(peer=peer, detail=f"Its log is {behind:.0f} s behind.")
+            yield Finding(peer=peer, detail=f"Its log is {behind:.0f} s behind.")
 
 
 FOLLOWER_LAGGING: Final = HealthCheck(
@@ -277,12 +307,14 @@ FOLLOWER_LAGGING: Final = HealthCheck(
     one_sidecar=True,
     needs=(LOGS,),
     causes=(causes.SNAPSHOT_LOOP,),
+    of_leader=True,
+    warm_up=65.0,
 )
 
 
-def _term_too_high(seen: Seen) -> Iterator[Found]:
+def _term_too_high(seen: Seen) -> Iterator[Finding]:
     return (
-        Found(peer=peer, detail=text) for peer in seen.state.members if (text := _higher_term(seen, peer))
+        Finding(peer=peer, detail=text) for peer in seen.state.members if (text := _higher_term(seen, peer))
     )
 
 
@@ -300,11 +332,11 @@ TERM_TOO_HIGH: Final = HealthCheck(
 )
 
 
-def _leader_unstable(seen: Seen) -> Iterator[Found]:
+def _leader_unstable(seen: Seen) -> Iterator[Finding]:
     changes = seen.trends.leader_changes
     # A rolling restart can change the leader once for each voter.
     if changes > seen.trends.voters.most(seen.now) > 0:
-        yield Found(detail=f"That happened {changes} times in the last 15 minutes.")
+        yield Finding(detail=f"That happened {changes} times in the last 15 minutes.")
 
 
 LEADER_UNSTABLE: Final = HealthCheck(
@@ -319,12 +351,12 @@ LEADER_UNSTABLE: Final = HealthCheck(
 )
 
 
-def _certificate_expiring(seen: Seen) -> Iterator[Found]:
+def _certificate_expiring(seen: Seen) -> Iterator[Finding]:
     for peer, member in seen.state.members.items():
         if causes.has_expired(seen, peer):
-            yield Found(peer=peer, raise_after=10.0, cause=causes.EXPIRED)
+            yield Finding(peer=peer, raise_after=10.0, cause=causes.EXPIRED)
         elif (end := member.certificate_end) and expires_soon(end - seen.now, member.certificate_lifetime):
-            yield Found(peer=peer, detail=f"It expires in {in_words(end - seen.now)}.")
+            yield Finding(peer=peer, detail=f"It expires in {in_words(end - seen.now)}.")
 
 
 CERTIFICATE_EXPIRING: Final = HealthCheck(

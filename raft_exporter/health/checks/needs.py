@@ -45,6 +45,16 @@ def _leads(seen: Seen) -> bool:
     return seen.state.role(seen.now) is Role.LEADER
 
 
+def _has_leaders_report(seen: Seen) -> bool:
+    """Return whether the leader's sidecar reports. A set-up without reports lacks nothing that it had."""
+    state, leader = seen.state, seen.state.members.get(seen.leader.id or "")
+    if leader is None or leader is state.own or seen.now - leader.sidecar_at < state.thresholds.gone_after:
+        return True
+    return state.has_just_woken(seen.now) or all(
+        member.sidecar_at == NEVER for member in state.members.values()
+    )
+
+
 def _commits(seen: Seen) -> bool:
     status = seen.status
     known = status is not None and None not in {status.commit_index, status.last_log_index}
@@ -135,6 +145,12 @@ DISK: Final = Need(
     "how full the node's disk is",
     "set node.data_dir or --data-dir, and let the sidecar's user enter the directories above it",
     lambda seen: seen.sidecar.free_disk is not None,
+)
+LEADERS_REPORT: Final = Need(
+    "leaders_report",
+    "what only the leader's sidecar detects",
+    "check that the leader's sidecar is running, and that this one can reach it",
+    _has_leaders_report,
 )
 WORKING_CODE: Final = Need(
     "internal_error",

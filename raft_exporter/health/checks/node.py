@@ -12,7 +12,7 @@ from raft_exporter.cluster.states import DOWN, Reason, State
 from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import (
     Cause,
-    Found,
+    Finding,
     HealthCheck,
     Seen,
     Severity,
@@ -30,12 +30,12 @@ _CLOCK_DIFFERENCE: Final = 10.0
 """Seconds. The sidecars know the difference to within a second or two."""
 
 
-def _node_isolated(seen: Seen) -> Iterator[Found]:
-    if seen.state.isolated and seen.state.current_members is None:
+def _node_isolated(seen: Seen) -> Iterator[Finding]:
+    if seen.state.isolated and not seen.state.was_removed:
         term, before = seen.status and seen.status.term, seen.state.node.leader_term
         has_risen = term and before and term > before + 1
         risen = f"Its term has risen from {before} to {term}, so it may force an election when it returns."
-        yield Found(detail=risen if has_risen else "")
+        yield Finding(detail=risen if has_risen else "")
 
 
 NODE_ISOLATED: Final = HealthCheck(
@@ -49,6 +49,7 @@ NODE_ISOLATED: Final = HealthCheck(
     condition=_node_isolated,
     subject=Subject.NODE,
     evident=True,
+    ends_with_sidecar=True,
 )
 
 
@@ -60,13 +61,13 @@ _NOT_FORMED: Final = Cause(
 )
 
 
-def _node_removed(seen: Seen) -> Iterator[Found]:
+def _node_removed(seen: Seen) -> Iterator[Finding]:
     opinion = seen.state.node.opinion
     if seen.status and opinion.has_no_members:
         expects = f"Its bootstrap_expect is {opinion.expected_voters}." if opinion.expected_voters else ""
-        yield Found(cause=_NOT_FORMED, detail=expects)
+        yield Finding(cause=_NOT_FORMED, detail=expects)
     elif seen.status and seen.state.is_member is False:
-        yield Found()
+        yield Finding()
 
 
 NODE_REMOVED: Final = HealthCheck(
@@ -82,6 +83,7 @@ NODE_REMOVED: Final = HealthCheck(
     subject=Subject.NODE,
     evident=True,
     causes=(_NOT_FORMED,),
+    ends_with_sidecar=True,
 )
 
 
@@ -93,7 +95,7 @@ _ID_TWICE: Final = Cause(
 )
 
 
-def _address_changed(seen: Seen) -> Iterator[Found]:
+def _address_changed(seen: Seen) -> Iterator[Finding]:
     node, own = seen.state.node, seen.state.own
     address = node.opinion.address or node.address
     if (
@@ -108,9 +110,9 @@ def _address_changed(seen: Seen) -> Iterator[Found]:
         own.evidence.unanswered or own.evidence.refusals
     )
     if node.left_address == address:
-        yield Found(cause=_ID_TWICE, detail=detail)
+        yield Finding(cause=_ID_TWICE, detail=detail)
     elif seen.leader.exists is False or leads_unreachable or causes.new_address(seen, own.server.id):
-        yield Found(detail=detail)
+        yield Finding(detail=detail)
 
 
 ADDRESS_CHANGED: Final = HealthCheck(
@@ -127,14 +129,14 @@ ADDRESS_CHANGED: Final = HealthCheck(
 )
 
 
-def _log_growing(seen: Seen) -> Iterator[Found]:
+def _log_growing(seen: Seen) -> Iterator[Finding]:
     status = seen.status
     if status is None or status.last_log_index is None or status.snapshot_index is None:
         return
     entries = status.last_log_index - status.snapshot_index
     if entries > max(_UNSAVED, 2 * (seen.state.node.opinion.snapshot_threshold or 0)):
         detail = f"Its log has grown by {entries} entries since the last one."
-        yield Found(progress=status.snapshot_index, detail=detail)
+        yield Finding(progress=status.snapshot_index, detail=detail)
 
 
 LOG_GROWING: Final = HealthCheck(
@@ -157,7 +159,7 @@ DISK_FULL: Final = HealthCheck(
     summary="{member}'s disk is full.",
     solved="{member}'s disk was full.",
     step="Free up disk space on {member}, then check in its log that it stores entries again.",
-    condition=lambda seen: [Found()] if seen.disk_is_full else [],
+    condition=lambda seen: [Finding()] if seen.disk_is_full else [],
     subject=Subject.NODE,
     evident=True,
     needs=(DISK,),
@@ -170,7 +172,7 @@ DISK_FULL_SOON: Final = HealthCheck(
     summary="{member} is running out of disk space.",
     solved="{member} was running out of disk space.",
     step="Free up disk space on {member}. A server stops when its disk is full.",
-    condition=lambda seen: [Found(detail=seen.trends.disk)] if seen.trends.disk else [],
+    condition=lambda seen: [Finding(detail=seen.trends.disk)] if seen.trends.disk else [],
     subject=Subject.NODE,
     needs=(DISK,),
 )
@@ -185,9 +187,11 @@ SEAL_FAILING: Final = HealthCheck(
     solved="{member} could not use its auto-unseal backend.",
     step="Check the log on {member} for errors of the KMS, HSM or transit server. Do not restart any server "
     "until that is fixed: it would stay down.",
-    condition=lambda seen: [Found()] if seen.state.recent_opinion(seen.now).seal_fails else [],
+    condition=lambda seen: [Finding()] if seen.state.recent_opinion(seen.now).seal_fails else [],
     subject=Subject.NODE,
     evident=True,
+    of_leader=True,
+    warm_up=65.0,
 )
 
 
@@ -216,14 +220,14 @@ _API_FAILURES: Final = {
 }
 
 
-def _source_down(seen: Seen) -> Iterator[Found]:
+def _source_down(seen: Seen) -> Iterator[Finding]:
     own, down = seen.state.own, _down_sources(seen)
-    is_gone = seen.state.current_members is not None or (own is not None and own.detected.state in DOWN)
-    if down and not is_gone:  # then its sources are, too
+    is_gone = seen.state.was_removed or (own is not None and own.detected.state in DOWN)
+    if down and not is_gone:  # a server that is down or removed has an alert of its own
         cause = _API_FAILURES.get(seen.sidecar.node_failure)
         why = f" ({seen.sidecar.node_error})" if seen.sidecar.node_error else ""
         detail = f"The source is {listed([_SOURCES.get(each, each) for each in down])}{why}."
-        yield Found(cause=cause, detail="" if cause and cause.summary else detail)
+        yield Finding(cause=cause, detail="" if cause and cause.summary else detail)
 
 
 SOURCE_DOWN: Final = HealthCheck(
@@ -237,6 +241,7 @@ SOURCE_DOWN: Final = HealthCheck(
     condition=_source_down,
     subject=Subject.NODE,
     causes=tuple(_API_FAILURES.values()),
+    ends_with_sidecar=True,
 )
 TOKEN_REFUSED: Final = HealthCheck(
     name="token_refused",
@@ -246,16 +251,17 @@ TOKEN_REFUSED: Final = HealthCheck(
     summary="{member} rejects its sidecar's token.",
     solved="{member} rejected its sidecar's token.",
     step="On {member}, write a new token to node.api.token_file, or fix node.api.login.",
-    condition=lambda seen: [Found(detail=seen.sidecar.refused_token)] if seen.sidecar.refused_token else [],
+    condition=lambda seen: [Finding(detail=seen.sidecar.refused_token)] if seen.sidecar.refused_token else [],
     subject=Subject.NODE,
+    ends_with_sidecar=True,
 )
 
 
-def _token_expiring(seen: Seen) -> Iterator[Found]:
+def _token_expiring(seen: Seen) -> Iterator[Finding]:
     left = seen.sidecar.token_ends_in
     if left is not None:
         when = f"expires in {in_words(left)}" if left > 0 else "has expired"
-        yield Found(detail=f"Its token {when}, and can't be renewed.")
+        yield Finding(detail=f"Its token {when}, and can't be renewed.")
 
 
 TOKEN_EXPIRING: Final = HealthCheck(
@@ -268,18 +274,15 @@ TOKEN_EXPIRING: Final = HealthCheck(
     step="Create a new token, and write it to node.api.token_file on {member}.",
     condition=_token_expiring,
     subject=Subject.NODE,
+    ends_with_sidecar=True,
 )
 
 
-def _state_unknown(seen: Seen) -> Iterator[Found]:
-    if (
-        _down_sources(seen)
-        or seen.state.current_members is not None
-        or seen.state.node.opinion.has_no_members
-    ):
-        return  # this is the cause
+def _state_unknown(seen: Seen) -> Iterator[Finding]:
+    if _down_sources(seen) or seen.state.was_removed or seen.state.node.opinion.has_no_members:
+        return  # another check names the cause
     if not seen.state.knows_members:
-        yield Found(detail="It does not know the members of the cluster.")
+        yield Finding(detail="It does not know the members of the cluster.")
         return
     unknown = {
         peer: member
@@ -295,7 +298,7 @@ def _state_unknown(seen: Seen) -> Iterator[Found]:
             f"{seen.name(peer)} answers as {each.other_id}" for peer, each in unknown.items() if each.other_id
         ]
         why = f": {', '.join(others)}" if others else ""
-        yield Found(detail=f"The state of {seen.state.names_of(unknown)} is unknown{why}.")
+        yield Finding(detail=f"The state of {seen.state.names_of(unknown)} is unknown{why}.")
 
 
 STATE_UNKNOWN: Final = HealthCheck(
@@ -308,10 +311,11 @@ STATE_UNKNOWN: Final = HealthCheck(
     step="Run raft-exporter doctor on {member}. It names the missing or wrong setting.",
     condition=_state_unknown,
     subject=Subject.NODE,
+    ends_with_sidecar=True,
 )
 
 
-def _clock_differs(seen: Seen) -> Iterator[Found]:
+def _clock_differs(seen: Seen) -> Iterator[Finding]:
     """Yield this node if its clock differs from that of most hosts. Of two hosts, both differ."""
     state = seen.state
     reporting = state.reports.credible(state.thresholds, seen.now)
@@ -320,7 +324,7 @@ def _clock_differs(seen: Seen) -> Iterator[Found]:
     if 2 * len(differing) > len(others):
         ahead = min(differing, key=abs)
         how = f"{abs(ahead):.0f} s {'behind' if ahead > 0 else 'ahead of'}"
-        yield Found(detail=f"It is {how} the other hosts.")
+        yield Finding(detail=f"It is {how} the other hosts.")
 
 
 CLOCK_DIFFERS: Final = HealthCheck(
@@ -343,8 +347,9 @@ OBSERVATIONS_DROPPED: Final = HealthCheck(
     summary="The observer on {member} is dropping observations.",
     solved="The observer on {member} dropped observations.",
     step="Give the sidecar on {member} more CPU time.",
-    condition=lambda seen: [Found()] if seen.trends.dropped else [],
+    condition=lambda seen: [Finding()] if seen.trends.dropped else [],
     subject=Subject.NODE,
+    ends_with_sidecar=True,
 )
 RELOAD_FAILED: Final = HealthCheck(
     name="reload_failed",
@@ -355,8 +360,9 @@ RELOAD_FAILED: Final = HealthCheck(
     solved="The sidecar on {member} had failed to reload its configuration.",
     step="Run raft-exporter check-config on {member}, and fix the errors. Until then, the old settings "
     "apply.",
-    condition=lambda seen: [Found()] if seen.sidecar.reload_failed else [],
+    condition=lambda seen: [Finding()] if seen.sidecar.reload_failed else [],
     subject=Subject.NODE,
+    ends_with_sidecar=True,
 )
 STORE_FAILING: Final = HealthCheck(
     name="store_failing",
@@ -366,8 +372,9 @@ STORE_FAILING: Final = HealthCheck(
     summary="The sidecar on {member} can't use its database.",
     solved="The sidecar on {member} could not use its database.",
     step="On {member}, check the free disk space, and the permissions of the database file.",
-    condition=lambda seen: [Found()] if seen.trends.store_errors else [],
+    condition=lambda seen: [Finding()] if seen.trends.store_errors else [],
     subject=Subject.NODE,
+    ends_with_sidecar=True,
 )
 TEST_ALERT: Final = HealthCheck(
     name="test_alert",
@@ -377,6 +384,7 @@ TEST_ALERT: Final = HealthCheck(
     summary="This is a test. Nothing is wrong.",
     solved="This was a test. Nothing was wrong.",
     step="No action is needed. Someone ran raft-exporter test-alert on {member}.",
-    condition=lambda seen: [Found()] if seen.sidecar.test_alert else [],
+    condition=lambda seen: [Finding()] if seen.sidecar.test_alert else [],
     subject=Subject.NODE,
+    ends_with_sidecar=True,
 )

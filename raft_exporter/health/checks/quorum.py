@@ -9,12 +9,13 @@ from typing import Final
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Role
-from raft_exporter.cluster.states import NEVER, Reason, State
+from raft_exporter.cluster.states import DOWN, NEVER, Reason, State
+from raft_exporter.health import links
 from raft_exporter.health.checks import causes, connections
 from raft_exporter.health.checks.check import (
     NO_WRITES,
     Cause,
-    Found,
+    Finding,
     HealthCheck,
     Restart,
     Seen,
@@ -26,13 +27,16 @@ from raft_exporter.health.checks.check import (
 )
 from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUESTS
 from raft_exporter.health.logs import CATCH_UP_TIME
-from raft_exporter.health.voters import Absence, Standing
+from raft_exporter.health.voters import REJOIN_TIME, Absence, Standing
 
 _STUCK: Final = 30.0
 """Seconds in which a busy state machine always applies an entry."""
 
 _RESTORE: Final = 18.0
 """Seconds for which a majority may install a snapshot, as after the restore of a backup."""
+
+_NEW_AND_BLIND: Final = 35.0
+"""Seconds until a sidecar that has never seen its cluster pages. The page of its predecessor stays for 45."""
 
 _SLOW_ANSWER: Final = 2.0
 """Seconds that a busy leader can need for an answer."""
@@ -70,19 +74,19 @@ _INSTEAD: Final = {
 _WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
     each: _for_quorum(_INSTEAD.get(each, each), _KEEP_DATA)
     for each in causes.LOST
-    if each not in {causes.STRANGER, causes.OTHER_CLUSTER}
+    if each not in {causes.STRANGER, causes.OTHER_CLUSTER, causes.NOT_FOLLOWING}
 }
 _AT_RISK: Final[dict[Cause | None, Cause]] = {each: _for_quorum(each, _NO_RESTART) for each in causes.LOST}
 
 
-def _quorum_lost(seen: Seen) -> Iterator[Found]:
+def _quorum_lost(seen: Seen) -> Iterator[Finding]:
     quorum = seen.quorum
     if quorum is not None and quorum.lost:
         lost = {peer: each for peer, each in seen.voters.items() if each.standing is Standing.LOST}
         present = (each for peer, each in lost.items() if seen.state.members[peer].is_voter)
         failed = sum(each.absence is not Absence.CATCHING_UP for each in present)
         found, online = causes.why_lost(seen, lost), quorum.voters_online
-        yield Found(
+        yield Finding(
             missing=_missing(seen, found),
             hold=_RESTORE if quorum.voters - failed >= quorum.quorum else 0.0,
             cause=_WITHOUT_QUORUM.get(_common(found)),
@@ -114,16 +118,16 @@ _BOOTSTRAPPED: Final = Cause(
 )
 
 
-def _two_clusters(seen: Seen) -> Iterator[Found]:
+def _two_clusters(seen: Seen) -> Iterator[Finding]:
     state, own = seen.state, seen.state.node.id or ""
     others = [
         peer
         for peer, each in state.identities.strangers.items()
         if each.in_other_cluster and peer in state.members
     ]
-    yield from (Found(peer=peer) for peer in ([own] if state.identities.is_outsider else others))
+    yield from (Finding(peer=peer) for peer in ([own] if state.identities.is_outsider else others))
     if seen.leader.id == own and (names := ", ".join(state.node.opinion.bootstrapped)):
-        yield Found(peer=own, cause=_BOOTSTRAPPED, detail=f"The other one was started by {names}.")
+        yield Finding(peer=own, cause=_BOOTSTRAPPED, detail=f"The other one was started by {names}.")
 
 
 TWO_CLUSTERS: Final = HealthCheck(
@@ -138,6 +142,7 @@ TWO_CLUSTERS: Final = HealthCheck(
     subject=Subject.MEMBER,
     one_sidecar=True,
     causes=(_BOOTSTRAPPED,),
+    warm_up=20.0,
 )
 _NOT_ACTIVE: Final = Cause(
     "not_active",
@@ -152,7 +157,7 @@ _NO_ELECTION_OR_AUDIT: Final = Cause(
 )
 
 
-def _no_leader(seen: Seen) -> Iterator[Found]:
+def _no_leader(seen: Seen) -> Iterator[Finding]:
     quorum = seen.quorum
     if quorum is None or quorum.lost:
         return
@@ -165,13 +170,13 @@ def _no_leader(seen: Seen) -> Iterator[Found]:
     # The last entries of the old leader can be committed after this node has lost it.
     commits = seen.state.node.committed_at > seen.state.node.leader_since + _SLOW_ANSWER
     if has_seal and commits and seen.state.reports.leader(seen.state.thresholds, seen.now) is None:
-        yield Found(since=since, cause=_NOT_ACTIVE)
+        yield Finding(since=since, cause=_NOT_ACTIVE)
     elif expired := [peer for peer in seen.voters if causes.has_expired(seen, peer)]:
-        yield Found(since=since, cause=causes.EXPIRED, members=expired)
+        yield Finding(since=since, cause=causes.EXPIRED, members=expired)
     elif crashing := [peer for peer in seen.voters if seen.state.members[peer].is_flapping(seen.now)]:
-        yield Found(since=since, cause=causes.CRASHES, members=crashing)
+        yield Finding(since=since, cause=causes.CRASHES, members=crashing)
     else:
-        yield Found(since=since, cause=_NO_ELECTION_OR_AUDIT if has_seal else None)
+        yield Finding(since=since, cause=_NO_ELECTION_OR_AUDIT if has_seal else None)
 
 
 NO_LEADER: Final = HealthCheck(
@@ -191,15 +196,15 @@ NO_LEADER: Final = HealthCheck(
 )
 
 
-def _leader_stalled(seen: Seen) -> Iterator[Found]:
+def _leader_stalled(seen: Seen) -> Iterator[Finding]:
     member = seen.failing.get(seen.leader.id or "")
     if member is None or member.detected.state is not State.STALLED or seen.is_refuted(member.server.id):
         return
     if member.detected.reason is Reason.MAIN_LOOP_SILENT and (heard_at := member.main_loop_heard_at) > NEVER:
         # Its heartbeats continue, so its followers elect no other leader: don't wait for that.
-        yield Found(peer=member.server.id, since=heard_at, raise_after=5.5 * seen.state.thresholds.unit)
+        yield Finding(peer=member.server.id, since=heard_at, raise_after=5.5 * seen.state.thresholds.unit)
     else:
-        yield Found(peer=member.server.id, since=member.detected.since)
+        yield Finding(peer=member.server.id, since=member.detected.since)
 
 
 LEADER_STALLED: Final = HealthCheck(
@@ -217,6 +222,7 @@ LEADER_STALLED: Final = HealthCheck(
     evident=True,
     needs=(MAIN_LOOPS, LEADER),
     restart=Restart.FIRST,
+    of_leader=True,
 )
 
 
@@ -242,24 +248,24 @@ _NO_COMMITS: Final = Cause(
 )
 
 
-def _leader_unresponsive(seen: Seen) -> Iterator[Found]:
+def _leader_unresponsive(seen: Seen) -> Iterator[Finding]:
     """Yield the leader if clients can't write, although it stays leader. One cause is enough."""
     gossip = (
-        Found(peer=peer, cause=connections.GOSSIP_OF_LEADER)
+        Finding(peer=peer, cause=connections.GOSSIP_OF_LEADER)
         for peer in connections.failed_in_gossip(seen)
         if peer == seen.leader.id
     )
     return islice(chain(connections.unreachable_leader(seen), gossip, _unserved(seen), _no_commits(seen)), 1)
 
 
-def _no_commits(seen: Seen) -> Iterator[Found]:
+def _no_commits(seen: Seen) -> Iterator[Finding]:
     """Yield this node if it commits nothing, and no other page says why. RaftCommitStalled is a ticket."""
     own = seen.state.node.id or ""
     if seen.commits_nothing and own not in seen.failing and not (seen.quorum and seen.quorum.lost):
-        yield Found(peer=own, raise_after=0.0, cause=_NO_COMMITS)
+        yield Finding(peer=own, raise_after=0.0, cause=_NO_COMMITS)
 
 
-def _unserved(seen: Seen) -> Iterator[Found]:
+def _unserved(seen: Seen) -> Iterator[Finding]:
     """Yield this node if its Raft works, and no other one leads. Its API may report nothing at all."""
     state, node, own = seen.state, seen.state.node, seen.state.own
     if node.unserved_since is None or own is None or own.detected.state is not State.ONLINE:
@@ -273,7 +279,7 @@ def _unserved(seen: Seen) -> Iterator[Found]:
         if state.is_api_down:
             cause = _API_DOWN
         # With ``progress``, each answer restarts the time.
-        yield Found(peer=own.server.id, since=since, progress=since, cause=cause)
+        yield Finding(peer=own.server.id, since=since, progress=since, cause=cause)
 
 
 LEADER_UNRESPONSIVE: Final = HealthCheck(
@@ -293,13 +299,15 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     needs=(REQUESTS,),
     restart=Restart.FIRST,
     causes=(_AUDIT, _API_DOWN, connections.GOSSIP_OF_LEADER, connections.PORT_OF_LEADER, _NO_COMMITS),
+    of_leader=True,
+    warm_up=20.0,
 )
 
 
-def _apply_stalled(seen: Seen) -> Iterator[Found]:
+def _apply_stalled(seen: Seen) -> Iterator[Finding]:
     since = seen.trends.stuck_since
     if since is not None and seen.now - since >= _STUCK and seen.state.role(seen.now) is Role.LEADER:
-        yield Found(peer=seen.state.node.id or "", since=since)
+        yield Finding(peer=seen.state.node.id or "", since=since)
 
 
 APPLY_STALLED: Final = HealthCheck(
@@ -317,6 +325,8 @@ APPLY_STALLED: Final = HealthCheck(
     one_sidecar=True,
     needs=(COMMITS,),
     restart=Restart.FIRST,
+    of_leader=True,
+    warm_up=_STUCK + 5,
 )
 
 
@@ -328,35 +338,57 @@ LEADER_DEPOSED: Final = HealthCheck(
     summary="{member} wrongly claims to be active. Writes to it fail.",
     solved="{member} wrongly claimed to be active.",
     step=f"Send clients to the other servers. Then restart {{member}} {causes.IF_SAFE}.",
-    condition=lambda seen: [Found()] if seen.status and seen.status.still_active else [],
+    condition=lambda seen: [Finding()] if seen.status and seen.status.still_active else [],
     subject=Subject.NODE,
+    warm_up=35.0,
 )
 
 
-def _quorum_at_risk(seen: Seen) -> Iterator[Found]:
+_BROKEN_LINK: Final = Cause(
+    "broken_link",
+    "Check the routes and firewalls between {member}. Do not restart any voter until that is fixed.",
+    "{member} can't reach each other.",
+)
+
+
+def _quorum_at_risk(seen: Seen) -> Iterator[Finding]:
+    """A voter with an override uses up failure tolerance, but does not raise the check alone."""
     state, quorum = seen.state, seen.quorum
-    if quorum is None or quorum.lost:
+    if quorum is None or quorum.lost or len(seen.voters) <= quorum.quorum:
         return
-    overrides = {peer: state.overrides[peer].state for peer in seen.voters if peer in state.overrides}
-    missing = {
-        peer: each.absence for peer, each in seen.voters.items() if each.absence and peer not in overrides
+    absent = {peer: voter.absence for peer, voter in seen.voters.items() if voter.absence}
+    missing = {peer: absence for peer, absence in absent.items() if peer not in state.overrides}
+    planned = {peer for peer, override in state.overrides.items() if override.state != State.ONLINE}
+    remaining = seen.voters.keys() - absent - planned
+    if missing and len(remaining) <= quorum.quorum:
+        yield _missing_voters(seen, missing)
+    else:
+        yield from _separated_voters(seen, remaining, quorum.quorum)
+
+
+def _missing_voters(seen: Seen, missing: Mapping[str, Absence]) -> Finding:
+    thresholds, by_cause = seen.state.thresholds, causes.why_lost(seen, missing)
+    holds = {
+        Absence.RECOVERING: recovery_time(thresholds),
+        Absence.NOT_FOLLOWING: REJOIN_TIME,
+        Absence.CATCHING_UP: CATCH_UP_TIME,
     }
-    excused = sum(
-        forced != State.ONLINE or bool(seen.voters[peer].absence) for peer, forced in overrides.items()
+    repeats = Absence.REPEATED in missing.values()
+    return Finding(
+        missing=_missing(seen, by_cause),
+        since=seen.now - thresholds.join_grace if repeats else None,
+        abandoned=any(seen.state.members[peer].abandoned for peer in missing),
+        hold=0.0 if repeats else max(holds.get(absence, 0.0) for absence in missing.values()),
+        cause=_AT_RISK.get(_common(by_cause)),
+        members=tuple(missing),
     )
-    possible = len(seen.voters) - quorum.quorum
-    if missing and 0 < possible <= len(missing) + excused:
-        thresholds, absences = state.thresholds, set(missing.values())
-        holds = {Absence.RECOVERING: recovery_time(thresholds), Absence.CATCHING_UP: CATCH_UP_TIME}
-        repeated, found = Absence.REPEATED in absences, causes.why_lost(seen, missing)
-        yield Found(
-            missing=_missing(seen, found),
-            since=seen.now - thresholds.join_grace if repeated else None,
-            abandoned=any(state.members[peer].abandoned for peer in missing),
-            hold=0.0 if repeated else max(holds.get(each, 0.0) for each in absences),
-            cause=_AT_RISK.get(_common(found)),
-            members=tuple(missing),
-        )
+
+
+def _separated_voters(seen: Seen, voters: set[str], quorum: int) -> Iterator[Finding]:
+    """Yield the ends of the broken links, if the next election can depend on them."""
+    broken = links.broken_links(seen.state, voters, seen.now) if seen.troubles.partitioned else ()
+    if broken and not links.survives_any_failure(voters, broken, quorum):
+        yield Finding(hold=REJOIN_TIME, cause=_BROKEN_LINK, members=sorted(set().union(*broken)))
 
 
 QUORUM_AT_RISK: Final = HealthCheck(
@@ -372,5 +404,49 @@ QUORUM_AT_RISK: Final = HealthCheck(
     abandoned_step="The cluster was recovered without {member}, so never start {it} with the old data. Add "
     "servers with empty data directories. Do not restart {others} until then.",
     restart=Restart.NO_OTHER,
-    causes=tuple(_AT_RISK.values()),
+    causes=(*_AT_RISK.values(), _BROKEN_LINK),
+)
+_ALL_SEALED: Final = Cause(
+    "sealed",
+    "{unseal} Do the same for each other server that is sealed. " + _KEEP_DATA,
+    "{member} is sealed, and all other servers may be sealed too.",
+)
+
+
+def _writes_unknown(seen: Seen) -> Iterator[Finding]:
+    """True if this sidecar sees no leader, and too little to say that there is none."""
+    state, reports = seen.state, seen.state.reports.credible(seen.state.thresholds, seen.now).values()
+    if seen.leader.exists or any(received.leader for received in reports) or _sees_enough(seen):
+        return
+    is_sealed, error = seen.sidecar.node_failure == "sealed", seen.sidecar.node_error
+    yield Finding(
+        raise_after=None if state.knows_members else _NEW_AND_BLIND,
+        cause=_ALL_SEALED if is_sealed else None,
+        detail=f"The server's API fails: {error}." if error and not is_sealed else "",
+        members=(state.node.id or "",),
+    )
+
+
+def _sees_enough(seen: Seen) -> bool:
+    """Return whether another check has the answer, or a quorum works in a set-up that shows no leader."""
+    quorum, own = seen.quorum, seen.state.own
+    if quorum is None:
+        return False
+    if quorum.lost or seen.leader.exists is False:
+        return True
+    has_lost_api = seen.state.is_api_down and not (own and own.detected.state in DOWN)
+    return not has_lost_api and sum(voter.takes_part for voter in seen.voters.values()) >= quorum.quorum
+
+
+WRITES_UNKNOWN: Final = HealthCheck(
+    name="writes_unknown",
+    alert="RaftWritesUnknown",
+    severity=Severity.CRITICAL,
+    raise_after=seconds(60),
+    summary="No sidecar can see a leader. Writes may be blocked.",
+    solved="This sidecar could not see a leader.",
+    step="Try a write. If it fails, check that the servers are running, and read their logs. If it works, "
+    "run raft-exporter doctor on {member}.",
+    condition=_writes_unknown,
+    causes=(_ALL_SEALED,),
 )

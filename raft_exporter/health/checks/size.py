@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from raft_exporter.health.checks.check import Cause, Found, Seen
+from raft_exporter.health.checks.check import Cause, Finding, Seen
 
 _NOT_PROMOTED: Final = Cause(
     "not_promoted",
@@ -23,7 +23,7 @@ _SHRINKING: Final = 600.0
 """Seconds for which a cluster that can still lose a voter may be smaller than it was."""
 
 
-def too_small(seen: Seen) -> Iterator[Found]:
+def too_small(seen: Seen) -> Iterator[Finding]:
     """Compare the voters with the setting. Without one, use what the servers expect, and what there was."""
     state, configured = seen.state, seen.sidecar.expected_voters
     members, opinion, voters = state.members, state.node.opinion, len(state.members.voters)
@@ -36,12 +36,12 @@ def too_small(seen: Seen) -> Iterator[Found]:
     cause = _NOT_PROMOTED if waiting else None
     if configured is not None:
         if 0 < voters < configured:
-            yield Found(cause=cause, detail=f"{count} instead of {configured}.{listed}")
+            yield Finding(cause=cause, detail=f"{count} instead of {configured}.{listed}")
     elif waiting:
-        yield Found(cause=cause, detail=seen.about(*waiting).text("{member} {is} still waiting."))
+        yield Finding(cause=cause, detail=seen.about(*waiting).text("{member} {is} still waiting."))
     elif state.is_member and seen.leader.exists and arriving.isdisjoint(others):
         planned, usual = opinion.expected_voters or 0, seen.trends.voters.usual
         if voters < max(planned, usual):
             basis = f"bootstrap_expect is {planned}" if planned >= usual else f"usually {usual}"
             wait = _SHRINKING if voters >= 3 else None
-            yield Found(raise_after=wait, cause=_SHRUNK, detail=f"{count}, but {basis}.{listed}")
+            yield Finding(raise_after=wait, cause=_SHRUNK, detail=f"{count}, but {basis}.{listed}")

@@ -97,7 +97,7 @@ class OtherSidecars:
         self._fetchers.assign(
             {peer: _Target(places[peer], self.trust.at(places[peer].url)) for peer in chosen}
         )
-        timing, calm = self._timing(), self._config.interval is None and self._state.is_calm(now)
+        timing, calm = self._timing(), self._config.interval is None and self._state.all_answer(now)
         for fetcher in self._fetchers.workers():
             fetcher.timing, fetcher.calm = timing, calm
 

@@ -1,8 +1,8 @@
 """The report that sidecars send each other, as JSON (docs/development/protocols.md).
 
-A report has the direct evidence of its sidecar and its own assessment, but never the verdict: no sidecar
-repeats the vote of another one. It has ages instead of timestamps, so that the clocks do not need to agree.
-Only overrides have timestamps.
+A report has the direct evidence of its sidecar and its own assessment. Of the verdict, it has only the
+problems that are unverified or resolved. It has ages instead of timestamps, so that the clocks do not need to
+agree. Only overrides have timestamps.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from typing import Annotated, Final
 
 import msgspec
 from msgspec import Meta, Struct
-from msgspec.structs import astuple
+from msgspec.structs import asdict, replace
 
 from raft_exporter.cluster.evidence import (
     Assessment,
@@ -29,6 +29,7 @@ from raft_exporter.cluster.override import FORCED, MAX_SECONDS, MAX_TEXT, Overri
 from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.text import is_text, version_or_empty
+from raft_exporter.sources.sidecars.earlier_reports import converted
 from raft_exporter.sources.sidecars.proof import overrides_are_proved, prove_overrides
 
 VERSION: Final = 1
@@ -58,7 +59,7 @@ class _Version(Struct):
 
 
 class _Log(Struct, rename={"age": "age_seconds"}):
-    # The fields are those of ReportedLog, in the same order.
+    # The fields have the names of those of ReportedLog.
     index: _Count
     age: _Age
     term: _Count | None = None
@@ -103,7 +104,7 @@ _SECONDS: Final = {
 
 
 class _Member(Struct, rename={"peer": "id", **_SECONDS}):
-    # The fields are those of ReportedMember, in the same order.
+    # The fields have the names of those of ReportedMember.
     peer: _Id
     silence: _Age
     heartbeat: _Age | None = None
@@ -127,11 +128,11 @@ class _Muted(Struct):
     seconds: Annotated[float, Meta(ge=0, le=MAX_SECONDS)]
 
 
-class _Voter(Struct, rename={"peer": "id"}):
+class _Voter(Struct, rename={"peer": "id", "takes_part": "confirms"}):
     peer: _Id
     standing: _Id
     absence: _Name = ""
-    confirms: bool = False
+    takes_part: bool = False
 
 
 class _Override(Struct, rename={"peer": "id"}):
@@ -140,16 +141,36 @@ class _Override(Struct, rename={"peer": "id"}):
     until_online: bool = False
 
 
+_Ids = Annotated[list[_Id], Meta(max_length=MAX_ENTRIES)]
+_Keys = Annotated[list[tuple[_Id, _Name]], Meta(max_length=MAX_ENTRIES)]
+
+
+class _Problem(Struct):
+    check: _Id
+    peer: _Name = ""
+    cause: _Name = ""
+    members: _Ids = []
+    sidecars: _Ids = []
+    leader: _Address = ""
+
+
 class _Assessment(Struct):
     # The fields have the names of those of Assessment.
     leader: _Address = ""
     voters: Annotated[list[_Voter], Meta(max_length=MAX_ENTRIES)] = []
-    confirming: Annotated[list[tuple[_Id, _Name]], Meta(max_length=MAX_ENTRIES)] = []
-    blind: Annotated[list[_Id], Meta(max_length=MAX_ENTRIES)] = []
-    disabled: Annotated[list[_Id], Meta(max_length=MAX_ENTRIES)] = []
+    confirming: _Keys = []
+    blind: _Ids = []
+    disabled: _Ids = []
     overrides: Annotated[list[_Override], Meta(max_length=MAX_ENTRIES)] = []
     reserved: _Name = ""
     api_expired: bool = False
+    leaderless: bool | None = None
+    """Sidecars before version 0.4.0 send neither this nor the following fields."""
+    applies_nothing: bool = False
+    unsure: _Ids = []
+    unseen: _Ids = []
+    unverified: Annotated[list[_Problem], Meta(max_length=MAX_ENTRIES)] = []
+    resolved: _Keys = []
 
 
 _NO_OVERRIDES: Final = msgspec.Raw(b"[]")
@@ -206,7 +227,7 @@ def encode(
     would be wrong.
     """
     encoded = _NO_OVERRIDES if token is None else msgspec.Raw(msgspec.json.encode(overrides[:MAX_ENTRIES]))
-    members = [_Member(*astuple(member)) for member in report.members if is_text(member.peer, _MAX_ID)]
+    members = [_Member(**asdict(member)) for member in report.members if is_text(member.peer, _MAX_ID)]
     causes = {(check, peer): cause for check, peer, cause in report.causes}
     document = ReportDocument(
         version=VERSION,
@@ -223,7 +244,7 @@ def encode(
             sealed=report.sealed,
             api_down=report.api_down,
             follows=report.follows,
-            log=None if report.log is None else _Log(*astuple(report.log)),
+            log=None if report.log is None else _Log(**asdict(report.log)),
             cluster_id=report.cluster_id,
             leader=report.leader,
             commit_seconds=report.commit_seconds,
@@ -258,51 +279,71 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise ReportError("malformed", f"expected a sidecar's report, got something else: {error}") from error
     node, configuration = document.node, _decode_configuration(document.configuration)
-    members = tuple(ReportedMember(*astuple(member)) for member in document.members)
+    members = tuple(ReportedMember(**asdict(member)) for member in document.members)
     _check_ids(node.id)
     _check_ids(*(member.peer for member in members))
     overrides = [] if token is None else _overrides(document, wall, token, proved=proved)
     muted = document.muted or ([] if any(overrides) else document.muted_if_refused)
+    report = Report(
+        reporter=node.id,
+        members=members,
+        isolated=node.isolated,
+        installing_snapshot=node.installing_snapshot,
+        heartbeat_timeout=node.heartbeat_timeout_seconds,
+        configuration=configuration,
+        checks=tuple((each.check, each.peer) for each in document.checks),
+        leads=node.leads,
+        has_leader=node.has_leader,
+        sealed=node.sealed,
+        api_down=node.api_down,
+        follows=node.follows,
+        log=None if node.log is None else ReportedLog(**asdict(node.log)),
+        muted=tuple((each.id, each.seconds) for each in muted),
+        causes=tuple((each.check, each.peer, each.cause) for each in document.checks if each.cause),
+        address=node.address[:_MAX_ADDRESS],
+        cluster_id=node.cluster_id,
+        leader=node.leader,
+        commit_seconds=node.commit_seconds,
+        server_version=version_or_empty(node.server_version),
+    )
     return Message(
-        report=Report(
-            reporter=node.id,
-            members=members,
-            isolated=node.isolated,
-            installing_snapshot=node.installing_snapshot,
-            heartbeat_timeout=node.heartbeat_timeout_seconds,
-            configuration=configuration,
-            checks=tuple((each.check, each.peer) for each in document.checks),
-            leads=node.leads,
-            has_leader=node.has_leader,
-            sealed=node.sealed,
-            api_down=node.api_down,
-            follows=node.follows,
-            log=None if node.log is None else ReportedLog(*astuple(node.log)),
-            muted=tuple((each.id, each.seconds) for each in muted),
-            causes=tuple((each.check, each.peer, each.cause) for each in document.checks if each.cause),
-            address=node.address[:_MAX_ADDRESS],
-            cluster_id=node.cluster_id,
-            leader=node.leader,
-            commit_seconds=node.commit_seconds,
-            server_version=version_or_empty(node.server_version),
-            assessment=msgspec.convert(document.assessment, Assessment | None, from_attributes=True),
-        ),
+        report=_with_assessment(report, document.assessment),
         overrides=tuple(each for each in overrides if each is not None),
         refused=overrides.count(None),
         fresh=proved,
     )
 
 
+def _with_assessment(report: Report, sent: _Assessment | None) -> Report:
+    if sent is None:
+        return converted(report)
+    assessment = msgspec.convert(
+        replace(sent, leaderless=bool(sent.leaderless)), Assessment, from_attributes=True
+    )
+    report = replace(report, assessment=assessment)
+    return converted(report) if sent.leaderless is None else report
+
+
 def _encode_assessment(known: Assessment) -> _Assessment:
     return _Assessment(
         leader=known.leader,
-        voters=[_Voter(*astuple(each)) for each in known.voters if is_text(each.peer, _MAX_ID)][:MAX_ENTRIES],
+        voters=[_Voter(**asdict(each)) for each in known.voters if is_text(each.peer, _MAX_ID)][:MAX_ENTRIES],
         confirming=list(known.confirming[:MAX_ENTRIES]),
         blind=list(known.blind),
         disabled=list(known.disabled),
-        overrides=[_Override(*astuple(each)) for each in known.overrides[:MAX_ENTRIES]],
-        reserved=known.reserved,
+        overrides=[_Override(**asdict(each)) for each in known.overrides[:MAX_ENTRIES]],
+        reserved=known.reserved or "",
         api_expired=known.api_expired,
+        leaderless=known.leaderless,
+        applies_nothing=known.applies_nothing,
+        unsure=list(known.unsure),
+        unseen=[peer for peer in known.unseen if is_text(peer, _MAX_ID)][:MAX_ENTRIES],
+        unverified=[
+            _Problem(**asdict(problem))
+            for problem in known.unverified[:MAX_ENTRIES]
+            if all(is_text(peer, _MAX_ID) for peer in (*problem.members, *problem.sidecars))
+        ],
+        resolved=list(known.resolved[:MAX_ENTRIES]),
     )
 
 
@@ -312,7 +353,7 @@ def _decode_configuration(received: _Configuration | None) -> Configuration | No
     _check_ids(*(each.id for each in received.servers))
     if not all(_is_address(each.address) and _is_address(each.name) for each in received.servers):
         raise ReportError("malformed", "expected addresses and names without control characters")
-    return Configuration(tuple(Server(*astuple(each)) for each in received.servers), received.index)
+    return Configuration(tuple(Server(**asdict(each)) for each in received.servers), received.index)
 
 
 def _encode_configuration(known: Configuration | None) -> _Configuration | None:
@@ -320,7 +361,7 @@ def _encode_configuration(known: Configuration | None) -> _Configuration | None:
         return None
     if not all(is_text(each.id, _MAX_ID) and _is_address(each.address) for each in known.servers):
         return None
-    return _Configuration([_Server(*astuple(each)) for each in known.servers], known.index)
+    return _Configuration([_Server(**asdict(each)) for each in known.servers], known.index)
 
 
 def _is_address(text: str) -> bool:

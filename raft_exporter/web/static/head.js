@@ -21,18 +21,11 @@ export function drawHead({ node, members, health, version }, name) {
   setText(byId("system"), name ? `${system}, ${size},` : `${size},`);
   setText(byId("node"), `seen from ${nameOf(node.id) ?? "this sidecar"}`);
   setText(byId("version"), `raft-exporter ${version}`);
-  showStatus(statusOf(health));
+  showStatus(health.headline);
 }
 
 /** Show that the state is unknown, because the data is old. */
 export const showStale = () => showStatus("unknown");
-
-/** The status is ok while a problem is muted or not confirmed yet, but the cluster is not healthy then. */
-function statusOf({ status, checks, confirming }) {
-  if (status !== "ok") return status;
-  if (confirming.some(({ muted }) => !muted)) return "confirming";
-  return [...checks, ...confirming].some(({ muted }) => muted) ? "muted" : "ok";
-}
 
 function showStatus(status) {
   setText(byId("status"), WORDS[status]);

@@ -22,6 +22,7 @@ from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.http import open_session
 from raft_exporter.sources.sidecars import fetcher as reports
 from raft_exporter.sources.sidecars.addresses import SidecarPlace, sidecar_places
+from raft_exporter.sources.sidecars.earlier_reports import converted
 from raft_exporter.sources.sidecars.fetch_loop import FetchTiming
 from raft_exporter.sources.sidecars.fetcher import Callbacks, ReportFetcher
 from raft_exporter.sources.sidecars.refusals import REJECTIONS, no_report
@@ -109,7 +110,7 @@ async def test_a_report_is_evidence_and_its_age_is_the_duration_of_the_request()
     assert (probe.peer, probe.kind, probe.outcome) == ("n2", ProbeKind.SIDECAR, Outcome.OK)
     assert probe.host_age == 0.0
     assert 0 < probe.round_trip < 5
-    assert heard.reports[0] == replace(MESSAGE.report, age=probe.round_trip)
+    assert heard.reports[0] == replace(converted(MESSAGE.report), age=probe.round_trip)
     assert heard.messages[0] == MESSAGE
     assert not heard.rejected
 

@@ -15,6 +15,7 @@ from raft_exporter.cluster.evidence import (
     ReportedLog,
     ReportedMember,
     ReportedOverride,
+    ReportedProblem,
     ReportedVoter,
     Server,
     Suffrage,
@@ -22,6 +23,7 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS, MAX_TEXT, Override
 from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.sources.sidecars.earlier_reports import converted
 from raft_exporter.sources.sidecars.proof import prove_overrides
 from raft_exporter.sources.sidecars.report import MAX_BODY, MAX_ENTRIES, Message, decode, encode
 
@@ -63,13 +65,19 @@ REPORT = Report(
     commit_seconds=0.004,
     assessment=Assessment(
         leader="n1",
-        voters=(ReportedVoter("n1", "counts", confirms=True), ReportedVoter("n2", "lost", "failed")),
+        voters=(ReportedVoter("n1", "counts", takes_part=True), ReportedVoter("n2", "lost", "failed")),
         confirming=(("no_leader", ""),),
         blind=("disk_full",),
         disabled=("clock_differs",),
         overrides=(ReportedOverride("n3", WALL, until_online=True),),
         reserved="n3",
         api_expired=True,
+        leaderless=True,
+        applies_nothing=True,
+        unsure=("disk_full",),
+        unseen=("n3",),
+        unverified=(ReportedProblem("leader_unresponsive", "n1", "audit", ("n1",), ("n1",), "n1"),),
+        resolved=(("peer_offline", "n3"),),
     ),
 )
 MESSAGE = Message(REPORT, (OVERRIDE,))
@@ -142,6 +150,21 @@ BODY = {
         "overrides": [{"id": "n3", "set_at": WALL, "until_online": True}],
         "reserved": "n3",
         "api_expired": True,
+        "leaderless": True,
+        "applies_nothing": True,
+        "unsure": ["disk_full"],
+        "unseen": ["n3"],
+        "unverified": [
+            {
+                "check": "leader_unresponsive",
+                "peer": "n1",
+                "cause": "audit",
+                "members": ["n1"],
+                "sidecars": ["n1"],
+                "leader": "n1",
+            }
+        ],
+        "resolved": [["peer_offline", "n3"]],
     },
     "muted": [{"id": "n3", "seconds": 60.0}],
     "muted_if_refused": [],
@@ -208,7 +231,7 @@ def test_overrides_in_a_proved_report_need_no_proof_of_their_own():
 def test_only_version_node_and_members_are_needed_and_unknown_fields_are_skipped():
     node = {"id": "n1", "mood": "good"}
     message = read({"version": 1, "node": node, "members": [], "later": [{}]})
-    assert message == Message(report=Report("n1", ()))
+    assert message == Message(report=Report("n1", (), assessment=Assessment(reserved=None)))
 
 
 def test_another_version_takes_precedence_over_other_errors():
@@ -343,7 +366,7 @@ def test_a_configuration_that_is_too_large_is_not_encoded():
     many = tuple(Server(f"n{number}", "") for number in range(MAX_ENTRIES + 1))
     members = tuple(ReportedMember(each.id, 1.0) for each in many)
     report = Report("n1", members, configuration=Configuration(many, 1))
-    assert decode(encode(report), WALL).report == Report("n1", members[:MAX_ENTRIES])
+    assert decode(encode(report), WALL).report == converted(Report("n1", members[:MAX_ENTRIES]))
 
 
 _IDS = st.text(st.characters(exclude_categories=["Cc", "Cs", "Zl", "Zp"]), min_size=1, max_size=20)
@@ -382,7 +405,7 @@ _OVERRIDES = st.builds(
 
 @given(report=_REPORTS, overrides=st.lists(_OVERRIDES, max_size=3).map(tuple))
 def test_every_report_can_be_encoded_and_decoded(report, overrides):
-    assert decode(encode(report, overrides, TOKEN), WALL, TOKEN) == Message(report, overrides)
+    assert decode(encode(report, overrides, TOKEN), WALL, TOKEN) == Message(converted(report), overrides)
 
 
 @given(

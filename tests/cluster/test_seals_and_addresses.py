@@ -7,7 +7,7 @@ from raft_exporter.cluster.evidence import Role, ServerOpinion, StatusLost, expi
 from raft_exporter.cluster.names import listed, readable
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.about import About
-from raft_exporter.health.published import WATCH, Sight
+from raft_exporter.health.published import WATCH, Witness
 from raft_exporter.health.restart import restart_advice
 from raft_exporter.health.trends import SidecarStatus
 from tests.cluster.sidecars import Sidecars
@@ -19,7 +19,7 @@ ALL = (probe("n1"), probe("n2"), probe("n3"))
 
 
 def alert(story, check):
-    return next(each for each in story.verdict().alerts if each.check.name == check)
+    return next(each for each in story.verdict().problems if each.check.name == check)
 
 
 def with_profile(profile, size=3):
@@ -185,7 +185,7 @@ def test_a_notification_has_no_uuid_but_its_labels_stay(name, shown):
     story = Story(N1, N2, Server(UUID, N3.address, name=name))
     story.run(10, status(), *ALL[:2], probe(UUID))
     story.run(40, status(), *ALL[:2], refused(UUID))
-    for each in story.verdict().alerts:
+    for each in story.verdict().problems:
         assert shown in each.title
         assert UUID not in f"{each.title} {each.text} {each.step}"
     assert alert(story, "peer_offline").name == (name or UUID)
@@ -226,7 +226,7 @@ def test_a_name_stays_text():
 
 def is_watchful(sidecars, node):
     story = sidecars[node]
-    sight = story.health.sight(story.table, story.verdict())
+    sight = story.health.witness(story.table, story.verdict())
     return story.health.published.is_watchful(sight, sidecars.now)
 
 
@@ -242,4 +242,4 @@ def test_each_sidecar_has_a_veto_for_more_than_an_hour_after_any_trouble(fault):
     else:
         sidecars["n3"].sidecar = SidecarStatus(reload_failed=True)
     assert is_watchful(sidecars.run(5), "n1")
-    assert published.is_watchful(Sight.MOST_REPORTS, sidecars.now + HOUR + 120)
+    assert published.is_watchful(Witness.MOST_REPORTS, sidecars.now + HOUR + 120)

@@ -1,0 +1,64 @@
+"""Demands a page for each outage of the simulated cluster, whatever its cause."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from bench.shared.simulator.invariants import Invariant, Violation
+from bench.shared.simulator.raft import STEP
+from bench.shared.simulator.spans import Spans
+from bench.shared.simulator.world import World
+from bench.simulation.operators import SCRAPE_INTERVAL, Answers, Scrape
+
+WRITES_FAIL: Final = 30.0
+AT_RISK: Final = 60.0
+"""Seconds for which writes must fail, or the next failure must stop them, until a page is due."""
+FOLLOWS_WITHIN: Final = 30.0
+"""Seconds until a page that is due must fire."""
+_KEEP_FIRING: Final = 45.0
+_HAS_VERDICT: Final = 3
+"""The lowest ``raft_cluster_witness`` of a sidecar that can judge its cluster."""
+
+
+def missing_pages(world: World, history: Answers) -> Iterator[Violation]:
+    """Yield each time in which a page had to fire, but did not, or in which a sidecar said ok."""
+    firing = pages(history.scrapes)
+    for start, end in page_is_due(world, history.committing):
+        for gap_start, gap_end in Spans([(start, end)]).without(firing):
+            yield Violation(Invariant.NO_PAGE, f"{gap_start:.1f} to {gap_end:.1f} s")
+        for node, answers in history.answers.items():
+            if times := [
+                answer.at for answer in answers if start <= answer.at < end and answer.status == "ok"
+            ]:
+                yield Violation(Invariant.FALSE_OK, f"{node}, {times[0]:.1f} to {times[-1]:.1f} s")
+
+
+def page_is_due(world: World, committing: Sequence[str]) -> Spans:
+    """Return when a page must fire. ``committing`` has the leader that can commit at each step."""
+    failing, at_risk = [], []
+    for step, leader in enumerate(committing):
+        span = step * STEP, (step + 1) * STEP
+        if not leader or not world.serves(leader, span[0]):
+            failing.append(span)
+        elif not all(world.has_quorum(span[0], without=node) for node in world.script.nodes):
+            at_risk.append(span)
+    unplanned = Spans([*at_risk, *failing]).without(Spans(world.script.maintenances.values()))
+    return Spans(
+        (start + lasted + FOLLOWS_WITHIN, end)
+        for spans, lasted in ((Spans(failing), WRITES_FAIL), (unplanned, AT_RISK))
+        for start, end in spans
+    )
+
+
+def pages(scrapes: Sequence[Scrape]) -> Spans:
+    """Return when a critical alert fires, by a model of rules/raft.alerts.yml."""
+    spans, fires = [], False
+    for at, group in itertools.groupby(scrapes, key=lambda scrape: scrape.at):
+        answering = list(group)
+        veto = max(scrape.witness for scrape in answering)
+        fires = any(scrape.weight > veto for scrape in answering) or (fires and veto < _HAS_VERDICT)
+        if fires:
+            spans.append((at, at + SCRAPE_INTERVAL + _KEEP_FIRING))
+    return Spans(spans)

@@ -1,0 +1,173 @@
+"""Runs the checks on the evidence of one sidecar, and measures for how long each condition is true."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import NEVER, Reason, State
+from raft_exporter.health.checks import BY_NAME, CHECKS, importance
+from raft_exporter.health.checks.check import Finding, HealthCheck, Key, Need, Seen, Subject
+from raft_exporter.health.checks.needs import LEADERS_REPORT
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS, WRITES_UNKNOWN
+from raft_exporter.health.problem import Phase, Problem
+
+_START: Final = 60.0
+"""Seconds after which a cluster is no longer starting, even if not all voters were online yet."""
+
+_NEEDED_BY: Final = {
+    need: [other for other in CHECKS if need in other.needs] for check in CHECKS for need in check.needs
+} | {LEADERS_REPORT: [check for check in CHECKS if check.of_leader and check.needs_one_sidecar]}
+
+
+class Findings:
+    """What this sidecar finds by itself, and what it can't tell. Both go into its report."""
+
+    def __init__(self) -> None:
+        self.firing: dict[Key, Problem] = {}
+        self.pending: dict[Key, Problem] = {}
+        """Only the problems of checks that are shown before they fire."""
+        self.blind: dict[Need, list[HealthCheck]] = {}
+        """The checks that lack a source."""
+        self.unsure: set[str] = set(BY_NAME)
+        """The checks whose problem may exist, because the sidecar has not watched for long enough."""
+        self.unseen: set[str] = set()
+        """The members that the sidecar can't judge."""
+        self.errors: dict[str, Exception] = {}
+        """The exception of each check that failed in the last update. The other checks go on."""
+        self.has_started = False
+        """Whether the cluster has had time to start. Until then, problems stay pending."""
+        self._true: dict[Key, tuple[Finding, float, float]] = {}
+        """Each condition that was true lately, with the first and the last time."""
+        self._warming_up_at = NEVER
+        """The last time at which a fault from before a start, pause or isolation could still be unnoticed."""
+        self._warmed_up_at = NEVER
+        self._stalled_at: dict[str, float] = {}
+        """When the main loop of a member last hung, until there is a sign that it works."""
+
+    def update(self, seen: Seen) -> None:
+        """Run all checks."""
+        state, self.errors = seen.state, {}
+        self._add_true_conditions(seen)
+        self._drop_false_conditions(seen)
+        self.has_started |= seen.now - state.started_at >= _START or _has_run(state)
+        self.blind = {
+            need: checks for need, checks in _NEEDED_BY.items() if self.has_started and not need.is_met(seen)
+        }
+        self._update_phases(seen)
+        self._update_unsure(seen)
+        self._update_unseen(seen)
+
+    def _run_checks(self, seen: Seen) -> Iterator[tuple[Key, Finding]]:
+        judges_cluster = seen.state.speaks_for_cluster and not seen.is_never_initialized
+        for check in CHECKS:
+            is_about_node = check.subject is Subject.NODE
+            if judges_cluster or is_about_node or check is TWO_CLUSTERS:
+                try:
+                    for finding in check.condition(seen):
+                        peer = (seen.state.node.id or "") if is_about_node else finding.peer
+                        yield (check.name, peer), finding
+                except Exception as error:
+                    self.errors[check.name] = error
+
+    def _add_true_conditions(self, seen: Seen) -> None:
+        for key, finding in self._run_checks(seen):
+            since = seen.now if finding.since is None else finding.since
+            earlier, earlier_since, _ = self._true.get(key, (finding, since, NEVER))
+            if finding.progress > earlier.progress:
+                self._true[key] = finding, since, seen.now
+            else:
+                self._true[key] = (
+                    finding._replace(progress=earlier.progress),
+                    min(since, earlier_since),
+                    seen.now,
+                )
+
+    def _drop_false_conditions(self, seen: Seen) -> None:
+        """Forget each condition that has been false for one HeartbeatTimeout."""
+        state, known = seen.state, {"", seen.state.node.id, *seen.state.members}
+        for key, (_, _, true_at) in list(self._true.items()):
+            name, peer = key
+            false_for = seen.now - true_at
+            # Otherwise, the short failures of a rolling restart would add up to a long one.
+            is_over = BY_NAME[name].evident and false_for > 0 and seen.is_whole and key not in self.firing
+            if peer not in known or is_over or false_for >= state.thresholds.heartbeat_timeout:
+                del self._true[key]
+
+    def _update_phases(self, seen: Seen) -> None:
+        fired, self.firing, self.pending = self.firing, {}, {}
+        for key in sorted(self._true, key=importance):
+            (finding, since, true_at), check = self._true[key], BY_NAME[key[0]]
+            wait = (
+                check.raise_after(seen.state.thresholds)
+                if finding.raise_after is None
+                else finding.raise_after
+            )
+            may_fire = true_at == seen.now and (self.has_started or check is WRITES_UNKNOWN)
+            lasted = seen.now - since
+            if (key in fired and lasted >= wait) or (may_fire and lasted >= wait + finding.hold):
+                self.firing[key] = _problem(key, finding, Phase.FIRING, since, wait)
+            elif check.evident:
+                self.pending[key] = _problem(key, finding, Phase.PENDING, since, wait + finding.hold)
+
+    def _update_unsure(self, seen: Seen) -> None:
+        state, now = seen.state, seen.now
+        if state.has_just_woken(now):
+            self._warming_up_at = now
+        elif self._warmed_up_at < state.woke_at:
+            slowest_detection = state.thresholds.alone_after + 2 * state.thresholds.suspect_after
+            if seen.is_whole or now - state.woke_at >= slowest_detection:
+                self._warmed_up_at = now
+            else:
+                self._warming_up_at = now
+        warm_at = {check.name: max(self._warming_up_at, state.started_at + check.warm_up) for check in CHECKS}
+        # A condition that was true during the warm-up can be much older than this sidecar knows.
+        maybe_older = {
+            name
+            for (name, peer), (_, since, _) in self._true.items()
+            if (name, peer) not in self.firing and (since <= warm_at[name] or not self.has_started)
+        }
+        self.unsure = {name for name, at in warm_at.items() if now <= at} | maybe_older
+
+    def _update_unseen(self, seen: Seen) -> None:
+        members, healthy = seen.state.members, dict(seen.state.recent_opinion(seen.now).autopilot)
+        self._stalled_at = {
+            peer: at
+            for peer, at in self._stalled_at.items()
+            if peer in members
+            and max(members[peer].main_loop_heard_at, members[peer].log_changed_at)
+            < at - seen.state.thresholds.unit
+            and not members[peer].failed_since(at)
+        }
+        self.unseen = self._stalled_at.keys() - seen.failing.keys()
+        for peer, member in seen.failing.items():
+            if member.detected.reason is Reason.MAIN_LOOP_SILENT and member.main_loop_heard_at > NEVER:
+                self._stalled_at[peer] = seen.now
+            elif member.detected.state is State.UNKNOWN and not healthy.get(peer):
+                self.unseen.add(peer)
+
+
+def _problem(key: Key, finding: Finding, phase: Phase, since: float, raise_after: float) -> Problem:
+    check, peer = BY_NAME[key[0]], key[1]
+    return Problem(
+        check=check,
+        peer=peer,
+        phase=phase,
+        since=since,
+        raise_after=raise_after,
+        cause=finding.cause,
+        members=finding.members if check.subject is Subject.CLUSTER else (peer,),
+        missing=finding.missing,
+        detail=finding.detail,
+        abandoned=finding.abandoned,
+        own=True,
+    )
+
+
+def _has_run(state: ClusterState) -> bool:
+    """Return whether the cluster has run before: for this sidecar, its predecessor, or another one."""
+    voters = state.members.voters
+    are_online = bool(voters) and all(member.detected.state is State.ONLINE for member in voters)
+    fired = (name for received in state.reports.latest().values() for name, _ in received.report.checks)
+    return are_online or bool(state.members.remembered) or QUORUM_AT_RISK.name in fired

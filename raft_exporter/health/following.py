@@ -1,0 +1,67 @@
+"""Whether a voter follows the present leader. One that does not is missing, whatever the reason is."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from raft_exporter.cluster.leadership import leadership
+from raft_exporter.cluster.member import Member
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import State
+
+_OPINION_AGE: Final = 35.0
+"""Seconds after the return of a member in which the leader's autopilot may still describe the time before."""
+_MISSED: Final = ("failed", "not_following")
+"""The absences in the report of the leader's sidecar that say that the leader does not reach a voter."""
+
+
+def following(state: ClusterState, now: float) -> dict[str, bool]:
+    """Return whether each member follows the leader. A member is left out if no source can tell.
+
+    Its own sidecar knows best. Otherwise, the leader's opinion counts, but only against the member: an
+    autopilot can call a server healthy that has received nothing for minutes.
+    """
+    own, reports = leadership(state, now), state.reports.credible(state.thresholds, now)
+    named = (received.report.leader for received in reports.values() if received.report.leader)
+    leader = own.id or state.reports.leader(state.thresholds, now) or next(named, None)
+    if leader is None:
+        return {}
+    found = dict.fromkeys(_missed_by(leader, state, now), False) | _own_claims(leader, state, now)
+    return {peer: follows for peer, follows in found.items() if peer != leader}
+
+
+def _own_claims(leader: str, state: ClusterState, now: float) -> dict[str, bool]:
+    """Return what the sidecar of each member says, even if its node is isolated."""
+    claims = {
+        peer: not received.assessment.leaderless
+        for peer, received in state.reports.latest().items()
+        if now - received.at < state.thresholds.suspect_after
+        and (received.assessment.leaderless or received.report.leader == leader)
+    }
+    is_leaderless = leadership(state, now).exists is False
+    if is_leaderless or (state.node_up(now) and state.node.leader_id == leader):
+        claims[state.node.id or ""] = not is_leaderless
+    return claims
+
+
+def _missed_by(leader: str, state: ClusterState, now: float) -> list[str]:
+    """Return the members that the leader does not reach, as its sidecar sees it."""
+    if leader == state.node.id:
+        unhealthy = {peer for peer, is_healthy in state.recent_opinion(now).autopilot if not is_healthy}
+        return [
+            peer
+            for peer, member in state.members.items()
+            if _is_out_of_reach(state, member, now)
+            or (peer in unhealthy and now - member.returned_at >= _OPINION_AGE)
+        ]
+    received = state.reports.credible(state.thresholds, now).get(leader)
+    voters = received.assessment.voters if received and received.report.leads else ()
+    return [voter.peer for voter in voters if voter.absence in _MISSED and not voter.takes_part]
+
+
+def _is_out_of_reach(state: ClusterState, member: Member, now: float) -> bool:
+    """Without probes, a member that answers no heartbeats stays suspect."""
+    is_silent = (
+        member.detected.state is State.SUSPECT and member.failed_for(now) >= state.thresholds.alone_after
+    )
+    return is_silent or member.detected.state is State.ASYMMETRIC

@@ -1,0 +1,190 @@
+"""One record for each problem. One that has fired stays until there is evidence of its end."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Final
+
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import ReportedProblem
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import State
+from raft_exporter.health.checks import BY_NAME
+from raft_exporter.health.checks.check import Key, Subject
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
+from raft_exporter.health.parts import LOWER_TOLERANCE, is_form
+from raft_exporter.health.problem import Phase, Problem
+from raft_exporter.health.vote import NO_MAJORITY, Vote
+from raft_exporter.health.voters import Voter
+
+_KEPT: Final = 120.0
+"""Seconds for which the ledger keeps a resolved problem. Its alert ends within this time."""
+
+
+class Ledger:
+    """The problems as of the last :meth:`enter`."""
+
+    def __init__(self) -> None:
+        self.open: dict[Key, Problem] = {}
+        """The agreed problems that are firing or unverified."""
+        self.unconfirmed: dict[Key, Problem] = {}
+        """The problems that are pending, or that only this sidecar suspects."""
+        self.resolved: dict[Key, Problem] = {}
+        self._handed_over: set[Key] = set()
+        """The resolved problems that ended only because this sidecar could not judge the cluster."""
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether there is nothing to remember."""
+        return not (self.open or self.unconfirmed or self.resolved)
+
+    @property
+    def fired(self) -> dict[Key, Problem]:
+        """The problems that are past their delay, whether the other sidecars agree or not."""
+        known = self.unconfirmed | self.open
+        return {key: problem for key, problem in known.items() if problem.phase is not Phase.PENDING}
+
+    def with_start(self, problem: Problem) -> Problem:
+        """Return a problem with the time at which it began. A report does not have that time."""
+        known = self.open.get(problem.key) or self.unconfirmed.get(problem.key)
+        return problem if known is None or problem.own else replace(problem, since=known.since)
+
+    def unverified(
+        self,
+        state: ClusterState,
+        vote: Vote,
+        voters: Mapping[str, Voter],
+        agreed: Iterable[Problem],
+        now: float,
+    ) -> dict[Key, Problem]:
+        """Return the problems that are no longer firing, although nothing shows that they have ended."""
+        firing = {problem.key for problem in agreed if problem.phase is Phase.FIRING}
+        relayed = {
+            problem.key: problem for problem in _relayed(state, vote, now) if not self._is_solved(problem.key)
+        }
+        silent = [
+            problem
+            for key, problem in (relayed | self.open).items()
+            if key not in firing and not _is_obsolete(problem, state, vote, voters)
+        ]
+        kept = [problem for problem in silent if not _is_refuted(problem, vote)]
+        doubted = {problem.peer for problem in kept if problem.check.name in LOWER_TOLERANCE}
+        return {
+            problem.key: replace(
+                problem, phase=Phase.UNVERIFIED, blocks_writes=problem.blocks_writes and None
+            )
+            for problem in silent
+            if problem in kept or _rests_on(problem, doubted)
+        }
+
+    def enter(
+        self, agreed: Sequence[Problem], unconfirmed: Sequence[Problem], blinded_by: str, now: float
+    ) -> tuple[list[Problem], list[Problem]]:
+        """Take the problems of a verdict. Return those that have begun to fire, and those that have ended.
+
+        ``blinded_by`` is the check that keeps this sidecar from judging the cluster, if there is one.
+        """
+        before = self.fired
+        notified = {key for key, problem in (self.resolved | before).items() if problem.has_notified}
+        self.open = {
+            problem.key: replace(problem, has_notified=problem.notifies or problem.key in notified)
+            for problem in agreed
+        }
+        self.unconfirmed = {problem.key: problem for problem in unconfirmed}
+        fired = self.fired
+        ended = [key for key in before if key not in fired]
+        self.resolved |= {key: replace(before[key], phase=Phase.RESOLVED, resolved_at=now) for key in ended}
+        self.resolved = {
+            key: replace(problem, replaced_by=self._replacement(problem, blinded_by))
+            for key, problem in self.resolved.items()
+            if key not in fired and now - problem.resolved_at < _KEPT
+        }
+        self._handed_over = self.resolved.keys() & {*self._handed_over, *(ended if blinded_by else ())}
+        return [problem for key, problem in fired.items() if key not in before], [
+            self.resolved[key] for key in ended
+        ]
+
+    def reported_unverified(self) -> tuple[ReportedProblem, ...]:
+        """Return the unverified problems for the report, so that a sidecar that restarts learns of them."""
+        return tuple(
+            ReportedProblem(
+                check=problem.check.name,
+                peer=problem.peer,
+                cause=problem.cause.name if problem.cause else "",
+                members=tuple(problem.members),
+                sidecars=tuple(sorted(problem.sidecars)),
+                leader=problem.leader,
+            )
+            for problem in self.open.values()
+            if problem.phase is Phase.UNVERIFIED and not problem.disabled
+        )
+
+    def reported_resolved(self) -> tuple[Key, ...]:
+        """Return the resolved problems for the report. Another sidecar may have missed the evidence."""
+        return tuple(filter(self._is_solved, self.resolved))
+
+    def _is_solved(self, key: Key) -> bool:
+        return key in self.resolved and key not in self._handed_over
+
+    def _replacement(self, problem: Problem, blinded_by: str) -> str:
+        if blinded_by and problem.check.subject is not Subject.NODE:
+            return blinded_by
+        return next(
+            (whole[0] for whole in (*self.open, *self.unconfirmed) if is_form(problem.key, whole)), ""
+        )
+
+
+def _relayed(state: ClusterState, vote: Vote, now: float) -> Iterator[Problem]:
+    """Yield the problems that other sidecars hold as unverified. Checks of later versions are ignored."""
+    for received in vote.credible.values():
+        for row in received.assessment.unverified:
+            check = BY_NAME.get(row.check)
+            if check and (
+                row.peer in state.members if check.subject is not Subject.CLUSTER else not row.peer
+            ):
+                yield Problem(
+                    check=check,
+                    peer=row.peer,
+                    since=now,
+                    cause=next((cause for cause in check.causes if cause.name == row.cause), None),
+                    members=row.members,
+                    sidecars=frozenset(row.sidecars),
+                    leader=row.leader,
+                    blocks_writes=check.affects_writes,
+                )
+
+
+def _is_refuted(problem: Problem, vote: Vote) -> bool:
+    """Return whether a ballot is passing, or whether another sidecar has seen such a ballot."""
+    if vote.has_passed(problem):
+        return True
+    reports = vote.credible.values() if problem.check.needs_one_sidecar else ()
+    return any(problem.key in received.assessment.resolved for received in reports)
+
+
+def _is_obsolete(problem: Problem, state: ClusterState, vote: Vote, voters: Mapping[str, Voter]) -> bool:
+    """Return whether what a problem was about is gone: the sidecar, the member, the leader or the process."""
+    check = problem.check
+    if check.ends_with_sidecar or any(peer not in state.members for peer in problem.members):
+        return True
+    if check.name in NO_MAJORITY:
+        return vote.leader is not None
+    if check.of_leader and vote.leader not in {None, problem.leader}:
+        return True
+    return check.needs_one_sidecar and _are_gone(problem.sidecars, state, voters)
+
+
+def _are_gone(peers: Iterable[str], state: ClusterState, voters: Mapping[str, Voter]) -> bool:
+    """Return whether all these members were removed or are offline, which is a problem of its own."""
+    return all(
+        state.members[peer].detected.state is State.OFFLINE
+        and not (peer in voters and voters[peer].takes_part)
+        for peer in peers
+        if peer in state.members
+    )
+
+
+def _rests_on(problem: Problem, doubted: set[str]) -> bool:
+    """Return whether the quorum was at risk because of voters whose own problems are all unverified."""
+    return problem.check is QUORUM_AT_RISK and bool(problem.members) and doubted.issuperset(problem.members)

@@ -1,0 +1,180 @@
+"""Adds mutes, parts and texts to the problems of a verdict. This comes last, so it changes no fact or advice.
+
+A report has only the names of checks and causes. So no text of another host reaches a notification.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Final
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.health.about import About
+from raft_exporter.health.checks.causes import HOST_SILENT
+from raft_exporter.health.checks.check import NO_WRITES, Subject
+from raft_exporter.health.checks.node import TEST_ALERT
+from raft_exporter.health.checks.quorum import (
+    LEADER_DEPOSED,
+    QUORUM_AT_RISK,
+    QUORUM_LOST,
+    TWO_CLUSTERS,
+    WRITES_UNKNOWN,
+)
+from raft_exporter.health.parts import whole_of
+from raft_exporter.health.problem import Phase, Problem
+from raft_exporter.health.trends import SidecarStatus
+from raft_exporter.health.verdict import Verdict
+from raft_exporter.health.vote import NO_MAJORITY, is_most
+from raft_exporter.health.voters import Absence
+
+_WRITES_WORK: Final = "Writes still work"
+_MAY_BE_BLOCKED: Final = "Writes may be blocked."
+_UNCONFIRMED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
+_ISOLATED: Final = "No sidecar that Prometheus scrapes can reach a majority of the voters."
+_OWN_EFFECT: Final = {TEST_ALERT.name, LEADER_DEPOSED.name, TWO_CLUSTERS.name, WRITES_UNKNOWN.name}
+"""The checks whose summary would contradict or repeat a sentence about the writes."""
+
+
+class Notices(Struct, frozen=True):
+    """The problems of a verdict as people get them. Checks that are turned off are left out."""
+
+    problems: tuple[Problem, ...]
+    pending: tuple[Problem, ...]
+    suspected: tuple[Problem, ...]
+
+    def for_alertmanager(self, state: ClusterState) -> list[Problem]:
+        """Return what this sidecar sends by itself. No Prometheus confirms its suspicions on that way."""
+        is_only_sidecar = all(member.sidecar_at == NEVER for member in state.members.values())
+
+        def is_sent(suspicion: Problem) -> bool:
+            if suspicion.check is WRITES_UNKNOWN:
+                return state.knows_members and is_most(len(suspicion.sidecars), len(state.members.voters))
+            return is_only_sidecar
+
+        problems = (*filter(is_sent, self.suspected), *self.problems)
+        return [
+            problem
+            for problem in problems
+            if problem.notifies and (problem.own or problem.phase is Phase.UNVERIFIED)
+        ]
+
+
+def notices_of(state: ClusterState, sidecar: SidecarStatus, verdict: Verdict, now: float) -> Notices:
+    """Finish the problems of a verdict at the observed time ``now``."""
+    overridden = state.muted(now)
+
+    def finished(problems: Iterable[Problem]) -> list[Problem]:
+        found = []
+        for problem in problems:
+            is_off = problem.disabled or problem.check.name in sidecar.disabled
+            if problem.check.affects_writes or not is_off:  # blocked writes are always shown
+                is_muted = is_off or _is_overridden(problem, overridden, verdict)
+                found.append(replace(worded(problem, state, sidecar), muted=is_muted))
+        return found
+
+    return Notices(
+        problems=_with_parts([with_writes(problem, verdict) for problem in finished(verdict.problems)]),
+        pending=tuple(with_writes(problem, verdict) for problem in finished(verdict.pending)),
+        suspected=_with_parts([*map(_as_suspicion, finished(verdict.suspected))]),
+    )
+
+
+def worded(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> Problem:
+    """Return a problem with its texts."""
+    check, about = problem.check, About.of(state, sidecar, problem.members)
+    what = what_is_wrong(problem, about)
+    step = check.step_for(problem.cause, about, abandoned=problem.abandoned)
+    detail, effect = problem.detail, check.effect
+    if problem.phase is Phase.UNVERIFIED:
+        hosts = problem.sidecars & state.members.keys() if check.needs_one_sidecar else ()
+        who = f"The sidecar on {state.names_of(hosts)} does not" if hosts else "No sidecar can"
+        detail, effect = f"This is unverified. {who} report whether it has ended.", effect and _MAY_BE_BLOCKED
+        step = f"Check that all sidecars are running, and whether the problem persists. If it does: {step}"
+    return replace(
+        problem,
+        name=state.unique_name(problem.peer),
+        title=f"{what} {effect}".strip(),
+        summary=f"{what} {detail}".strip(),
+        text=detail,
+        effect=effect,
+        step=step,
+        part_of=None,
+    )
+
+
+def what_is_wrong(problem: Problem, about: About) -> str:
+    """Return the members and the cause, without details and effect."""
+    check = problem.check
+    if problem.missing:
+        return f"{problem.missing} {check.summary}"
+    if problem.members and check.subject is Subject.CLUSTER and not (problem.cause or problem.own):
+        return about.text(f"{{member}} {{is}} unavailable. {check.summary}")
+    return check.text(problem.cause, about)
+
+
+def with_writes(problem: Problem, verdict: Verdict) -> Problem:
+    """Return a problem that says whether writes work, unless its title is about that."""
+    if problem.check.affects_writes or problem.check.name in _OWN_EFFECT:
+        return problem
+    sentence, effect = "It is unknown whether writes work." if verdict.writes is None else NO_WRITES, ""
+    if verdict.writes and (quorum := verdict.quorum):
+        behind = sum(voter.absence is Absence.NOT_FOLLOWING for voter in verdict.voters.values())
+        working = min(quorum.voters_online, quorum.voters - behind)
+        effect = f"{_WRITES_WORK}."
+        sentence = (
+            f"{_WRITES_WORK}, with {working} of {quorum.voters} voters."
+            if working < quorum.voters
+            else effect
+        )
+    text = problem.text if problem.phase is Phase.PENDING else f"{problem.text} {sentence}".strip()
+    return replace(problem, text=text, effect=effect)
+
+
+def loss_by_isolation(state: ClusterState, sidecar: SidecarStatus, since: float) -> Problem:
+    """Return the lost quorum that an isolation means, unless another sidecar knows better."""
+    missing = [
+        member.server.id for member in state.members.voters if member.detected.state is not State.ONLINE
+    ]
+    (cause,) = (cause for cause in QUORUM_LOST.causes if cause.name == HOST_SILENT.name)
+    problem = Problem(
+        check=QUORUM_LOST, since=since, cause=cause, members=missing, detail=_ISOLATED, own=True
+    )
+    return replace(worded(problem, state, sidecar), cause=None)  # a text with a known cause weighs more
+
+
+def _is_overridden(problem: Problem, overridden: set[str], verdict: Verdict) -> bool:
+    """Return whether an override at any sidecar covers the member, or all voters that are missing."""
+    if (
+        problem.phase is Phase.UNVERIFIED
+        and problem.check.needs_one_sidecar
+        and problem.sidecars <= overridden
+    ):
+        return True
+    if problem.check is QUORUM_AT_RISK:
+        missing = [peer for peer, voter in verdict.voters.items() if voter.absence] or problem.members
+        return not overridden.isdisjoint(verdict.voters) and overridden.issuperset(missing)
+    return problem.peer in overridden
+
+
+def _with_parts(problems: Sequence[Problem]) -> tuple[Problem, ...]:
+    """Mark each problem that is a part of another one. A muted problem hides no other one."""
+    wholes = [problem.key for problem in problems if not problem.muted]
+    return tuple(replace(problem, part_of=whole_of(problem.key, wholes)) for problem in problems)
+
+
+def _as_suspicion(problem: Problem) -> Problem:
+    """Return a problem whose texts claim no more than this sidecar knows."""
+    if problem.check is WRITES_UNKNOWN:  # the event log has the summary, even if other sidecars see a leader
+        return replace(problem, summary=f"This sidecar can't see a leader. {problem.detail}".strip())
+    if problem.check.name not in NO_MAJORITY:
+        return problem
+    return replace(
+        problem,
+        title=problem.title.removesuffix(NO_WRITES) + _MAY_BE_BLOCKED,
+        summary=f"{problem.summary} {_UNCONFIRMED}",
+        text=f"{problem.text} {_UNCONFIRMED}".strip(),
+    )

@@ -1,0 +1,87 @@
+"""The record of one problem. Checks, vote, ledger, advice and views all use this type."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from enum import Enum, auto
+
+from msgspec import Struct
+
+from raft_exporter.health.checks.check import Cause, HealthCheck, Key, Restart
+
+
+class Phase(Enum):
+    """Where a problem is in its life."""
+
+    PENDING = auto()
+    """Its condition is true, but not yet for long enough."""
+    FIRING = auto()
+    UNVERIFIED = auto()
+    """It was firing, and no sidecar can tell whether it has ended. It still notifies."""
+    RESOLVED = auto()
+
+
+class Problem(Struct, frozen=True, kw_only=True):
+    """A check that fails for a member, or for the cluster (``peer`` is empty). Times are observed times."""
+
+    check: HealthCheck
+    peer: str = ""
+    phase: Phase = Phase.FIRING
+    since: float = 0.0
+    raise_after: float = 0.0
+    """It fires when its condition has been true for so many seconds."""
+
+    # What the check has found. ``Finding`` describes these fields.
+    cause: Cause | None = None
+    members: Sequence[str] = ()
+    missing: str = ""
+    detail: str = ""
+    abandoned: bool = False
+
+    # What the vote adds.
+    sidecars: frozenset[str] = frozenset()
+    """The members whose sidecars have found it."""
+    disabled: bool = False
+    """All of these sidecars have turned its check off."""
+    own: bool = False
+    """This sidecar has found it, too."""
+    leader: str = ""
+    """The leader at that time."""
+    blocks_writes: bool | None = False
+    """Whether it proves that writes through most servers fail. None: it only suggests that."""
+
+    # What ``notify.py`` adds.
+    name: str = ""
+    title: str = ""
+    """The members, the cause and the effect: all that a locked phone shows."""
+    summary: str = ""
+    """What is wrong, with the details that this sidecar knows."""
+    text: str = ""
+    """What a notification says between title and step: the details, and whether writes work."""
+    effect: str = ""
+    step: str = ""
+    """The first thing to do."""
+    muted: bool = False
+    part_of: Key | None = None
+    """The problem that notifies in its place."""
+
+    # What the ledger adds.
+    has_notified: bool = False
+    resolved_at: float = 0.0
+    replaced_by: str = ""
+    """The check that it turned into, if it has ended without a repair."""
+
+    @property
+    def key(self) -> Key:
+        """What identifies it at all sidecars."""
+        return self.check.name, self.peer
+
+    @property
+    def notifies(self) -> bool:
+        """Whether it is a reason for a notification of its own."""
+        return not self.muted and self.part_of is None
+
+    @property
+    def restart(self) -> Restart:
+        """What it means for restarts."""
+        return self.check.restart if self.cause is None or self.cause.urgent else Restart.ANY

@@ -1,0 +1,180 @@
+"""The state of the cluster in one word. ``ok`` needs proof: that no check fails is not enough."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from typing import Final, NamedTuple, Protocol
+
+from raft_exporter.cluster.evidence import Role
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.health.checks.causes import MAY_LEAD
+from raft_exporter.health.checks.check import Severity
+from raft_exporter.health.checks.node import STATE_UNKNOWN, TEST_ALERT
+from raft_exporter.health.notify import Notices
+from raft_exporter.health.problem import Problem
+from raft_exporter.health.trends import SidecarStatus
+from raft_exporter.health.verdict import Verdict
+from raft_exporter.health.voters import Standing
+
+OK: Final = "ok"
+UNKNOWN: Final = "unknown"
+CONFIRMING: Final = "confirming"
+MUTED: Final = "muted"
+
+REMOVED: Final = "The cluster has removed this node. Ask the sidecar of a member, and stop this one."
+ALONE: Final = "finds no working majority, and too few other sidecars report"
+JUST_WOKEN: Final = "This sidecar has just started, or was paused or cut off. Ask again in a few seconds."
+
+
+class _Listed(Protocol):
+    """A problem, or its view in the API."""
+
+    @property
+    def muted(self) -> bool: ...
+
+
+class Doubt(NamedTuple):
+    """Why the sidecar can't tell whether the cluster is well. A problem of ``check`` says the same."""
+
+    text: str = ""
+    check: str = ""
+
+
+class HealthStatus(NamedTuple):
+    """``word`` is critical, else unknown if the sidecar can't tell whether writes work, else warning."""
+
+    word: str
+    doubt: Doubt
+
+
+def status_of(
+    state: ClusterState,
+    sidecar: SidecarStatus,
+    verdict: Verdict,
+    notices: Notices,
+    now: float,
+    *,
+    failed_checks: Collection[str],
+    was_well: bool,
+) -> HealthStatus:
+    """Return the status. ``was_well``: the sidecar saw no critical problem before those that are pending."""
+    counted = (
+        problem for problem in notices.problems if not problem.muted and problem.check is not TEST_ALERT
+    )
+    severities = {problem.check.severity for problem in counted}
+    about_writes = next(_doubts_about_writes(state, sidecar, verdict, notices, now), None)
+    doubt = about_writes or next(
+        _other_doubts(state, verdict, notices, now, failed_checks, was_well=was_well), None
+    )
+    if verdict.writes is False or Severity.CRITICAL in severities:
+        word = str(Severity.CRITICAL)
+    elif severities and not about_writes:
+        word = str(Severity.WARNING)
+    else:
+        word = UNKNOWN if doubt else OK
+    return HealthStatus(word, doubt or Doubt())
+
+
+def headline(word: str, problems: Sequence[_Listed], pending: Sequence[_Listed]) -> str:
+    """Return the status, but ``confirming`` or ``muted`` in place of an ``ok`` that has such a problem."""
+    if word != OK:
+        return word
+    if any(not problem.muted for problem in pending):
+        return CONFIRMING
+    return MUTED if any(problem.muted for problem in (*problems, *pending)) else OK
+
+
+def _doubts_about_writes(
+    state: ClusterState, sidecar: SidecarStatus, verdict: Verdict, notices: Notices, now: float
+) -> Iterator[Doubt]:
+    """Yield why the sidecar can't tell whether writes work, the best explanation first."""
+    if state.was_removed:
+        yield Doubt(REMOVED)
+    yield from (
+        _doubt(problem)
+        for problem in notices.pending
+        if problem.check.affects_writes or problem.cause is MAY_LEAD
+    )
+    if verdict.quorum is None:
+        error = sidecar.node_error
+        yield Doubt(
+            f"The sidecar does not know the members of the cluster{error and ': '}{error}.", _ticket(notices)
+        )
+    if verdict.alone:
+        yield Doubt(
+            f"This sidecar can't tell whether the cluster works: its node {ALONE}. The quorum may be lost. "
+            "Run raft-exporter health on the hosts of the other voters."
+        )
+    if verdict.writes is None:
+        yield from (
+            Doubt(problem.summary, problem.check.name)
+            for problem in notices.problems
+            if problem.check.affects_writes
+        )
+        if not _has_all_possible_proof(state, verdict, now):
+            yield from _unknown_voters(state, verdict, notices)
+            lacks = "the leader commits and is reachable" if verdict.has_leader else "there is a leader"
+            yield Doubt(f"It is unknown whether writes work: nothing shows that {lacks}.")
+
+
+def _has_all_possible_proof(state: ClusterState, verdict: Verdict, now: float) -> bool:
+    """Return whether a quorum works, in a set-up whose sources never show a leader, such as probes alone."""
+    shows_leader = state.node.leader_reported_at > NEVER or state.role(now) is not Role.UNKNOWN
+    if shows_leader or verdict.has_leader is not None or state.is_api_down or verdict.quorum is None:
+        return False
+    return sum(voter.takes_part for voter in verdict.voters.values()) >= verdict.quorum.quorum
+
+
+def _other_doubts(
+    state: ClusterState,
+    verdict: Verdict,
+    notices: Notices,
+    now: float,
+    failed_checks: Collection[str],
+    *,
+    was_well: bool,
+) -> Iterator[Doubt]:
+    """Yield what else keeps the status from being ok."""
+    if failed_checks:
+        yield Doubt(f"These checks have failed with an internal error: {', '.join(sorted(failed_checks))}.")
+    yield from _unknown_voters(state, verdict, notices)
+    if not was_well:  # the problem may have paged long ago
+        critical = (problem for problem in notices.pending if problem.check.severity is Severity.CRITICAL)
+        yield from (_doubt(problem) for problem in critical if not problem.muted)
+    if state.has_just_woken(now):
+        yield Doubt(JUST_WOKEN)
+    if not (verdict.problems or (verdict.pending and was_well)):
+        yield from _unexplained_risks(state, verdict, now)
+
+
+def _unknown_voters(state: ClusterState, verdict: Verdict, notices: Notices) -> Iterator[Doubt]:
+    def is_unknown(peer: str) -> bool:
+        if peer in verdict.voters and peer not in state.overrides:
+            return verdict.voters[peer].is_unknown
+        return state.shown_state(peer) is State.UNKNOWN
+
+    if verdict.quorum and verdict.quorum.voters_unknown:
+        yield Doubt(
+            f"The state of {state.names_of(filter(is_unknown, state.members))} is unknown.", _ticket(notices)
+        )
+
+
+def _unexplained_risks(state: ClusterState, verdict: Verdict, now: float) -> Iterator[Doubt]:
+    """Yield the voters that use up the failure tolerance, although no check fails for them."""
+    if verdict.quorum and verdict.quorum.failure_tolerance == 0:
+        for peer, voter in verdict.voters.items():
+            if voter.standing in {Standing.AT_RISK, Standing.LOST} and peer not in state.muted(now):
+                yield Doubt(f"{state.name_of(peer)} {voter.why}, so one more failure may stop writes.")
+
+
+def _doubt(pending: Problem) -> Doubt:
+    return Doubt(
+        pending.summary + ("" if pending.muted else " This is not confirmed yet."), pending.check.name
+    )
+
+
+def _ticket(notices: Notices) -> str:
+    """Return the check that says that this sidecar can't see all members, if it fires."""
+    fires = any(problem.check is STATE_UNKNOWN and problem.own for problem in notices.problems)
+    return STATE_UNKNOWN.name if fires else ""

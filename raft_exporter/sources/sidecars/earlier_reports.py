@@ -1,0 +1,42 @@
+"""Converts the reports of earlier releases, so that ``health`` reads all reports in the same way."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import Assessment, Report, ReportedVoter
+from raft_exporter.cluster.thresholds import Thresholds
+from raft_exporter.health.checks.members import PEER_OFFLINE, PEER_STALLED, REPLICATION_STALLED
+from raft_exporter.health.checks.quorum import LEADER_STALLED, NO_LEADER
+from raft_exporter.health.voters import Absence, Standing
+
+_LOST: Final = {check.name for check in (PEER_OFFLINE, PEER_STALLED, REPLICATION_STALLED, LEADER_STALLED)}
+
+
+def converted(report: Report) -> Report:
+    """Return a report from before version 0.4.0 with a complete assessment."""
+    # Before version 0.3.0, there is none. Such a sidecar must not block the restarts of an upgrade.
+    sent = report.assessment or Assessment(leader=report.leader, voters=tuple(_voters(report)), reserved=None)
+    assessment = replace(
+        sent,
+        leaderless=not report.has_leader and (NO_LEADER.name, "") in (*report.checks, *sent.confirming),
+        # After a restart, version 0.3.0 keeps an old problem pending for a minute.
+        unsure=tuple(sorted({check for check, _ in sent.confirming})),
+        unseen=tuple(
+            voter.peer for voter in sent.voters if voter.standing == Standing.UNKNOWN and not voter.takes_part
+        ),
+    )
+    return replace(report, assessment=assessment)
+
+
+def _voters(report: Report) -> Iterator[ReportedVoter]:
+    """Yield the members that a check calls lost, and those that answer. Their logs are unknown."""
+    lost = {peer for check, peer in report.checks if check in _LOST}
+    yield from (ReportedVoter(peer, Standing.LOST, Absence.FAILED) for peer in sorted(lost))
+    recent = Thresholds.of(report.heartbeat_timeout).suspect_after
+    for row in report.members:
+        if row.peer not in lost and row.silence < recent and not (row.refusals or row.unanswered):
+            yield ReportedVoter(row.peer, Standing.UNKNOWN, takes_part=True)
