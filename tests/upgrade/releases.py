@@ -1,6 +1,6 @@
 """The releases that this version must stay compatible with.
 
-``python -m tests.upgrade.releases COMMIT`` records a release in the folder ``released``. The file
+``python -m tests.upgrade.releases COMMIT`` records a release in the folder ``released``. It needs Go:
 ``observer.jsonl`` there has the first messages that its ``raftnode`` sends to ``-observer``.
 """
 
@@ -19,6 +19,7 @@ from typing import Final
 
 from tests.upgrade import surface
 from tests.upgrade.fake_cluster import LONG, fake_cluster
+from tests.upgrade.observer_stream import record_observer
 from tests.upgrade.raft_ports import PortState
 from tests.upgrade.sidecars import ROOT, H
 
@@ -60,13 +61,14 @@ async def record_sidecar(package: Path, home: Path, to: Path) -> None:
 def main(commit: str) -> None:
     """Record a release."""
     to = RECORDED / commit
-    to.mkdir()
+    to.mkdir(exist_ok=True)
     with TemporaryDirectory() as home, TemporaryDirectory() as state:
         checkout = extract(commit, Path(home))
         names = subprocess.check_output([sys.executable, surface.__file__, checkout])
         (to / "surface.txt").write_bytes(names)
         shutil.copy(checkout / "docs/every-key.yml", to)
         asyncio.run(record_sidecar(checkout, Path(state), to))
+        (to / "observer.jsonl").write_bytes(record_observer(checkout, Path(state)))
 
 
 if __name__ == "__main__":
