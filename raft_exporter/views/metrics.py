@@ -379,8 +379,8 @@ PEER_LAST_LOG_INDEX: Final = Metric(
 PEER_AUTOPILOT_HEALTHY: Final = Metric(
     "raft_peer_autopilot_healthy",
     _G,
-    "Whether the autopilot regards the member as healthy, up to 30 s ago. Only the sidecar of the active "
-    "node has series.",
+    "Whether the autopilot regards the member as healthy, up to 30 s ago. Only the leader's sidecar "
+    "has series.",
     ("peer",),
 )
 PEER_TRANSITIONS: Final = Metric(

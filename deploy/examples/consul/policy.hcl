@@ -1,4 +1,4 @@
-# The permissions that the sidecar's token needs: read the agent and the Raft configuration.
+# The permissions that the sidecar's token needs: read the agent, the Raft configuration and the autopilot.
 agent_prefix "" {
   policy = "read"
 }

@@ -12,7 +12,7 @@ from raft_exporter.sources.node_api.adapter import parse_heartbeat_timeout, read
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.gossip import GossipMember
-from raft_exporter.sources.node_api.hashicorp_agent import LEADER, SELF, Agent, OwnServer
+from raft_exporter.sources.node_api.hashicorp_agent import LEADER, SELF, Agent, ClientAgentError, OwnServer
 from raft_exporter.sources.raft_stats import GoDuration, Id, RaftAddress, RaftStats
 
 
@@ -88,7 +88,7 @@ class ConsulAdapter(Agent):
     async def _own(self, api: Api) -> OwnServer:
         found = await read(api, SELF, _SELF)
         if not found.config.server:
-            raise NodeError("status", f"{SELF}: expected a server, got a client agent, which has no Raft")
+            raise ClientAgentError
         if found.stats.raft is None:
             raise NodeError("malformed", f"{SELF}: expected Stats.raft of a server")
         return OwnServer(

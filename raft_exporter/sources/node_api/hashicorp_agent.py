@@ -31,16 +31,19 @@ from raft_exporter.config.schema import NodeConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.text import version_or_empty
+from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import (
     NO_CONFIG,
     OPTIONAL_SHARE,
     Adapter,
+    Condition,
     OptionalHint,
     address_of,
     configuration,
     id_at,
     read,
 )
+from raft_exporter.sources.node_api.agent_autopilot import AUTOPILOT, AgentAutopilot, reports_unhealthy
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.gossip import MEMBERS, Gossip, GossipMember
 from raft_exporter.sources.node_api.intervals import Intervals
@@ -60,6 +63,15 @@ After a restart, the first log entries of the leader can arrive ten seconds afte
 """
 _NO_NAME: Final = "(unknown)"
 """The name that both systems report for a server that has left their gossip."""
+_NEEDS_PERMISSION: Final = "node.api.token_file with a token that has agent:read adds ids, terms and indices"
+_NEEDS_LEADER: Final = "the server has no leader, and may be unable to check any token: read its log"
+
+
+class ClientAgentError(NodeError):
+    """The agent is not a server."""
+
+    def __init__(self) -> None:
+        super().__init__("status", f"{SELF}: expected a server, got a client agent, which has no Raft")
 
 
 class OwnServer(Struct, frozen=True):
@@ -72,7 +84,7 @@ class OwnServer(Struct, frozen=True):
     data_dir: str = ""
     server_dir: str = ""
     name: str = ""
-    """Its name, if the names of all servers need more permissions than the example has."""
+    """Its own name. Only Nomad sets it, where the list of all names needs a management token."""
     member: GossipMember = GossipMember()
     raft_requires_tls: bool = False
     version: str = ""
@@ -111,6 +123,7 @@ class Agent(Adapter):
 
     whoami_path = "/v1/acl/token/self?stale=true"
     raft_port_hint = "if the port uses TLS, let the sidecars reach each other: each reports its own server"
+    exports = Adapter.exports | {"raft_peer_autopilot_healthy": Condition.TOKEN}
     configuration_permission: ClassVar[str]
     """The permission to read the Raft configuration."""
     gossip_permission: ClassVar[str]
@@ -123,7 +136,7 @@ class Agent(Adapter):
         self._node_id = node.id
         self._refused: dict[str, int] = {}
         """The endpoints that refused the token, and the number of turns until the next attempt."""
-        self._led = 1
+        self._turns_with_leader = 1
         """The number of successive turns that succeeded and found a leader."""
         self._names: dict[str, str] = {}
         """The name of each known server id. It can be empty."""
@@ -133,6 +146,12 @@ class Agent(Adapter):
         """The role in the last turn. None if that turn failed, for example during a restart."""
         self._metrics_from = NEVER
         self._gossip = Gossip(self.gossip_query, self.gossip_permission)
+        self._autopilot = AgentAutopilot()
+
+    @staticmethod
+    def is_limited(answer: HttpAnswer) -> bool:
+        """Return whether an answer is the refusal of a rate limit. The autopilot uses the same status."""
+        return Adapter.is_limited(answer) and not reports_unhealthy(answer)
 
     @classmethod
     def headers(cls, token: Secret | None) -> dict[str, str]:
@@ -147,28 +166,32 @@ class Agent(Adapter):
         """Request the state of the agent. NodeError if it does not answer, or is not a server."""
         due = self._turns.begin()
         self._refused = {path: left - 1 for path, left in self._refused.items() if left > 1}
-        led, self._led = self._led, 0
+        turns_with_leader, self._turns_with_leader = self._turns_with_leader, 0
         last_role, self._role = self._role, None
-        if not led:
+        if not turns_with_leader:
             self._intervals.reset()
-        own = await self._ask_own(api, is_settled=led >= SETTLED)
+        own = await self._ask_own(api, is_settled=turns_with_leader >= SETTLED)
         leader_address = await self._leader_address(api) if own is None else own.leader_address
         received_at = asyncio.get_running_loop().time()
-        members = await self._members(api, own, due=due)
+        if own is None:
+            self._adopt_known_ids(api)
+        # A server that waits for a leader to check the token would hold the next request too.
+        is_waiting = own is None and SELF not in self._refused and not leader_address
+        members = None if is_waiting else await self._members(api, own, due=due)
         if members is not None:
             self._servers = members.servers
-        self._led = led + 1 if leader_address else 0
-        if self._led in {1, SETTLED}:
+        self._turns_with_leader = turns_with_leader + 1 if leader_address else 0
+        if self._turns_with_leader in {1, SETTLED}:
             # A restarted server refuses every token until a leader sends it the commit index.
             self._refused.clear()
-        opinion = await self._opinion(api, own, members)
         identity = self._identity(api, own)
         status = self._status(own, leader_address, identity)
+        opinion = await self._opinion(api, own, members, status.role)
         self._role = status.role
         if _has_started_or_stepped_down(last_role, status):
             self._metrics_from = received_at + self.metrics_pause
         is_needed = not self.situation.sees_main_loop and received_at >= self._metrics_from
-        # The metrics need the same permission.
+        # A token that can't read the agent's state can't read its metrics either.
         main_loop = (
             []
             if own is None
@@ -177,10 +200,12 @@ class Agent(Adapter):
         age = asyncio.get_running_loop().time() - received_at
         return [*self._turns.news(opinion, identity, members), *main_loop, replace(status, age=age)]
 
-    async def _opinion(self, api: Api, own: OwnServer | None, members: Configuration | None) -> ServerOpinion:
+    async def _opinion(
+        self, api: Api, own: OwnServer | None, members: Configuration | None, role: Role
+    ) -> ServerOpinion:
         opinion = ServerOpinion()
         if own is not None:
-            if self._led:
+            if self._turns_with_leader:
                 await self._gossip.update(api)
             opinion = replace(
                 self._gossip.opinion(own.member, self._servers),
@@ -188,10 +213,16 @@ class Agent(Adapter):
                 snapshot_threshold=own.snapshot_threshold,
                 trailing_logs=own.trailing_logs,
             )
-        self.hints.pop(MEMBERS, None)
-        if self._gossip.hint:
-            self.hints[MEMBERS] = self._gossip.hint
-        return replace(opinion, has_no_members=members is not None and not members.servers)
+        # A token that can't read the agent would only cause another refusal in the server log.
+        leads = own is not None and role is Role.LEADER
+        autopilot = self._autopilot.poll(api, asyncio.get_running_loop().time(), leads=leads)
+        for path, hint in ((MEMBERS, self._gossip.hint), (AUTOPILOT, self._autopilot.hint)):
+            self.hints.pop(path, None)
+            if hint:
+                self.hints[path] = hint
+        return replace(
+            opinion, autopilot=autopilot, has_no_members=members is not None and not members.servers
+        )
 
     async def _ask_own(self, api: Api, *, is_settled: bool) -> OwnServer | None:
         if SELF in self._refused:
@@ -203,18 +234,10 @@ class Agent(Adapter):
         except TimeoutError:
             return None
         except NodeError as error:
-            if error.reason not in {"permission", "status"}:
+            reason = await self._why_refused(api, error, is_settled=is_settled)
+            if reason is None:
                 raise
-            # Nomad answers 500 to an expired token.
-            is_due = is_settled or error.reason == "status"
-            refusal = await self._refusal_of_token(api) if is_due else None
-            if error.reason == "status" and not refusal:
-                raise
-            if refusal is not None and is_settled:
-                self.refused_token = refusal
-            self._refused[SELF] = REFUSED_FOR
-            needs = "node.api.token_file with a token that has agent:read adds ids, terms and indices"
-            self.hints[SELF] = f"{error}; {refusal or needs}"
+            self._refused[SELF], self.hints[SELF] = REFUSED_FOR, f"{error}; {reason}"
             return None
         self.hints.pop(SELF, None)
         self.refused_token = ""
@@ -222,41 +245,82 @@ class Agent(Adapter):
         self.raft_requires_tls = own.raft_requires_tls
         return own
 
+    async def _why_refused(self, api: Api, error: NodeError, *, is_settled: bool) -> str | None:
+        """Return why the server does not accept the token. None if the error has another cause."""
+        if isinstance(error, ClientAgentError) or error.reason not in {"permission", "status"}:
+            return None
+        if api.sends(self.auth_header) and not await self._leader_address(api):
+            return _NEEDS_LEADER
+        # Nomad answers 500 to an expired token.
+        refusal = await self._refusal_of_token(api) if is_settled or error.reason == "status" else None
+        if error.reason == "status" and not refusal:
+            return None
+        if refusal is not None and is_settled:
+            self.refused_token = refusal
+        return refusal or _NEEDS_PERMISSION
+
+    def _adopt_known_ids(self, api: Api) -> None:
+        """Continue with the ids that the sidecar knew before its reload or restart.
+
+        The other sidecars know this server by its id, and would reject reports under its address.
+        """
+        own_id, servers = self.situation.own_id, self.situation.servers
+        knows_ids = any(server.id == own_id != server.address for server in servers)
+        if knows_ids and not self._names and api.sends(self.auth_header):
+            self._node_id, self._servers = own_id, servers
+            self._names = {server.id: server.name for server in servers}
+
     async def _leader_address(self, api: Api) -> str:
         return await read(api, LEADER, _LEADER)
 
     async def _members(self, api: Api, own: OwnServer | None, *, due: bool) -> Configuration | None:
         """Return the members with their names, or None if the agent does not report them."""
-        printed = None if own is None else own.stats.configuration()
-        new = [] if printed is None else [each.id for each in printed.servers if each.id not in self._names]
-        self._names |= dict.fromkeys(new, "")
-        if own is not None and own.name and own.id in self._names:
+        in_stats = None if own is None else own.stats.configuration()
+        if own is not None and in_stats is not None:
+            await self._update_names(api, own, in_stats, due=due)
+            return self._with_names(in_stats, own)
+        if (members := await self._ask_configuration(api)) is not None:
+            return self._with_names(members, own)
+        return await self._members_by_address(api, due=due) if own is None else None
+
+    async def _update_names(self, api: Api, own: OwnServer, members: Configuration, *, due: bool) -> None:
+        """Request the names, which the Raft statistics lack, if that is ``due`` or a member is new."""
+        new_ids = [server.id for server in members.servers if server.id not in self._names]
+        self._names |= dict.fromkeys(new_ids, "")
+        if due or new_ids:
+            await self._ask_configuration(api)
+        if own.name and CONFIGURATION in self._refused:
+            # The permission is optional, because each sidecar reports the name of its own server.
+            self.hints[CONFIGURATION] = OptionalHint(self.hints[CONFIGURATION])
+
+    def _with_names(self, members: Configuration, own: OwnServer | None) -> Configuration:
+        if own is not None and own.id in self._names:
             self._names[own.id] = self._names[own.id] or own.name
-        named = await self._ask_configuration(api) if printed is None or due or new else None
-        if printed is not None and own is not None and own.name and CONFIGURATION in self._refused:
-            self.hints[CONFIGURATION] = OptionalHint(self.hints[CONFIGURATION])  # each sidecar reports a name
-        if named is not None:
-            self._names |= {each.id: each.name or self._names.get(each.id, "") for each in named.servers}
-        if found := printed or named:
-            servers = (replace(each, name=self._names[each.id]) for each in found.servers)
-            return Configuration(tuple(servers), found.index)
-        if own is not None or (self._names and not (due and SELF in self._refused)):
+        servers = (replace(server, name=self._names[server.id]) for server in members.servers)
+        return Configuration(tuple(servers), members.index)
+
+    async def _members_by_address(self, api: Api, *, due: bool) -> Configuration | None:
+        """Return the members as far as the agent reports them without a token."""
+        if self._names and not (due and SELF in self._refused):
             return None
-        peers = await read(api, PEERS, _PEERS) or ()
+        addresses = await read(api, PEERS, _PEERS) or ()
         if not self._names:
-            return configuration(PEERS, (Server(each, each) for each in peers))
-        # Addresses can't replace the ids. But a server that starts a new cluster also refuses the token.
-        alone = tuple(each for each in self._servers if [each.address] == peers and each.id == self._node_id)
-        return Configuration(alone) if alone else None
+            return configuration(PEERS, (Server(address, address) for address in addresses))
+        # The known members stay, unless this server is alone: it has started a new cluster with other tokens.
+        for server in self._servers:
+            if server.id == self._node_id and addresses == [server.address]:
+                return Configuration((server,))
+        return None
 
     async def _ask_configuration(self, api: Api) -> Configuration | None:
+        """Request the members, and remember their names."""
         if CONFIGURATION in self._refused:
             return None
         try:
             # A restarted Consul server holds this request until it hears from a leader, for up to 7 s.
             async with asyncio.timeout(OPTIONAL_SHARE * api.timeout):
                 found = await read(api, CONFIGURATION, _CONFIGURATION)
-            members = configuration(CONFIGURATION, (each.server() for each in found.servers or ()))
+            members = configuration(CONFIGURATION, (member.server() for member in found.servers or ()))
         except TimeoutError:
             return None
         except NodeError as error:
@@ -268,6 +332,9 @@ class Agent(Adapter):
                 )
             return None
         self.hints.pop(CONFIGURATION, None)
+        self._names |= {
+            server.id: server.name or self._names.get(server.id, "") for server in members.servers
+        }
         return members
 
     def _identity(self, api: Api, own: OwnServer | None) -> NodeIdentity | None:
@@ -276,7 +343,7 @@ class Agent(Adapter):
         # Below Raft protocol 3, the id of a server is its address, and it keeps that id after an upgrade.
         if own is not None and own.id is not None and (number(own.stats.protocol_version) or 3) >= 3:
             address = address_of(own.id, self._servers)
-            upgraded = [] if address else [each for each in self._servers if each.id == each.address]
+            upgraded = [] if address else [server for server in self._servers if server.id == server.address]
             server = self._find_own(upgraded, None, api.host)
             if server is None:
                 self._node_id = own.id

@@ -8,11 +8,11 @@ from msgspec import Meta, Struct, field
 from msgspec.json import Decoder
 
 from raft_exporter.runtime.errors import NodeError
-from raft_exporter.sources.node_api.adapter import read
+from raft_exporter.sources.node_api.adapter import Condition, read
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.gossip import GossipMember
-from raft_exporter.sources.node_api.hashicorp_agent import SELF, Agent, OwnServer
+from raft_exporter.sources.node_api.hashicorp_agent import SELF, Agent, ClientAgentError, OwnServer
 from raft_exporter.sources.raft_stats import RaftAddress, RaftStats
 
 
@@ -71,6 +71,7 @@ class NomadAdapter(Agent):
     auth_header = "X-Nomad-Token"
     configuration_permission = "a management token"
     gossip_permission = "node:read"
+    exports = Agent.exports | {"raft_peer_autopilot_healthy": Condition.OPERATOR_READ}
 
     @staticmethod
     def recognizes(answer: object) -> bool:
@@ -81,7 +82,7 @@ class NomadAdapter(Agent):
         found = await read(api, SELF, _SELF)
         nomad, raft = found.stats.nomad, found.stats.raft
         if nomad is None or nomad.server != "true":
-            raise NodeError("status", f"{SELF}: expected a server, got a client agent, which has no Raft")
+            raise ClientAgentError
         if raft is None:
             raise NodeError("malformed", f"{SELF}: expected stats.raft of a server")
         own_id = None if found.member.tags is None else found.member.tags.id

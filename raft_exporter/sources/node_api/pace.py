@@ -58,7 +58,7 @@ class Situation(Struct, frozen=True):
             offline=frozenset(
                 peer for peer, each in states.items() if each in {State.OFFLINE, State.ASYMMETRIC}
             ),
-            servers=tuple(each.server for each in state.members.values()),
+            servers=tuple(member.server for member in state.members.values() if not member.removed),
         )
 
 

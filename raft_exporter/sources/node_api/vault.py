@@ -94,6 +94,8 @@ _SERVED_PAUSE: Final = 5
 """Turns between two requests to the active node for the members. They show whether it serves clients."""
 _LOGS_PAUSE: Final = 5
 """Turns between two requests for the logs of the members, if not all of their sidecars report them."""
+_OPINION_PAUSE: Final = 10
+"""Turns between two requests for the active node's opinion about the members, while one has a problem."""
 _PAUSE: Final = 30
 """Turns between two of any other audited request."""
 _LEADER_VALID: Final = 3.0
@@ -427,13 +429,21 @@ class VaultAdapter(Adapter):
         if health.standby and not (needs_logs or has_nonvoters or self._missing()):
             self._moved = ()
             return None
-        is_refused = self._failed.get(AUTOPILOT) == "permission"
-        if not self._pace.is_due(AUTOPILOT, _LOGS_PAUSE if needs_logs and not is_refused else _PAUSE):
+        if not self._pace.is_due(AUTOPILOT, self._autopilot_pause(health, needs_logs=needs_logs)):
             return None
         found = await self._optional(AUTOPILOT, ask_autopilot, api.without(NO_FORWARDING))
         self._autopilot = None if health.standby else found
         await self._update_moved(api, found)
         return found
+
+    def _autopilot_pause(self, health: Health, *, needs_logs: bool) -> int:
+        """Return the turns between two requests. The server audits each, so a healthy cluster gets few."""
+        if self._failed.get(AUTOPILOT) == "permission":
+            return _PAUSE
+        if needs_logs:
+            return _LOGS_PAUSE
+        all_healthy = self._autopilot is None or all(healthy for _, healthy in self._autopilot.health)
+        return _PAUSE if health.standby or (self.situation.is_well and all_healthy) else _OPINION_PAUSE
 
     async def _update_moved(self, api: Api, logs: Autopilot | None) -> None:
         """Request the addresses of the servers if a missing member still reports to the active node."""

@@ -14,8 +14,20 @@ from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.consul import ConsulAdapter
 from raft_exporter.sources.node_api.hashicorp_agent import SETTLED, Agent
 from raft_exporter.sources.node_api.nomad import NomadAdapter
+from raft_exporter.sources.node_api.pace import Situation
 from tests.sources.node_api import bodies
-from tests.sources.node_api.fake import HASTE, Direct, Node, ask, ask_once, asking, denied, failure, returns
+from tests.sources.node_api.fake import (
+    HASTE,
+    Direct,
+    Node,
+    ask,
+    ask_once,
+    asking,
+    denied,
+    failure,
+    hangs,
+    returns,
+)
 
 SELF = "/v1/agent/self"
 LEADER = "/v1/status/leader"
@@ -560,3 +572,29 @@ async def test_consul_is_not_asked_for_metrics_that_it_cannot_encode(system, bef
         assert await asks_for_metrics(before, 0.0)
     asked = [await asks_for_metrics("healthy-follower", at) for at in (1.0, 21.0, 22.0)]
     assert asked == ([False, False, True] if pauses and system is CONSUL else [True, True, True])
+
+
+@pytest.mark.parametrize(
+    "answer",
+    [denied(b"ACL not found"), returns(b"No cluster leader", 500, "text/plain"), hangs],
+    ids=["403", "500", "no answer"],
+)
+async def test_a_server_that_cannot_check_tokens_keeps_its_id_and_reports_no_leader(system, answer):
+    """The adapter is new, as after a reload."""
+    known, adapter = await system.turn(), system.adapter()
+    adapter.situation = Situation(own_id=known.identity.id, servers=known.members.servers)
+    node = system.node({SELF: answer, CONFIGURATION: answer, WHOAMI: answer, LEADER: returns("")})
+    turn = await ask_once(node, adapter, token="valid", within=HASTE)
+    assert (turn.identity, turn.members, turn.status.leader_id) == (known.identity, None, "")
+    assert adapter.refused_token == ""
+    if answer is hangs:
+        assert node.paths() == [SELF, LEADER], "a second timeout would use up the turn"
+    else:
+        assert "no leader" in turn.hints[SELF]
+
+
+async def test_a_sidecar_whose_token_was_removed_uses_addresses_like_the_others(system):
+    known, adapter = await system.turn(), system.adapter()
+    adapter.situation = Situation(own_id=known.identity.id, servers=known.members.servers)
+    turn = await ask_once(system.node(NO_TOKEN), adapter)
+    assert {server.id for server in turn.members.servers} == set(system.addresses)

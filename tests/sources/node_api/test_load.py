@@ -30,6 +30,7 @@ from tests.sources.node_api.test_vault import (
     N2_LEADS,
     SEAL_STATUS,
     active,
+    autopilot,
     configuration,
     health,
     leader,
@@ -87,6 +88,16 @@ async def test_a_minute_without_a_change_has_few_audited_requests(node, situatio
     async with asking(node, adapter_in(situation), token="root") as turns:
         await turns(130)
         assert await audited(node, turns, 60) == expected
+
+
+@pytest.mark.parametrize(("is_well", "healthy"), [(False, True), (True, False)])
+async def test_the_opinion_of_the_active_node_is_recent_while_a_member_has_a_problem(is_well, healthy):
+    body = autopilot()
+    body["data"]["servers"]["n3"]["healthy"] = healthy
+    node = active(autopilot=returns(body))
+    async with asking(node, adapter_in(replace(WELL, is_well=is_well)), token="root") as turns:
+        await turns(130)
+        assert (await audited(node, turns, 60))[AUTOPILOT] == 6
 
 
 async def test_the_last_answers_apply_between_two_requests():
