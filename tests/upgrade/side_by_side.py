@@ -34,6 +34,8 @@ _CHECKS = {"peer_offline", "quorum_lost", "node_isolated"}
 """The series whose values are compared too."""
 _CAN_CHANGE = {"version", "cause"}
 """The labels whose values no release has promised. ``cause`` is a sentence for people."""
+_SENTENCES = {"raft_title", "raft_text", "raft_step"}
+"""The labels that must stay, but whose wording can change."""
 
 
 class Tee(socketserver.ThreadingUnixStreamServer):
@@ -107,10 +109,7 @@ class Version:
         for node, sidecar in self.sidecars.items():
             for family in text_string_to_metric_families(metrics_text(sidecar)):
                 for name, labels, value, *_ in family.samples:
-                    pairs = (
-                        f"{key}={text}" for key, text in labels.items() if text and key not in _CAN_CHANGE
-                    )
-                    shown = ",".join(sorted(pairs))
+                    shown = _comparable(labels, sidecar.url)
                     found.add(f"{node} {name}{{{shown}}}")
                     if name in _STATES or (name == "raft_health_check" and labels["check"] in _CHECKS):
                         found.add(f"{node} {name}{{{shown}}} {value:g}")
@@ -136,6 +135,16 @@ class Version:
             if self.run(words[0], "--help")[0] == 0 and (code != 2 or output):
                 found |= {f"{command} exits with {code}", *_fields_of_lines(command, output)}
         return found
+
+
+def _comparable(labels, own_url):
+    """Return the labels as a text, without wording and without the port, which differs for each version."""
+    pairs = (
+        key if key in _SENTENCES else f"{key}={text.replace(own_url, 'URL')}"
+        for key, text in labels.items()
+        if text and key not in _CAN_CHANGE
+    )
+    return ",".join(sorted(pairs))
 
 
 def _fields_of_lines(source, text):
