@@ -7,6 +7,7 @@ from typing import Final
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Server
+from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.sources.telemetry.heartbeats import SOURCE as TELEMETRY
@@ -14,12 +15,33 @@ from raft_exporter.sources.telemetry.heartbeats import SOURCE as TELEMETRY
 _AFTER_CHANGE: Final = 5
 """Turns after each change in which all is requested. Some answers follow a change by a second or two."""
 _TROUBLE: Final = 30
-"""The same while something is wrong. An election takes less."""
+"""Turns after each change in which all is requested while something is wrong. An election is shorter."""
 _WATCHFUL: Final = 120
 _WATCHFUL_PAUSE: Final = 5
-"""Until so many turns after a change, a problem shortens each pause to this."""
+"""While something is wrong, the longest pause during the first ``_WATCHFUL`` turns after a change."""
 _RECENT: Final = 15.0
 """Seconds within which the telemetry of a healthy node has a sign of its main loop."""
+
+
+class ReportingLeader(Struct, frozen=True):
+    """Another member that led ``age`` seconds ago, according to its own sidecar."""
+
+    address: str
+    log_index: int
+    age: float
+
+    @classmethod
+    def of(cls, state: ClusterState, now: float) -> ReportingLeader | None:
+        """Return the leader, if its sidecar connects to the Raft ports of this node and of a majority."""
+        leader = state.reports.leader(state.thresholds, now) or ""
+        received = state.reports.own_report(leader, state.thresholds, now)
+        if received is None or received.report.leader != leader or (log := received.report.log) is None:
+            return None
+        rows, voters = received.report.members, {voter.server.id for voter in state.members.voters}
+        reached = {leader, *(row.peer for row in rows if row.unconnected is None and not row.never_connected)}
+        if state.node.id not in reached or len(reached & voters) < majority(len(voters)):
+            return None
+        return cls(state.members[leader].server.address, log.index, now - received.at + log.age)
 
 
 class Situation(Struct, frozen=True):
@@ -37,26 +59,31 @@ class Situation(Struct, frozen=True):
     """The members, from any source."""
     offline: frozenset[str] = frozenset()
     """The members that this sidecar does not reach."""
+    reporting_leader: ReportingLeader | None = None
 
     @classmethod
     def of(cls, state: ClusterState, now: float) -> Situation:
         """Return the situation at the observed time ``now``."""
         states = {peer: member.detected.state for peer, member in state.members.items()}
-        online = [state.members[peer] for peer, each in states.items() if each is State.ONLINE]
+        online = [state.members[peer] for peer, detected in states.items() if detected is State.ONLINE]
         reports = {
-            peer: (each.report.leader, each.report.configuration and each.report.configuration.servers)
-            for peer, each in state.reports.credible(state.thresholds, now).items()
+            peer: (
+                received.report.leader,
+                received.report.configuration and received.report.configuration.servers,
+            )
+            for peer, received in state.reports.credible(state.thresholds, now).items()
         }
         leaders = {state.node.leader_id, *(leader for leader, _ in reports.values())}
         awaited_since = state.started_at if TELEMETRY in state.inputs.up else NEVER
         return cls(
             summary=(states, reports),
             is_well=len(online) == len(states) and len(leaders) == 1,
-            sees_logs=all(now - each.witnessed_log_at < state.thresholds.gone_after for each in online),
+            sees_logs=all(now - member.witnessed_log_at < state.thresholds.gone_after for member in online),
             sees_main_loop=now - max(state.node.main_loop_seen_at, awaited_since) < _RECENT,
             own_id=state.node.id,
+            reporting_leader=ReportingLeader.of(state, now),
             offline=frozenset(
-                peer for peer, each in states.items() if each in {State.OFFLINE, State.ASYMMETRIC}
+                peer for peer, detected in states.items() if detected in {State.OFFLINE, State.ASYMMETRIC}
             ),
             servers=tuple(member.server for member in state.members.values() if not member.removed),
         )
@@ -73,7 +100,7 @@ class Pace:
         self._asked_at: dict[str, float] = {}
 
     def begin(self, summary: object, *, is_well: bool, backs_off: bool) -> None:
-        """Begin a turn. Another ``summary`` is a change. ``backs_off``: the server struggles."""
+        """Begin a turn. A new ``summary`` speeds up the requests, but less if the client ``backs_off``."""
         self._turn += 1
         if summary != self._summary:
             self._summary, self._changed_at = summary, self._turn

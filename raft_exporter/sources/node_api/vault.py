@@ -5,7 +5,8 @@ than ten seconds after it lost the quorum. So the adapter takes role and leader 
 configuration that the node knows, and from the counters of the states that it entered.
 
 A standby forwards the requests that it can't answer to the active node. Without an active node, it redirects
-them instead, with any token and without one. So this proves that there is no leader.
+them instead, with any token and without one. It also does so if only the forwarding fails:
+``vault_forwarding.py`` tells the two apart.
 
 Only the active node knows the logs of all members (``autopilot``). A standby forwards this request.
 
@@ -23,7 +24,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from functools import partial
 from math import inf
-from typing import Final, TypeVar
+from typing import Final, NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
@@ -56,6 +57,7 @@ from raft_exporter.sources.node_api.adapter import (
     Condition,
     OptionalHint,
     Product,
+    id_at,
 )
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.environment import Variables
@@ -87,6 +89,7 @@ from raft_exporter.sources.node_api.vault_answers import (
     member_logs,
     servers_in,
 )
+from raft_exporter.sources.node_api.vault_forwarding import FailedForwarding
 from raft_exporter.sources.node_api.vault_seal import Seal
 from raft_exporter.sources.node_api.vault_token import NO_FORWARDING
 
@@ -104,6 +107,15 @@ _MEMBERS_VALID: Final = 30.0
 """Seconds after a request for which the members in its late answer are used."""
 
 _T = TypeVar("_T")
+
+
+class _Leadership(NamedTuple):
+    """The node's role and its leader. ``leader_id`` is empty without a leader, and None if unknown."""
+
+    role: Role
+    leader_id: str | None
+    leader_address: str = ""
+    cannot_forward: bool = False
 
 
 class VaultAdapter(Adapter):
@@ -189,6 +201,7 @@ class VaultAdapter(Adapter):
         self._seal = Seal()
         self._members = PatientRequest(CONFIGURATION)
         self._forwarded = PatientRequest(CONFIGURATION)
+        self._failed_forwarding: FailedForwarding | None = None
         self._names_active = False
         """Whether ``sys/leader`` has named another node. With ``redact_addresses``, it never does."""
         self._intervals = Intervals()
@@ -235,27 +248,25 @@ class VaultAdapter(Adapter):
         await self._check_storage(api, health, leader, servers)
         known = servers or self._listed_servers(health, leader)
         own_address = leader.address if leader is not None and leader.is_self else ""
-        own_id = None if self._metrics is None else self._metrics.node_id
-        own = None if known is None else self._own(known, own_id, own_address, api.host)
-        own_id = own_id if own is None else own.node_id
-        self._address = (own_address if own is None else own.address) or self._address
+        own_id, protocol_version = self._identify(known, own_address, api.host)
         self._update_deposed(health, logs)
+        leadership = self._raft_leadership(health, leader, known, own_id, loop.time())
+        leadership = self._with_forwarding(leadership, health, leader, loop.time())
         status = replace(
-            self._status(health, leader, known, own_id, loop.time()),
-            protocol_version=None if own is None else int(own.protocol_version or 0) or None,
+            self._status(health, leader, leadership),
+            protocol_version=protocol_version,
             age=loop.time() - began,
         )
         if status.leader_id == "":
             self._intervals.reset()
         if leader is not None:
             self._active = leader.is_self, leader.address
-        self._is_settled = bool(status.leader_id) and (
-            leader is None or leader.address in {"", status.leader_address}
-        )
+        names_same_leader = leader is None or leader.address in {"", status.leader_address}
+        self._is_settled = bool(status.leader_id) and names_same_leader and not leadership.cannot_forward
         identity = None if own_id is None else NodeIdentity(own_id, self._address, self._heartbeat_timeout)
-        opinion = self._opinion(health, own_address, logs)
+        opinion = replace(self._opinion(health, own_address, logs), cannot_forward=leadership.cannot_forward)
         news = self._turns.news(opinion, identity, None if servers is None else servers.configuration)
-        # A leader that lost its office, for example because its disk is full, can still report its old view.
+        # A former leader can still report outdated logs, for example if its disk is full.
         is_current = logs is not None and logs.leader == status.leader_id
         of_members = member_logs(logs, status.age) if logs is not None and is_current else []
         return [*news, *main_loop, *of_members, *self._served(api, health, leader, loop.time()), status]
@@ -269,12 +280,13 @@ class VaultAdapter(Adapter):
             self._intervals.reset()
             self._servers, self._metrics, self._autopilot, self._is_settled = None, None, None, False
             if error.reason != "timeout":
+                self._failed_forwarding = None
                 self._active_term, self._terms = 0, Terms()
             if error.reason in {"sealed", "not_initialized"}:
                 await self._update_seal(api, is_active=False)
             raise
         self.product = Product(health.product, version_or_empty(health.version), self.product.auto_unseal)
-        own = health, self._active, self._failed.get(CONFIGURATION), self._is_settled
+        own = health.ha_state, self._active, self._failed.get(CONFIGURATION), self._is_settled
         is_well = self.situation.is_well and self._is_settled
         self._pace.begin((own, self.situation.summary), is_well=is_well, backs_off=api.backs_off)
         return health
@@ -291,46 +303,90 @@ class VaultAdapter(Adapter):
         active = "" if health.ha_connection_healthy is False else leader.address
         return Servers(
             tuple(
-                RaftServer(each.id, each.address, each.address == active, each.suffrage is Suffrage.VOTER)
-                for each in self.situation.servers
+                RaftServer(
+                    server.id, server.address, server.address == active, server.suffrage is Suffrage.VOTER
+                )
+                for server in self.situation.servers
             )
         )
 
-    def _status(
+    def _identify(
+        self, servers: Servers | None, own_address: str, api_host: str
+    ) -> tuple[str | None, int | None]:
+        """Update the node's address. Return its id and its Raft protocol version, if they are known."""
+        own_id = None if self._metrics is None else self._metrics.node_id
+        own = None if servers is None else self._own(servers, own_id, own_address, api_host)
+        self._address = (own_address if own is None else own.address) or self._address
+        return (own_id, None) if own is None else (own.node_id, int(own.protocol_version or 0) or None)
+
+    def _named_leader(
+        self, health: Health, servers: Servers | None, own_id: str | None, now: float
+    ) -> tuple[RaftServer | None, bool]:
+        """Return the leader in the Raft configuration, and whether it shows that there is none."""
+        is_from_api = self._servers is not None
+        if servers is None or (is_from_api and now >= self._leader_until):
+            return None, False
+        named = servers.leader
+        if named is None:
+            return None, is_from_api
+        # A performance standby and a deposed node can mark themselves as the leader, although they follow.
+        is_wrong = named.node_id == own_id and (health.performance_standby or self._is_deposed)
+        return None if is_wrong else named, False
+
+    def _raft_leadership(
         self, health: Health, leader: Leader | None, servers: Servers | None, own_id: str | None, now: float
-    ) -> NodeStatus:
-        """Return the role and the leader that the answers prove."""
+    ) -> _Leadership:
+        """Return what the Raft configuration and the counters of entered states prove."""
         entered = None if self._metrics is None else self._entries.last(self._metrics.entered)
-        names_leader = self._servers is not None and now < self._leader_until
-        named = servers.leader if servers is not None and (names_leader or self._servers is None) else None
-        if named is not None and named.node_id == own_id and (health.performance_standby or self._is_deposed):
-            # Both can name themselves. An ordinary standby does so only if it has just been elected.
-            named, names_leader = None, False
-        if named is None and entered is Role.LEADER and (names_leader or self._is_deposed):
-            entered = None  # the two responses are of different times, and contradict each other
-        role = _role(own_id, named, entered, leader.address if leader is not None and health.standby else "")
-        if named is not None and role is not Role.UNKNOWN:
+        named, has_no_leader = self._named_leader(health, servers, own_id, now)
+        if named is None:
+            if entered is Role.LEADER and (has_no_leader or self._is_deposed):
+                entered = None  # the metrics are from a time when the node led
+            return _Leadership(
+                entered or Role.UNKNOWN, "" if has_no_leader or entered is Role.CANDIDATE else None
+            )
+        role = _role(own_id, named, leader.address if leader is not None and health.standby else "")
+        if role is not Role.UNKNOWN:
             self._entries.learn(role)
             self._leads = role is Role.LEADER
-        names_no_active, failure = self._names_no_active(leader, health), self._failed.get(CONFIGURATION)
-        has_no_leader = (
-            names_leader
-            or role is Role.CANDIDATE
-            or (failure == "redirect" and not health.is_dr_secondary)
-            or failure == NO_ACTIVE
-            or names_no_active
-            or health.ha_connection_healthy is False
+        return _Leadership(role, named.node_id, named.address)
+
+    def _with_forwarding(
+        self, raft: _Leadership, health: Health, leader: Leader | None, now: float
+    ) -> _Leadership:
+        """Add what the forwarding of requests shows. It decides about the leader if ``raft`` can't tell."""
+        failure = self._failed.get(CONFIGURATION)
+        has_no_active = self._names_no_active(leader, health) or failure == NO_ACTIVE
+        fails = health.ha_connection_healthy is False or (
+            failure == "redirect" and not health.is_dr_secondary
         )
-        metrics, follows = self._metrics or Metrics(), named is not None and role is Role.FOLLOWER
+        if not fails or has_no_active or raft.leader_id == "" or not health.standby:
+            self._failed_forwarding = None
+        elif address := self._followed_address(leader, now):
+            leader_id = id_at(address, self.situation.servers)
+            return _Leadership(Role.FOLLOWER, leader_id, address, cannot_forward=True)
+        return raft._replace(leader_id="") if raft.leader_id is None and (fails or has_no_active) else raft
+
+    def _followed_address(self, active: Leader | None, now: float) -> str:
+        """Return the address of the leader of a standby that can't forward, or an empty text."""
+        if active is None:
+            return ""
+        if self._failed_forwarding is None or self._failed_forwarding.active_address != active.address:
+            self._failed_forwarding = FailedForwarding(active, now)
+        return self._failed_forwarding.followed_address(active, self.situation.reporting_leader, now)
+
+    def _status(self, health: Health, leader: Leader | None, leadership: _Leadership) -> NodeStatus:
+        metrics = self._metrics or Metrics()
+        follows = bool(leadership.leader_id) and leadership.role is Role.FOLLOWER
         term = max(metrics.term or 0, self._autopilot.terms[0] if self._autopilot else 0)
         return NodeStatus(
-            role=role,
-            term=self._terms.current(term, None if named is None else named.node_id),
+            role=leadership.role,
+            term=self._terms.current(term, leadership.leader_id),
             commit_index=None if leader is None else leader.raft_committed_index or None,
             applied_index=None if leader is None else leader.raft_applied_index or None,
             fsm_pending=metrics.fsm_pending,
-            leader_id=named.node_id if named is not None else "" if has_no_leader else None,
-            leader_address="" if named is None else named.address,
+            leader_id=leadership.leader_id,
+            leader_address=leadership.leader_address,
             heartbeats=False,
             still_active=self._is_deposed or (follows and _claims_active(health, leader)),
         )
@@ -345,7 +401,11 @@ class VaultAdapter(Adapter):
         return [] if served is None else [served]
 
     def _update_deposed(self, health: Health, logs: Autopilot | None) -> None:
-        """It led in the term of the last report to it, or else in the first one in which it was active."""
+        """Detect an active node whose Raft term is higher than the term in which it led.
+
+        Standbys report their term only to the active node, so their last report has the term in which it led.
+        Without a report, use the first term that the node had while it was active.
+        """
         if health.standby:
             self._is_deposed, self._active_term = False, 0
         elif logs is not None:
@@ -356,7 +416,9 @@ class VaultAdapter(Adapter):
     def _opinion(self, health: Health, own_address: str, logs: Autopilot | None) -> ServerOpinion:
         """Return what the server knows besides Raft. Only the active node reports its ``own_address``."""
         if self._address != self._local_address:
-            local = (each for each in (self._address, self._local_address) if is_this_host(host_of(each)))
+            local = (
+                address for address in (self._address, self._local_address) if is_this_host(host_of(address))
+            )
             self._local_address = next(local, "")
         if logs is not None:
             self._future_voters = logs.future_voters
@@ -423,7 +485,9 @@ class VaultAdapter(Adapter):
     async def _ask_logs(self, api: Api, health: Health) -> Autopilot | None:
         """Request the state of the autopilot. A standby needs it only for logs, future voters and moves."""
         needs_logs = not self.situation.sees_logs and not api.backs_off
-        has_nonvoters = self._servers is not None and not all(each.voter for each in self._servers.servers)
+        has_nonvoters = self._servers is not None and not all(
+            server.voter for server in self._servers.servers
+        )
         if health.standby:
             self._autopilot = None
         if health.standby and not (needs_logs or has_nonvoters or self._missing()):
@@ -437,7 +501,7 @@ class VaultAdapter(Adapter):
         return found
 
     def _autopilot_pause(self, health: Health, *, needs_logs: bool) -> int:
-        """Return the turns between two requests. The server audits each, so a healthy cluster gets few."""
+        """Return the turns between two requests. The server audits them, so a healthy cluster gets few."""
         if self._failed.get(AUTOPILOT) == "permission":
             return _PAUSE
         if needs_logs:
@@ -457,25 +521,27 @@ class VaultAdapter(Adapter):
             self._moved = await self._optional(HA_STATUS, ask, api.without(NO_FORWARDING)) or ()
 
     def _missing(self) -> frozenset[str]:
-        """Return the offline members, and this node if it has moved: it is online only here."""
+        """Return the offline members, and this node if it has moved, because the others can't reach it."""
         return self.situation.offline | {self._moved_here()[0]} - {""}
 
     def _moved_here(self) -> tuple[str, str]:
         """Return the id and the new address of this node, if it has moved. Otherwise, both are empty."""
-        return next((each for each in self._moved if is_this_host(host_of(each[1]))), ("", ""))
+        return next(
+            ((peer, address) for peer, address in self._moved if is_this_host(host_of(address))), ("", "")
+        )
 
     def _own(
         self, servers: Servers, own_id: str | None, own_address: str, api_host: str
     ) -> RaftServer | None:
         """Return the node itself. Without metrics, only the active node reports its address."""
-        self.hints.pop("id", None)  # of an earlier request
-        at_address = (one.node_id for one in servers.servers if one.address == own_address)
+        self.hints.pop("id", None)  # _find_own adds it again if it still applies
+        at_address = (server.node_id for server in servers.servers if server.address == own_address)
         own_id = own_id or next(at_address, None) or self._moved_here()[0] or None
         if own_id is None and (
             found := self._find_own(servers.configuration.servers, self._node.id, api_host)
         ):
             own_id = found.id
-        return next((each for each in servers.servers if each.node_id == own_id), None)
+        return next((server for server in servers.servers if server.node_id == own_id), None)
 
     async def _optional(self, path: str, ask: Callable[[Api], Awaitable[_T]], api: Api) -> _T | None:
         """Return the response of an endpoint. If it fails, return None, and add a hint if there is one."""
@@ -537,14 +603,11 @@ def _hint(path: str, error: NodeError) -> str:
             return ""
 
 
-def _role(own_id: str | None, named: RaftServer | None, entered: Role | None, other_active: str) -> Role:
-    """Return the role if it is proven. A standby can be a candidate, and an active node a former leader.
+def _role(own_id: str | None, named: RaftServer, other_active: str) -> Role:
+    """Return the role of a node whose Raft configuration has the leader ``named``.
 
-    ``named`` is the leader in Raft's configuration: only the leader and its followers know one. ``entered``
-    is the latest state. ``other_active`` is the address of the active node if that is another node.
+    ``other_active`` is the address of the active node if that is another node.
     """
-    if named is None:
-        return entered or Role.UNKNOWN
     if own_id is not None:
         return Role.LEADER if named.node_id == own_id else Role.FOLLOWER
     return Role.FOLLOWER if other_active and named.address == other_active else Role.UNKNOWN

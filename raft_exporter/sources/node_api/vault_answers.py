@@ -70,6 +70,18 @@ class Health(Struct, frozen=True):
     """Whether the active node answered in the last ten seconds. Only a Vault standby reports it."""
 
     @property
+    def ha_state(self) -> tuple[object, ...]:
+        """The fields whose change triggers the audited requests. All are constant on a healthy server."""
+        return (
+            self.standby,
+            self.performance_standby,
+            self.replication_dr_mode,
+            self.version,
+            self.cluster_id,
+            self.ha_connection_healthy,
+        )
+
+    @property
     def is_dr_secondary(self) -> bool:
         """Whether the cluster only replicates another one. It then refuses all requests with a token."""
         return self.replication_dr_mode == "secondary"
@@ -131,8 +143,8 @@ class Servers(Struct, frozen=True):
     def configuration(self) -> Configuration:
         """The members as evidence. NodeError if they are not valid."""
         servers = (
-            Server(each.node_id, each.address, Suffrage.VOTER if each.voter else Suffrage.NONVOTER)
-            for each in self.servers
+            Server(server.node_id, server.address, Suffrage.VOTER if server.voter else Suffrage.NONVOTER)
+            for server in self.servers
         )
         return replace(configuration(CONFIGURATION, servers), needs_leader=True)
 
@@ -171,24 +183,26 @@ class Autopilot(Struct, frozen=True):
 
     @property
     def future_voters(self) -> tuple[str, ...]:
-        """The members that are meant to vote. During an automated upgrade, that is open."""
+        """The members that are meant to vote. Empty during an automated upgrade."""
         is_upgrading = self.upgrade_info is not None and self.upgrade_info.status not in _NO_UPGRADE
         return (
             ()
             if is_upgrading
-            else tuple(each.id for each in self.servers.values() if each.node_type == "voter")
+            else tuple(server.id for server in self.servers.values() if server.node_type == "voter")
         )
 
     @property
     def in_contact(self) -> set[str]:
         """The members that have reported to the active node lately, from whichever address."""
-        ages = ((each.id, parse_go_duration(each.last_contact)) for each in self.servers.values())
+        ages = ((server.id, parse_go_duration(server.last_contact)) for server in self.servers.values())
         return {peer for peer, age in ages if age is not None and age < _MISSING}
 
     @property
     def health(self) -> tuple[tuple[str, bool], ...]:
         """Whether it regards each member as healthy."""
-        return tuple((each.id, each.healthy) for each in self.servers.values() if each.healthy is not None)
+        return tuple(
+            (server.id, server.healthy) for server in self.servers.values() if server.healthy is not None
+        )
 
     @property
     def terms(self) -> tuple[int, int]:
@@ -307,14 +321,20 @@ async def ask_moved(api: Api, servers: Servers, running: Collection[str]) -> tup
     one that is ``running`` although no server has its address.
     """
     nodes = (await read(api, HA_STATUS, _HA_STATUS)).nodes
-    advertised = {each.cluster_address.removeprefix("https://"): each.hostname for each in nodes}
-    new = [each for each in advertised if all(differ(each, server.address) for server in servers.servers)]
+    advertised = {node.cluster_address.removeprefix("https://"): node.hostname for node in nodes}
+    new = [
+        address
+        for address in advertised
+        if all(differ(address, server.address) for server in servers.servers)
+    ]
     left = [
-        each.node_id for each in servers.servers if each.address not in advertised and each.node_id in running
+        server.node_id
+        for server in servers.servers
+        if server.address not in advertised and server.node_id in running
     ]
     if len(new) == len(left) == 1:
         return ((left[0], new[0]),)
-    return tuple((advertised[each], each) for each in new if advertised[each] in left)
+    return tuple((advertised[address], address) for address in new if advertised[address] in left)
 
 
 def read_metrics(body: bytes) -> Metrics:
@@ -386,7 +406,7 @@ class Terms:
     def __init__(self) -> None:
         self._leader = ""
         self._first = self._past = 0
-        """The first term of this leader, and that of the one before."""
+        """The first term that the node reported under the present leader, and under the previous one."""
 
     def current(self, term: int, leader: str | None) -> int | None:
         """Return the ``term`` that a node with this ``leader`` reports, unless it is 0 or old."""

@@ -4,12 +4,14 @@ import asyncio
 from collections import Counter
 
 import pytest
+from msgspec.json import Decoder
 from msgspec.structs import replace
 
 from bench.fleet.cluster import SyntheticCluster
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.sources.http import HttpAnswer
+from raft_exporter.sources.node_api import vault_answers
 from raft_exporter.sources.node_api.adapter import Adapter
 from raft_exporter.sources.node_api.hashicorp_agent import SELF
 from raft_exporter.sources.node_api.pace import Situation
@@ -98,6 +100,20 @@ async def test_the_opinion_of_the_active_node_is_recent_while_a_member_has_a_pro
     async with asking(node, adapter_in(replace(WELL, is_well=is_well)), token="root") as turns:
         await turns(130)
         assert (await audited(node, turns, 60))[AUTOPILOT] == 6
+
+
+async def test_a_new_field_that_keeps_changing_adds_no_audited_requests(monkeypatch):
+    class Extended(vault_answers.Health, frozen=True):
+        echo_duration_ms: int = 0
+
+    def changing(request):
+        return health(echo_duration_ms=len(node.headers))(request)
+
+    monkeypatch.setattr(vault_answers, "_HEALTH", Decoder(Extended))
+    node = standby(health=changing)
+    async with asking(node, adapter_in(WELL), token="root") as turns:
+        await turns(10)
+        assert await audited(node, turns, 60) == {CONFIGURATION: 2, METRICS: 2}
 
 
 async def test_the_last_answers_apply_between_two_requests():
@@ -189,7 +205,7 @@ def test_the_situation_changes_with_the_state_of_a_member():
     before = Situation.of(state, cluster._turns)
     assert (before.is_well, before.sees_logs, before.sees_main_loop) == (True, True, False)
     cluster.turn()
-    assert Situation.of(state, cluster._turns) == before
+    assert replace(Situation.of(state, cluster._turns), reporting_leader=before.reporting_leader) == before
     cluster._down = True
     cluster.turn()
     after = Situation.of(state, cluster._turns)
