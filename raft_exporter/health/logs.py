@@ -8,6 +8,7 @@ from typing import Final
 
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.member import Member
+from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
 
@@ -32,6 +33,7 @@ class LogHistory:
 
     def __init__(self) -> None:
         self._samples: deque[tuple[float, int, dict[str, int]]] = deque(maxlen=_SAMPLES)
+        self._term = 0
         self._away_at: dict[str, float] = {}
         """When each member was last down or new, or began to install a snapshot, until it has caught up."""
         self._catching_up: set[str] = set()
@@ -43,32 +45,43 @@ class LogHistory:
 
     def update(self, state: ClusterState, now: float) -> None:
         """Add the logs at the observed time ``now``."""
-        leader, index = leadership(state, now).id, _last_log_index(state, now)
+        leader = leadership(state, now).id
+        self._add_sample(state, leader, now)
+        leading = state.members.get(leader or "")
+        leader_is_known = leading is None or has_recent_log(leading, now)
+        was_away_at, self._away_at, self._catching_up, self.behind = self._away_at, {}, set(), {}
+        for peer, member in state.members.items():
+            away_at = now if _is_away(member) else was_away_at.get(peer, now if _installs(member) else NEVER)
+            behind = None
+            if member.log_at > max(away_at, now - _REPORTED):
+                behind = 0.0 if peer == leader else self._behind(member, member.log_at)
+            self.behind[peer] = behind if leader_is_known else None
+            if away_at > NEVER and not _has_caught_up(member, behind, away_at, now, leads=peer == leader):
+                self._add_returning(member, behind, away_at, now)
+
+    def _add_sample(self, state: ClusterState, leader: str | None, now: float) -> None:
+        term = _newest_term(state, now)
+        index = _last_log_index(state, leader, term, now)
         if index is None:
             self._samples.clear()
-        elif not self._samples or now - self._samples[-1][0] >= 1:
+            return
+        if term != self._term and any(earlier > index for _, earlier, _ in self._samples):
+            self._samples.clear()  # the former leader had entries that it never replicated
+        self._term = term
+        if not self._samples or now - self._samples[-1][0] >= 1:
             followers = {
                 peer: member.last_log_index
                 for peer, member in state.members.items()
                 if peer != leader and member.last_log_index is not None and has_answered(state, peer, now)
             }
             self._samples.append((now, index, followers))
-        leading = state.members.get(leader or "")
-        leader_is_known = leading is None or has_recent_log(leading, now)
-        away_at, self._away_at, self._catching_up, self.behind = self._away_at, {}, set(), {}
-        for peer, member in state.members.items():
-            installs = member.detected.reason is Reason.INSTALLING_SNAPSHOT
-            at = now if _is_away(member) else away_at.get(peer, now if installs else NEVER)
-            behind = None
-            if member.log_at > max(at, now - _REPORTED):
-                behind = 0.0 if peer == leader else self._behind(member, member.log_at)
-            self.behind[peer] = behind if leader_is_known else None
-            if at > NEVER and not _has_caught_up(member, behind, at, now, leads=peer == leader):
-                self._away_at[peer] = at
-                if behind is None and member.detected.state is State.ONLINE:
-                    behind = self._behind(member, now)  # by the log that it had before
-                if installs or (behind or 0.0) > CAUGHT_UP:
-                    self._catching_up.add(peer)
+
+    def _add_returning(self, member: Member, behind: float | None, away_at: float, now: float) -> None:
+        self._away_at[member.server.id] = away_at
+        if behind is None and member.detected.state is State.ONLINE:
+            behind = self._behind(member, now)  # use its last index from before it was away
+        if _installs(member) or (behind or 0.0) > CAUGHT_UP:
+            self._catching_up.add(member.server.id)
 
     def is_catching_up(self, peer: str) -> bool:
         """Return whether a member has been behind the leader since it returned or joined."""
@@ -119,14 +132,14 @@ class LogHistory:
         if index is None or not self._samples:
             return None
         behind = max(at - self.exceeded_at(index, at), 0.0)
-        # The leader had more already in the first sample, and it is unknown for how long.
+        # If the leader was already ahead in the oldest sample, the real lag can be much longer.
         return None if behind <= CAUGHT_UP and index < self._samples[0][1] else behind
 
 
 def has_answered(state: ClusterState, peer: str, now: float) -> bool:
     """Return whether a recent answer of the member contains the last index of its log.
 
-    A member that installs a snapshot receives no entries either.
+    This excludes a member that installs a snapshot, because its log is not expected to grow.
     """
     member = state.members[peer]
     is_fresh = (member.detected.state, member.detected.reason) == (State.ONLINE, Reason.FRESH)
@@ -138,6 +151,10 @@ def has_recent_log(member: Member, now: float) -> bool:
     return now - member.log_at < _REPORTED
 
 
+def _installs(member: Member) -> bool:
+    return member.detected.reason is Reason.INSTALLING_SNAPSHOT
+
+
 def _is_away(member: Member) -> bool:
     detected = member.detected
     is_new = member.grace_until > NEVER and member.evidence.contact_at == NEVER
@@ -145,7 +162,7 @@ def _is_away(member: Member) -> bool:
 
 
 def _has_caught_up(member: Member, behind: float | None, away_at: float, now: float, *, leads: bool) -> bool:
-    """Return whether a member has caught up. If no source has its log, it has when it works for a while."""
+    """Return whether a member has caught up. Without its log, assume so after 15 s online."""
     if (member.detected.state, member.detected.reason) != (State.ONLINE, Reason.FRESH):
         return False
     if leads or behind is not None:
@@ -154,17 +171,29 @@ def _has_caught_up(member: Member, behind: float | None, away_at: float, now: fl
     return now - since >= _STARTED and not member.evidence.unanswered
 
 
-def _last_log_index(state: ClusterState, now: float) -> int | None:
+def _newest_term(state: ClusterState, now: float) -> int:
+    """Return the newest term that most of the voters with a recent log have reached, or 0.
+
+    The term of a single voter proves no election: it also rises while that voter is cut off.
+    """
+    terms = sorted(voter.term for voter in state.members.voters if voter.term and has_recent_log(voter, now))
+    return terms[-majority(len(terms))] if terms else 0
+
+
+def _last_log_index(state: ClusterState, leader: str | None, term: int, now: float) -> int | None:
     """Return the last log index of the leader, as far as it is known.
 
-    It has all entries that this node knows as committed. If no source names the leader, it is the member with
-    the longest log.
+    It has all entries that this node knows as committed. If no source names the leader, use the longest
+    recent log of the newest ``term``.
     """
-    leader, status = leadership(state, now).id, state.recent_status(now)
+    status = state.recent_status(now)
+    indexes = []
     if leader is None and (status is None or status.leader_id is None):
-        indexes = (member.last_log_index for member in state.members.values())
-        return max((each for each in indexes if each is not None), default=None)
-    if leader is None or leader not in state.members:
-        return None
-    known = [state.members[leader].last_log_index, None if status is None else status.commit_index]
-    return max((each for each in known if each is not None), default=None)
+        indexes = [
+            member.last_log_index
+            for member in state.members.values()
+            if has_recent_log(member, now) and (member.term or term) >= term
+        ]
+    elif leader is not None and leader in state.members:
+        indexes = [state.members[leader].last_log_index, None if status is None else status.commit_index]
+    return max((index for index in indexes if index is not None), default=None)
