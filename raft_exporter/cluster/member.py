@@ -89,6 +89,7 @@ class Member:
         """The number of voters when it was removed while offline. None: it is in the configuration."""
         self.abandoned = False
         """Whether a recovery with ``peers.json`` removed it. Its old data can form a second cluster."""
+        self.removed_at = NEVER
         self.detected = Detected.unknown(now)
         self.returned_at = now
         """When it last became online after at least T in other states."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
 from msgspec.structs import replace
@@ -12,7 +12,7 @@ from raft_exporter.cluster.member import Member, Transition
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.reports import Reports
 from raft_exporter.cluster.saved_state import MAX_AGE, Memory, RememberedMember
-from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
 
 _REMOVED_FOR: Final = 3600.0
@@ -76,19 +76,7 @@ class Members(dict[str, Member]):
         after their removal.
         """
         wanted = {server.id: self._named(server) for server in servers}
-        voters = len(self.voters)
-        # Raft itself needs a majority of the old voters to remove a server.
-        recovered = sum(each.server.id in wanted for each in self.voters) < majority(voters)
-        for peer, member in list(self.items()):
-            if peer in wanted:
-                if member.removed:
-                    self._forget(peer)  # it joins again
-            elif not member.removed:
-                self.changes.append(Transition(member.server, before=member.detected, after=None))
-                if peer != own and member.has_failed(thresholds, now) and (recovered or peer not in left):
-                    member.voters_before_removal, member.abandoned = voters, recovered
-                else:
-                    self._forget(peer)
+        self._remove_others(wanted, own, left, thresholds, now)
         for peer, server in wanted.items():
             if peer not in self:
                 member = self[peer] = Member(server, now, grace)
@@ -102,22 +90,62 @@ class Members(dict[str, Member]):
                 self[peer].server = server
         self._reports.keep_only({peer for peer, member in self.items() if not member.removed})
 
+    def _remove_others(
+        self,
+        wanted: Mapping[str, Server],
+        own: str | None,
+        left: Collection[str],
+        thresholds: Thresholds,
+        now: float,
+    ) -> None:
+        """Remove the members that are not ``wanted``. Those that had failed stay, marked as removed."""
+        voters = len(self.voters)
+        # Raft needs a majority of the old voters to remove a server. Only peers.json works with fewer.
+        recovered = sum(voter.server.id in wanted for voter in self.voters) < majority(voters)
+        for peer, member in list(self.items()):
+            if peer in wanted:
+                if member.removed:
+                    self._forget(peer)  # it joins again
+            elif not member.removed:
+                self.changes.append(Transition(member.server, before=member.detected, after=None))
+                failed = member.has_failed(thresholds, now)
+                stays = (
+                    (failed or self._was_cut_off(member, wanted))
+                    if recovered
+                    else (failed and peer not in left)
+                )
+                if stays and peer != own:
+                    member.voters_before_removal, member.abandoned, member.removed_at = voters, recovered, now
+                else:
+                    self._forget(peer)
+
+    def _was_cut_off(self, member: Member, wanted: Mapping[str, Server]) -> bool:
+        """Return whether a member is unknown because this node reached no majority."""
+        if any(server.address == member.server.address for server in wanted.values()):
+            return False  # only its id has changed, for example because the sidecar got a token
+        stored = self._remembered.get(member.server.id) if member.evidence.contact_at == NEVER else None
+        return member.detected.reason is Reason.ISOLATED or (
+            stored is not None and stored.reason is Reason.ISOLATED
+        )
+
     def successor(self, peer: str) -> Member | None:
         """Return the member that has the address of the removed member ``peer``, as after a wipe."""
         old = self[peer]
-        same = (each for each in self.values() if each.server.address == old.server.address)
-        return next((each for each in same if not each.removed), None) if old.removed else None
+        same = (member for member in self.values() if member.server.address == old.server.address)
+        return next((member for member in same if not member.removed), None) if old.removed else None
 
     def drop_removed(self, now: float) -> None:
-        """Drop each removed member that is online again, was replaced, or has been offline for an hour."""
+        """Drop each removed member that is online again, was replaced, or has been offline for an hour.
+
+        After a recovery, the hour begins with the recovery, because the outage itself can take longer.
+        """
         voters = len(self.voters)
         for peer, member in list(self.items()):
             before = member.voters_before_removal
-            if before is not None and (
-                member.detected.state is State.ONLINE
-                or voters >= before
-                or member.failed_for(now) > _REMOVED_FOR
-            ):
+            if before is None:
+                continue
+            missing_for = now - member.removed_at if member.abandoned else member.failed_for(now)
+            if member.detected.state is State.ONLINE or voters >= before or missing_for > _REMOVED_FOR:
                 self._forget(peer)
 
     def _named(self, server: Server) -> Server:

@@ -16,6 +16,9 @@ from raft_exporter.health.profile import GO_SERVICE, Profile
 SEALED_FAILURES: Final = frozenset({"sealed", "not_initialized", "removed"})
 """The reasons for a failed request to a sealed server. A new or removed server is sealed, too."""
 
+CLOCK_DIFFERENCE: Final = 10.0
+"""Seconds of difference from which the clocks of two hosts are out of sync."""
+
 _SLOW_COMMIT: Final = 0.1
 """Seconds. A commit that takes less is never slow."""
 
@@ -24,13 +27,16 @@ _ALWAYS_SLOW: Final = 0.5
 
 _MIN_COMMITS: Final = 5
 _COMMIT_SPAN: Final = 15.0
-"""The least commits and seconds whose mean time is compared. They must be within a minute."""
+"""A mean time covers at least this many commits and seconds, and at most a minute."""
 _USUAL_SPANS: Final = 20
-"""So many mean times show the usual time of this leader. Until then, that of its predecessors counts."""
+"""The number of mean times for a leader's own baseline. With fewer, that of earlier leaders applies."""
 
 _SETTLED_VOTERS: Final = 3600.0
-"""Seconds after which a number of voters is meant to stay. A replacement of hosts has more for a while."""
+"""Seconds after which more than three voters are the usual size. Replacing hosts adds voters briefly."""
 _REMEMBERED_VOTERS: Final = 86_400.0
+"""Seconds after which a smaller cluster is accepted, if it has the size that the servers expect."""
+FAULT_TOLERANT_VOTERS: Final = 3
+"""The smallest number of voters that tolerates a failure."""
 
 _LITTLE_DISK: Final = 256 * 2**20
 _DISK_HOURS: Final = 12.0
@@ -117,7 +123,7 @@ class Growth:
 
 
 class CommitTimes:
-    """The mean times of the commits in the last hour in which this node led."""
+    """The mean times of the commits in the last hour in which this node led, without the slow ones."""
 
     def __init__(self) -> None:
         self._means: deque[float] = deque(maxlen=round(3600 / _COMMIT_SPAN))
@@ -145,42 +151,42 @@ class CommitTimes:
     def _compare(self, latest: float, before: float | None) -> str:
         is_known = len(self._means) >= _USUAL_SPANS
         usual = self.usual if is_known else before
-        self._means.append(latest)
-        self.usual = sorted(self._means)[len(self._means) // 2]
         took = f"A commit takes {latest * 1000:.0f} ms"
         if usual is not None and latest >= max(_SLOW_COMMIT, 10 * usual):
             return f"{took}, {'usually' if is_known else 'with an earlier leader'} {usual * 1000:.0f} ms."
-        return f"{took}." if latest >= _ALWAYS_SLOW else ""
+        if latest >= _ALWAYS_SLOW:
+            return f"{took}."
+        self._means.append(latest)
+        self.usual = sorted(self._means)[len(self._means) // 2]
+        return ""
 
 
 class VoterCounts:
-    """How many voters the cluster has had in the last day."""
+    """How many voters the cluster has had."""
 
     def __init__(self) -> None:
-        self._spans: dict[int, tuple[float, bool]] = {}
-        """When the cluster last had each number, and whether it was meant to stay."""
-        self._present = (0, 0.0)
+        self.usual = 0
+        """The highest lasting number of voters. Time alone does not lower it."""
+        self._seen_at: dict[int, float] = {}
+        """When the cluster last had each number."""
+        self._present, self._present_since = 0, 0.0
 
-    def update(self, voters: int, now: float) -> None:
-        """Add the present number. Up to three voters are never a passing state."""
-        if voters != self._present[0]:
-            self._present = voters, now
-        self._spans = {
-            count: each for count, each in self._spans.items() if now - each[0] < _REMEMBERED_VOTERS
-        }
-        was_settled = self._spans.get(voters, (now, False))[1]
-        self._spans[voters] = now, was_settled or now - self._present[1] >= _SETTLED_VOTERS
+    def update(self, voters: int, now: float, expected: int | None = None) -> None:
+        """Add the present number of voters. ``expected`` is that of the setting or of the servers."""
+        if voters != self._present:
+            self._present, self._present_since = voters, now
+        self._seen_at[voters] = now
+        lasted = now - self._present_since
+        if voters == expected and lasted >= _REMEMBERED_VOTERS:
+            self.usual = voters
+        elif lasted >= _SETTLED_VOTERS:
+            self.usual = max(self.usual, voters)
+        else:  # voters beyond the third may be there only while hosts are replaced
+            self.usual = max(self.usual, min(voters, FAULT_TOLERANT_VOTERS))
 
     def most(self, now: float) -> int:
         """Return the highest number in the last 15 minutes."""
-        return max((count for count, (at, _) in self._spans.items() if now - at < _CHURN), default=0)
-
-    @property
-    def usual(self) -> int:
-        """The highest number that was meant to stay."""
-        return max(
-            (count if stays else min(count, 3) for count, (_, stays) in self._spans.items()), default=0
-        )
+        return max((count for count, at in self._seen_at.items() if now - at < _CHURN), default=0)
 
 
 class DiskHistory:
@@ -257,11 +263,12 @@ class Trends:
         """Add the figures at the observed time ``now``."""
         if not state.isolated:  # all changes that an isolated node missed count as one
             self.leader_changes = self._leader_changes.within(_CHURN, state.node.leader_changes_total, now)
-        self.voters.update(len(state.members.voters), now)
+        expected_voters = sidecar.expected_voters or state.node.opinion.expected_voters
+        self.voters.update(len(state.members.voters), now, expected_voters)
         self.dropped = self._dropped.within(_DROPPING, state.inputs.dropped, now)
         self.store_errors = self._store_errors.within(_RECENT, sidecar.store_errors, now)
-        reported = (each.report.commit_seconds for each in state.reports.latest().values())
-        before = max((each for each in reported if each is not None), default=None)
+        reported = (received.report.commit_seconds for received in state.reports.latest().values())
+        before = max((seconds for seconds in reported if seconds is not None), default=None)
         self.slow_commits = self._commits.problem(*state.node.timers.get(Timer.COMMIT, (0, 0.0)), now, before)
         self.disk = self._disk.problem(sidecar.free_disk, now)
         status = state.recent_status(now)

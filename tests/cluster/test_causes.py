@@ -279,8 +279,8 @@ def test_missing_voters_need_no_setting(opinion, members, facts):
 
 
 def test_a_read_replica_is_not_missing():
-    story = Story(*NONVOTER.servers)
-    story.run(200.0, ServerOpinion(future_voters=("n1", "n2")), leading(), *ALL)
+    story = Story(*NONVOTER.servers, FIVE[3])
+    story.run(200.0, ServerOpinion(future_voters=("n1", "n2", "n4")), leading(), *ALL, probe("n4"))
     assert causes(story) == {}
 
 
@@ -293,7 +293,7 @@ def test_more_voters_for_a_while_are_a_replacement_of_hosts(had_five_for, found)
     story.run(had_five_for + 620.0, leading(), *ALL, every=10.0)
     assert causes(story) == found
     story.run(had_five_for + 90_000.0, leading(), *ALL, every=600.0)
-    assert causes(story) == {}
+    assert causes(story) == found
 
 
 @pytest.mark.parametrize(
@@ -333,7 +333,9 @@ def test_a_new_leader_is_compared_with_the_slowest_of_its_predecessors():
     story.run(80.0, leading(), *ALL, *earlier, Timed(Timer.COMMIT, 1, 0.2))
     (summary,) = story.summaries()
     assert names_all(summary, "200 ms", "earlier leader", "10 ms")
-    assert story.health.report(story.table, story.now).commit_seconds == pytest.approx(0.2)
+    assert story.health.report(story.table, story.now).commit_seconds is None, "slow commits are not usual"
+    story.run(160.0, leading(), *ALL, *earlier, Timed(Timer.COMMIT, 1, 0.02))
+    assert story.health.report(story.table, story.now).commit_seconds == pytest.approx(0.02)
 
 
 def test_a_vault_that_steps_down_is_one_leader_change():

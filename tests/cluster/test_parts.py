@@ -110,7 +110,10 @@ def test_isolation_is_detected_before_members_are_offline(h, gone, alone):
         "never slow": ([0.001] * 20 + [0.09], ""),
         "less than ten times as long": ([0.04] * 20 + [0.39], ""),
         "ten times as long": ([0.04] * 20 + [0.41], "A commit takes 410 ms, usually 40 ms."),
-        "it is usual after half an hour": ([0.01] * 400 + [0.3] * 122, ""),
+        "it never becomes usual": ([0.01] * 400 + [0.3] * 500, "A commit takes 300 ms, usually 10 ms."),
+        "it ends with fast commits": ([0.01] * 20 + [0.3] * 500 + [0.01], ""),
+        "a second time": ([0.01] * 20 + [0.3] * 500 + [0.01, 0.3], "A commit takes 300 ms, usually 10 ms."),
+        "a harmless change becomes usual": ([0.01] * 20 + [0.05] * 200 + [0.3], ""),
     },
 )
 def test_commits_are_slow_compared_with_the_last_hour(quarters, problem):

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from raft_exporter.health.checks.check import Cause, Finding, Seen
+from raft_exporter.health.trends import FAULT_TOLERANT_VOTERS
 
 _NOT_PROMOTED: Final = Cause(
     "not_promoted",
@@ -24,7 +25,7 @@ _SHRINKING: Final = 600.0
 
 
 def too_small(seen: Seen) -> Iterator[Finding]:
-    """Compare the voters with the setting. Without one, use what the servers expect, and what there was."""
+    """Compare the voters with the setting. Without one, use what the servers expect, and the usual size."""
     state, configured = seen.state, seen.sidecar.expected_voters
     members, opinion, voters = state.members, state.node.opinion, len(state.members.voters)
     others = [peer for peer, member in members.items() if not member.is_voter]
@@ -40,8 +41,15 @@ def too_small(seen: Seen) -> Iterator[Finding]:
     elif waiting:
         yield Finding(cause=cause, detail=seen.about(*waiting).text("{member} {is} still waiting."))
     elif state.is_member and seen.leader.exists and arriving.isdisjoint(others):
-        planned, usual = opinion.expected_voters or 0, seen.trends.voters.usual
-        if voters < max(planned, usual):
-            basis = f"bootstrap_expect is {planned}" if planned >= usual else f"usually {usual}"
-            wait = _SHRINKING if voters >= 3 else None
-            yield Finding(raise_after=wait, cause=_SHRUNK, detail=f"{count}, but {basis}.{listed}")
+        wait = _SHRINKING if voters >= FAULT_TOLERANT_VOTERS else None
+        if reason := _why_more(voters, opinion.expected_voters or 0, seen.trends.voters.usual):
+            yield Finding(raise_after=wait, cause=_SHRUNK, detail=f"{count}, but {reason}.{listed}")
+
+
+def _why_more(voters: int, bootstrap_expect: int, usual: int) -> str:
+    """Return why the cluster should have more voters, or an empty text."""
+    if voters < max(bootstrap_expect, usual):
+        return f"bootstrap_expect is {bootstrap_expect}" if bootstrap_expect >= usual else f"usually {usual}"
+    if voters == 2 and bootstrap_expect != 2:
+        return f"it takes {FAULT_TOLERANT_VOTERS} to tolerate a failure"
+    return ""

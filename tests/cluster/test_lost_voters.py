@@ -1,0 +1,95 @@
+"""A cluster that has lost voters does not become healthy by waiting."""
+
+from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Role, Server, ServerOpinion
+from raft_exporter.health.trends import SidecarStatus
+from tests.cluster.story import (
+    FIVE,
+    N1,
+    N2,
+    N3,
+    N4,
+    N5,
+    Story,
+    examples,
+    leading,
+    probe,
+    refused,
+    status,
+    unreachable,
+)
+
+NO_LEADER = status(Role.CANDIDATE, "", None)
+HOSTS_DOWN = probe("n1"), unreachable("n2"), unreachable("n3")
+
+
+def answers(*servers):
+    return [leading(), *(probe(server.id) for server in servers)]
+
+
+def abandoned(story):
+    return {peer for peer, member in story.table.members.items() if member.abandoned}
+
+
+def without_quorum(probes=HOSTS_DOWN, until=120.0):
+    story = Story()
+    story.run(10.0, *answers(N1, N2, N3))
+    story.run(until, NO_LEADER, *probes, every=1.0)
+    return story
+
+
+@examples(
+    "sizes, configured, bootstrap_expect, warns",
+    {
+        "three became two": ((3, 2), None, None, True),
+        "two since the sidecar started": ((2, 2), None, None, True),
+        "one grew to two": ((1, 2), None, 1, True),
+        "three became one": ((3, 1), None, None, True),
+        "the setting says two": ((3, 2), 2, None, False),
+        "the servers say two": ((2, 2), None, 2, False),
+        "it shrank to what the servers say": ((3, 2), None, 2, False),
+        "always one": ((1, 1), None, None, False),
+    },
+)
+def test_too_few_voters_are_still_a_warning_after_a_day(sizes, configured, bootstrap_expect, warns):
+    before, after = (FIVE[:size] for size in sizes)
+    story = Story(*before)
+    story.sidecar = SidecarStatus(expected_voters=configured)
+    story.run(10.0, ServerOpinion(expected_voters=bootstrap_expect), *answers(*before))
+    story.take(Configuration(after))
+    story.run(100_000.0, *answers(*after), every=600.0)
+    assert story.names() == ({"voters_missing"} if warns else set())
+
+
+@examples(
+    "probes, outage",
+    {
+        "two dead hosts": (HOSTS_DOWN, 120.0),
+        "two dead hosts for over an hour": (HOSTS_DOWN, 3700.0),
+        "two dead processes for over an hour": ((probe("n1"), refused("n2"), refused("n3")), 3700.0),
+    },
+)
+def test_a_recovered_cluster_is_at_risk_until_servers_are_added(probes, outage):
+    story = without_quorum(probes, outage)
+    story.run(outage + 60, leading(), Configuration((N1,)), *probes)
+    assert (abandoned(story), "quorum_at_risk" in story.names()) == ({"n2", "n3"}, True)
+    story.run(outage + 180, Configuration((N1, N4, N5)), *answers(N1, N4, N5))
+    assert (abandoned(story), story.names()) == (set(), set())
+
+
+def test_a_sidecar_that_was_stopped_during_the_recovery_knows_the_lost_members():
+    story = Story.without_node()
+    story.table.restore(without_quorum().table.remember(120.0), 60.0, 0.0)
+    story.run(90.0, NodeIdentity(N1.id, N1.address), leading(), Configuration((N1,)), *HOSTS_DOWN)
+    assert (abandoned(story), "quorum_at_risk" in story.names()) == ({"n2", "n3"}, True)
+
+
+def test_new_ids_at_the_same_addresses_are_not_a_recovery():
+    story = without_quorum()
+    story.take(leading(), Configuration((N1, Server("b", N2.address), Server("c", N3.address))))
+    assert abandoned(story) == set()
+
+
+def test_configured_peers_that_were_never_members_are_not_abandoned():
+    story = Story.without_node(N1, N2, N3)
+    story.run(30.0, NodeIdentity(N1.id, N1.address), Configuration((N1,)), *answers(N1))
+    assert (abandoned(story), story.names()) == (set(), set())
