@@ -23,6 +23,7 @@ from raft_exporter.health.checks.needs import (
     unheard_main_loops,
 )
 from raft_exporter.health.checks.quorum import LEADER_STALLED
+from raft_exporter.health.trends import CLOCK_DIFFERENCE
 from raft_exporter.sources.node_api.adapter import NO_SETTING, OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of
 from raft_exporter.views.api_responses import NOT_USED, Check, Checkup
@@ -31,8 +32,6 @@ from raft_exporter.views.wording import duration
 
 _MAX_LAG = 0.5
 """Seconds by which the event loop can be late without a warning."""
-_MAX_SKEW = 5.0
-"""Seconds. A Date header contains whole seconds, and overrides last for minutes."""
 _MAX_PROBE_AGE = 5.0
 """Seconds."""
 
@@ -59,6 +58,7 @@ class DiagnosticsInput(Struct, frozen=True):
     """What the sidecar can't see, and the health checks that need it."""
     store: str | None
     store_errors: int
+    """The recent errors of the database, as the health checks count them."""
     lag: float
     backing_off: str = ""
     """Why the sidecar sends fewer requests to the node than usual."""
@@ -69,7 +69,7 @@ class DiagnosticsInput(Struct, frozen=True):
 
 
 _ADD_OBSERVER = "if it is your own Go service, embed the observer (observer/README.md)"
-_TITLES = ", ".join(each.title for each in PROGRAMS.values())
+_TITLES = ", ".join(program.title for program in PROGRAMS.values())
 _ADD_API = (
     f"add --node URL for {NAMES}, or --system NAME for {_TITLES}; for any other program, describe its status "
     "endpoint (docs/systems.md)"
@@ -195,7 +195,7 @@ def _rejected(state: ClusterState, source: str) -> str:
 
 def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Iterator[Check]:
     names = state.names()
-    for peer, member in sorted(state.members.items(), key=lambda each: names[each[0]]):
+    for peer, member in sorted(state.members.items(), key=lambda item: names[item[0]]):
         name = names[peer]
         if peer in state.identities.at_loopback:
             hint = "the other hosts can't connect to it: raft-exporter health shows the fix"
@@ -226,7 +226,7 @@ def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Itera
             )
             yield Check(f"sidecar of {name}", False, "no report", hint)
         skew = around.clocks.get(peer, 0.0)
-        if abs(skew) >= _MAX_SKEW:
+        if abs(skew) >= CLOCK_DIFFERENCE:
             text = f"{duration(abs(skew))} {'ahead of' if skew > 0 else 'behind'} this host"
             yield Check(
                 f"clock of {name}",
@@ -284,7 +284,7 @@ def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds
 
 
 def _blind(state: ClusterState, around: DiagnosticsInput, now: float, *, api_fails: bool) -> Iterator[Check]:
-    """Yield a check for each missing setting. What no setting adds, or only the API, has one check in all."""
+    """Yield a check for each missing setting. Unsupported needs share one, and so do those of the API."""
     waiting: list[str] = []
     unsupported: list[str] = []
     for need, checks in around.blind.items():
@@ -293,7 +293,7 @@ def _blind(state: ClusterState, around: DiagnosticsInput, now: float, *, api_fai
         if need is MAIN_LOOPS and (unheard := unheard_main_loops(state, now)):
             text = f"whether the main loop works on {state.names_of(unheard)}"
             if (leader := leadership(state, now).id) and leader not in unheard:
-                affected = [each for each in affected if each != LEADER_STALLED.name] or affected
+                affected = [name for name in affected if name != LEADER_STALLED.name] or affected
         if setting == NO_SETTING:
             unsupported += affected
         elif setting == FIX_API or (api_fails and need is not WORKING_CODE):

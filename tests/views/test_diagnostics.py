@@ -303,3 +303,8 @@ def test_an_observer_that_has_ended_is_not_advised_again():
     known = table("n1")
     known.take(NodeStatus(Role.LEADER), 1.0)
     assert checks(known)["observer"].text == "was connected, but is gone"
+
+
+@pytest.mark.parametrize(("ahead", "fails"), [(5.0, False), (-9.9, False), (10.0, True), (-10.0, True)])
+def test_a_clock_has_the_same_limit_as_in_the_health_check(ahead, fails):
+    assert ("clock of n2" in checks(table("n1", "n2"), clocks={"n2": ahead})) is fails
