@@ -6,7 +6,7 @@ import sys
 from collections.abc import Iterable
 from typing import Final
 
-from raft_exporter.sources.node_api.adapter import Condition
+from raft_exporter.sources.node_api.adapter import Adapter, Condition
 from raft_exporter.sources.node_api.registry import SYSTEMS
 from raft_exporter.views import metrics
 from raft_exporter.views.process_metrics import process_metrics
@@ -24,6 +24,45 @@ OF_GO_SERVICE: Final = {
     metrics.PEER_AUTOPILOT_HEALTHY.name: Condition.NEVER,
 }
 """As ``Adapter.exports``, for a service with the observer."""
+_OF_SIDECAR: Final = ("raft_exporter_", "raft_health_check", "raft_peer_override")
+"""The prefixes of the metrics that describe the sidecar itself."""
+_ON_ALL_SYSTEMS: Final = {
+    "raft_up",
+    "raft_node_info",
+    "raft_node_role",
+    "raft_node_voter",
+    "raft_node_in_configuration",
+    "raft_node_has_leader",
+    "raft_node_isolated",
+    "raft_node_leader_info",
+    "raft_node_leader_changes_total",
+    "raft_node_elections_total",
+    "raft_cluster_alert",
+    "raft_cluster_witness",
+    "raft_cluster_peer",
+    "raft_cluster_veto",
+    "raft_cluster_share",
+    "raft_cluster_members",
+    "raft_cluster_quorum",
+    "raft_cluster_voters_online",
+    "raft_cluster_failure_tolerance",
+    "raft_cluster_check_active",
+    "raft_cluster_check_cause",
+    "raft_cluster_writes_possible",
+    "raft_peer_info",
+    "raft_peer_name",
+    "raft_peer_abandoned",
+    "raft_peer_state",
+    "raft_peer_judged_state",
+    "raft_peer_judged_state_age_seconds",
+    "raft_peer_silence_seconds",
+    "raft_peer_last_contact_timestamp_seconds",
+    "raft_peer_probes_total",
+    "raft_peer_probe_failures_total",
+    "raft_peer_probe_duration_seconds",
+    "raft_peer_transitions_total",
+    "raft_peer_flapping",
+}
 
 
 def markdown() -> str:
@@ -61,16 +100,22 @@ def markdown() -> str:
 
 
 def systems_of(metric: str) -> str:
-    """Return the systems on which a metric has a value, in words."""
-    exports = {name: each.exports for each in SYSTEMS.values() for name in each.names} | {_GO: OF_GO_SERVICE}
+    """Return the systems on which a metric has a value, in words. LookupError if that is not declared."""
+    exports = {name: system.exports for system in SYSTEMS.values() for name in system.names} | {
+        _GO: OF_GO_SERVICE
+    }
+    is_common = metric in _ON_ALL_SYSTEMS or metric in Adapter.exports or metric.startswith(_OF_SIDECAR)
+    if not is_common and not any(metric in conditions for conditions in exports.values()):
+        raise LookupError(f"add {metric} to `exports` of the adapters that have it, or to _ON_ALL_SYSTEMS")
+    default = Condition.ALWAYS if is_common else Condition.NEVER
     names: dict[Condition, list[str]] = {}
     for name, conditions in exports.items():
-        names.setdefault(conditions.get(metric, Condition.ALWAYS), []).append(name)
+        names.setdefault(conditions.get(metric, default), []).append(name)
     return "; ".join(
-        ("all" if len(of) == len(exports) else ", ".join(of))
-        + ("" if each is Condition.ALWAYS else f" ({each})")
-        for each, of in names.items()
-        if each is not Condition.NEVER
+        ("all" if len(systems) == len(exports) else ", ".join(systems))
+        + ("" if condition is Condition.ALWAYS else f" ({condition})")
+        for condition, systems in names.items()
+        if condition is not Condition.NEVER
     )
 
 

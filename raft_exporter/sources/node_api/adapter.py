@@ -167,7 +167,10 @@ class Adapter(ABC):
         "raft_exporter_observations_total": Condition.NEVER,
         "raft_exporter_observations_dropped_total": Condition.NEVER,
     }
-    """When the metrics that depend on the system have a value. The examination checks it."""
+    """When the metrics that depend on the system have a value. The examination checks it.
+
+    A metric that only some systems have needs an entry only in their adapters.
+    """
     exceptions: ClassVar[dict[str, Condition]] = {
         LEADER_DEPOSED.name: Condition.NEVER,
         SEAL_FAILING.name: Condition.NEVER,
@@ -208,20 +211,20 @@ class Adapter(ABC):
 
         If there is none, add a hint.
         """
-        hosts = {each: _host(each.address) for each in servers}
-        everywhere = at_loopback(servers)  # each host has such an address
-        real = {each: host for each, host in hosts.items() if each.id not in everywhere}
+        hosts = {server: _host(server.address) for server in servers}
+        everywhere = at_loopback(servers)  # a loopback address would match on every host
+        real = {server: host for server, host in hosts.items() if server.id not in everywhere}
         found = (
-            [each for each in hosts if each.id == own_id]
-            or [each for each, host in real.items() if host == same_host_key(api_host)]
-            or [each for each, host in real.items() if is_this_host(host)]
-            or [each for each in hosts if each.id in everywhere]
+            [server for server in hosts if server.id == own_id]
+            or [server for server, host in real.items() if host == same_host_key(api_host)]
+            or [server for server, host in real.items() if is_this_host(host)]
+            or [server for server in hosts if server.id in everywhere]
         )
         if len(found) == 1:
             self.hints.pop("id", None)
             return found[0]
         if hosts:
-            ids = ", ".join(each.id for each in hosts)
+            ids = ", ".join(server.id for server in hosts)
             self.hints["id"] = f"can't tell which member this server is: set node.id to one of {ids}"
         return None
 
@@ -249,12 +252,14 @@ class Adapter(ABC):
 
     def advice(self) -> dict[str, str]:
         """Return how to meet a need, by its name, if the advice of the need does not apply to this system."""
-        return {need.name: NO_SETTING for need, each in self.delivers.items() if each is Condition.NEVER}
+        return {
+            need.name: NO_SETTING for need, condition in self.delivers.items() if condition is Condition.NEVER
+        }
 
     @classmethod
     def environment_token(cls) -> Secret | None:
         """Return the token in the environment variables, or None."""
-        return next((each.secret for each in reversed(cls.variables) if each.secret), None)
+        return next((variables.secret for variables in reversed(cls.variables) if variables.secret), None)
 
     @staticmethod
     def is_limited(answer: HttpAnswer) -> bool:
@@ -297,8 +302,8 @@ class Turns:
 
     def news(self, *evidence: _Lasting | None) -> list[_Lasting]:
         """Return the evidence that changed."""
-        changed = [each for each in evidence if each is not None and self._reported.get(type(each)) != each]
-        self._reported |= {type(each): each for each in changed}
+        changed = [item for item in evidence if item is not None and self._reported.get(type(item)) != item]
+        self._reported |= {type(item): item for item in changed}
         return changed
 
 

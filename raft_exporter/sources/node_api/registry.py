@@ -7,6 +7,12 @@ If one URL has the state of a program, describe it in ``config/programs.yml``. T
 3. Write ``deploy/examples/NAME/raft-exporter.yml``, and describe the system in ``docs/systems.md``.
 4. If its first steps or its recovery differ from those of a Go service, add it to ``config/profiles.yml``.
 5. Run ``make docs`` to update the reference pages.
+
+To add a fact that a server reports:
+
+1. Add the field to the struct of the answer, such as ``Health`` in ``vault_answers.py``.
+2. Pass it on in ``NodeStatus`` if it is part of Raft's state, and otherwise in ``ServerOpinion``.
+3. If it becomes a metric, add that to ``exports`` of this adapter, and run ``make docs``.
 """
 
 from __future__ import annotations
@@ -59,17 +65,23 @@ def tls_of(api: ApiConfig) -> TlsConfig:
     """
     if api.tls != TlsConfig() or api.url is None:
         return api.tls
-    named = [each for each in SYSTEMS.values() if api.url in {variables.url for variables in each.variables}]
-    usual = [each for each in SYSTEMS.values() if urlsplit(api.url).port in {each.api_port, each.https_port}]
+    named = [
+        system for system in SYSTEMS.values() if api.url in {variables.url for variables in system.variables}
+    ]
+    usual = [
+        system
+        for system in SYSTEMS.values()
+        if urlsplit(api.url).port in {system.api_port, system.https_port}
+    ]
     systems = [class_of(api.kind)] if api.kind else named or usual
-    found = (variables.tls for each in systems for variables in reversed(each.variables))
-    return next((each for each in found if each != api.tls), api.tls)
+    found = (variables.tls for system in systems for variables in reversed(system.variables))
+    return next((tls for tls in found if tls != api.tls), api.tls)
 
 
 def class_of(kind: str | None) -> type[Adapter]:
     """Return the adapter of a system. For any other service, it has the defaults."""
     adapters: tuple[type[Adapter], ...] = (*SYSTEMS.values(), GaugeAdapter)
-    return next((each for each in adapters if each.kind == kind), JsonAdapter)
+    return next((adapter for adapter in adapters if adapter.kind == kind), JsonAdapter)
 
 
 async def detect_system(api: Api) -> System:
