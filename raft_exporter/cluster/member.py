@@ -35,7 +35,7 @@ It ends when the member has not failed for a third of that time.
 FLAPPING_SECONDS = 900.0
 
 _PROBED_LOG: Final = 2.0
-"""Seconds for which the log index in the answer to a probe comes before a lower one of its own sidecar."""
+"""Seconds for which the log index from a probe takes precedence over a lower one from its own sidecar."""
 
 
 class HeartbeatSource(Struct, frozen=True):
@@ -100,7 +100,7 @@ class Member:
         self._failures: deque[float] = deque(maxlen=_FLAPPING)
         """When it went offline."""
         self.restored_contact_at = NEVER
-        """The last contact before this sidecar restarted. It is shown, but it is no evidence."""
+        """The last contact before this sidecar restarted. It is shown, but not used as evidence."""
         self._reset(now, contact_at=NEVER)
 
     def _reset(self, now: float, contact_at: float) -> None:
@@ -133,7 +133,7 @@ class Member:
         """When its own sidecar last answered, without a report, that it is sealed."""
         self._probe_failed = False
         self._connected_at = NEVER
-        self._probed_log_at = self._refused_at = self._witnessed_at = NEVER
+        self._probed_log_at = self._refused_at = self._own_sidecar_contact_at = NEVER
         self._first_bad_answer_at = NEVER
 
     def move(self, server: Server, now: float) -> None:
@@ -144,7 +144,7 @@ class Member:
             self.detected = Detected.unknown(now)
 
     def is_flapping(self, now: float) -> bool:
-        """Return whether it went offline again and again lately."""
+        """Return whether it has gone offline repeatedly in the last 15 minutes."""
         if len(self._failures) < _FLAPPING:
             return False
         first, last = self._failures[0], self._failures[-1]
@@ -189,7 +189,7 @@ class Member:
         )
         # Earlier versions stored only whether it was flapping.
         failures = remembered.failures or (0.0,) * _FLAPPING * remembered.flapping
-        self._failures.extend(now - age - each for each in failures)
+        self._failures.extend(now - age - failure_age for failure_age in failures)
         if remembered.contact_age is not None:
             self.restored_contact_at = now - age - remembered.contact_age
 
@@ -209,7 +209,7 @@ class Member:
         self._add_process_contact(self.evidence.heartbeat_at, thresholds, forgeable=forgeable)
 
     def add_stranger(self) -> None:
-        """Add that another node has its address. The heartbeats that this node answers do not count."""
+        """Record that a different server has its address, and discard the heartbeats from that address."""
         self.evidence.path_proven = True
         self.evidence.heartbeat_at = self.evidence.vouched_at = self.evidence.opaque_at = NEVER
 
@@ -223,7 +223,7 @@ class Member:
             self.add_witnessed_log(status.log_index, None, at)
 
     def add_main_loop(self, at: float) -> None:
-        """Use a sign of its main loop as evidence that is no probe."""
+        """Record that its main loop worked at the time ``at``, according to telemetry or a new commit."""
         self.evidence.main_loop_at = max(self.evidence.main_loop_at, at)
 
     def add_log(self, last_log_index: int, at: float) -> None:
@@ -238,7 +238,7 @@ class Member:
     def add_witness(self, row: ReportedMember, at: float) -> None:
         """Add what its own sidecar reported about it at the time ``at``, isolated or not."""
         if row.heartbeat is not None:
-            self._witnessed_at = max(self._witnessed_at, at - row.heartbeat)
+            self._own_sidecar_contact_at = max(self._own_sidecar_contact_at, at - row.heartbeat)
 
     def add_witnessed_log(self, last_log_index: int, term: int | None, at: float) -> None:
         """Add the last index of its log and its term, as the node itself reports them."""
@@ -260,7 +260,7 @@ class Member:
             record.failures[result.outcome] += 1
         host_at = NEVER if result.host_age is None else at - result.host_age
         if result.kind is ProbeKind.SIDECAR:
-            # Apart from host_at: an answer of the sidecar does not prove that a Raft request arrived.
+            # Kept separate from host_at: an answer of the sidecar does not prove that a Raft request arrived.
             if host_at - self.evidence.sidecar_host_at >= thresholds.suspect_after:
                 self.evidence.sidecar_host_since = host_at
             self.evidence.sidecar_host_at = max(self.evidence.sidecar_host_at, host_at)
@@ -274,7 +274,7 @@ class Member:
         self.other_id = result.other_id
         if result.outcome is Outcome.BAD_ANSWER and result.certificate_left is not None:
             self.certificate_end = at + result.certificate_left
-        if result.new_ip and self._probe_failed:  # without an interruption, its name has several addresses
+        if result.new_ip and self._probe_failed:  # a new IP without a failure is only round-robin DNS
             self.moved_at = at
         self._probe_failed = result.outcome is not Outcome.OK
         if self._probe_failed:
@@ -383,7 +383,7 @@ class Member:
         )
 
     def may_be_succeeded(self, thresholds: Thresholds, at: float) -> bool:
-        """Return whether a heartbeat without a name can be from the successor of this leader.
+        """Return whether a heartbeat from an unnamed sender can be from the successor of this leader.
 
         Its heartbeats have paused long enough for an election, and its process does not answer.
         """
@@ -426,7 +426,7 @@ class Member:
     def has_failed(self, thresholds: Thresholds, now: float) -> bool:
         """Return whether it has failed for a while.
 
-        A server that leaves in order also stops, a moment before this sidecar reads the new configuration.
+        The delay excludes a server that leaves gracefully: it stops just before the sidecar sees its removal.
         """
         failed = self.detected.state not in {State.ONLINE, State.UNKNOWN}
         return failed and self.failed_for(now) >= thresholds.suspect_after
@@ -510,16 +510,16 @@ class Member:
     def _add_opaque(self, at: float, thresholds: Thresholds) -> bool:
         """Add that a process closed a probe without an answer. Return whether this is a contact.
 
-        It is if a witness has had contact with the member lately: usually its own sidecar.
+        It counts as one if its own sidecar, or any other, has had contact with the member lately.
         """
         known = self.evidence
-        witnessed_at = max(known.reported_at, known.status_at, self._witnessed_at)
-        if witnessed_at - self._first_bad_answer_at >= thresholds.suspect_after:
-            known.path_proven = False  # the member lives: its port refuses us, as after a new certificate
+        alive_at = max(known.reported_at, known.status_at, self._own_sidecar_contact_at)
+        if alive_at - self._first_bad_answer_at >= thresholds.suspect_after:
+            known.path_proven = False  # it runs, but rejects probes, for example with a new certificate
         if known.path_proven:
             return False
         known.opaque_at = at
-        if witnessed_at <= self._refused_at or at - witnessed_at >= thresholds.gone_after:
+        if alive_at <= self._refused_at or at - alive_at >= thresholds.gone_after:
             return False
         known.vouched_at = at
         self._add_contact(at, thresholds)

@@ -17,7 +17,7 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.states import NEVER
 
 _MIN_PAUSE: Final = 3.0
-"""Seconds. In a healthy node that leads or hears its leader, the telemetry of the main loop pauses for less.
+"""Seconds without telemetry of the main loop that are abnormal while the node leads or has a leader.
 
 With a long HeartbeatTimeout, an idle leader can pause for half of it.
 """
@@ -34,7 +34,7 @@ class Node:
     id: str | None = None
     address: str = ""
     left_address: str = ""
-    """Its address that the Raft configuration has replaced while the node ran."""
+    """The address at which the node still runs, after the Raft configuration gave its id a different one."""
     introduced_at: float = NEVER
     """When a source last reported the id. The observer does so when it connects."""
     status: NodeStatus | None = None
@@ -50,7 +50,7 @@ class Node:
     main_loop_at: float = NEVER
     """The last sign of the main loop in the telemetry."""
     main_loop_seen_at: float = NEVER
-    """The same, without counters of whole intervals."""
+    """The last sign of the main loop that has an exact time. A counter over an interval has none."""
     snapshot: tuple[float, float] = (NEVER, NEVER)
     """When the telemetry last showed that it installs a snapshot, and when the next sign of that is due."""
     requested_at: float = NEVER
@@ -100,7 +100,7 @@ class Node:
         heard_at = max(self.leader_heartbeat_at, self.leader_contact_at)
         if self.main_loop_at == NEVER or (not leads and now - heard_at >= _MIN_PAUSE):
             return False
-        # A leader reports its contact with others once per HeartbeatTimeout. Others can be a second late.
+        # A leader with followers sends a sign once per HeartbeatTimeout. Other nodes can take a second more.
         longest = heartbeat_timeout + (0.25 if leads and others else 1)
         until = self.telemetry_at if leads else min(self.telemetry_at, heard_at)
         return until - self.main_loop_at >= max(_MIN_PAUSE, longest)

@@ -5,7 +5,7 @@ A member is lost only if its own sidecar reports that its process is gone, or if
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from enum import Enum, auto
 from typing import Final, Generic, Protocol, TypeVar
@@ -70,7 +70,7 @@ class RecoveryPlan(Generic[_M]):
     missing_voters: int
     """The number of lost voters that have to return for a quorum."""
     missing_entries: int | None
-    """The entries that other members had more than these voters, at their last answers. None if unknown."""
+    """By how many entries the other members were ahead of these voters when last seen. None if unknown."""
 
 
 def plan_recovery(
@@ -80,26 +80,17 @@ def plan_recovery(
 
     The verdict has a problem that stops the writes (``blocked``), or it says that the cluster ``works``.
     """
-    present = [each for each in members if not each.removed]
-    gone = [each for each in present if each.id in lost or _is_gone(each)]
-    unclear = [each for each in present if each not in gone and not _remains(each)]
-    survivors = [each for each in present if each not in gone and each not in unclear]
+    present = [member for member in members if not member.removed]
+    gone = [member for member in present if member.id in lost or _is_gone(member)]
+    unclear = [member for member in present if member not in gone and not _remains(member)]
+    survivors = [member for member in present if member not in gone and member not in unclear]
     remaining = _voters(survivors)
     needed = majority(len(_voters(present)))
     voters = remaining or survivors
-    if works:
-        remedy = Remedy.NOTHING
-    elif sum(not each.sealed for each in remaining) >= needed:
-        remedy = Remedy.REPAIR if blocked or any(map(hangs, remaining)) else Remedy.NOTHING
-    elif len(remaining) >= needed:
-        remedy = Remedy.UNSEAL
-    elif unclear:
-        remedy = Remedy.CLARIFY
-    elif any(map(hangs, voters)):
-        remedy = Remedy.REPAIR_SURVIVORS
-    else:
-        remedy = Remedy.RECOVER
-    kept, newest = _last_entry(voters), _last_entry(each for each in present if each not in voters)
+    remedy = (
+        Remedy.NOTHING if works else _remedy(survivors, needed, blocked=blocked, any_unclear=bool(unclear))
+    )
+    kept, newest = _last_entry(voters), _last_entry(member for member in present if member not in voters)
     return RecoveryPlan(
         remedy=remedy,
         survivors=tuple(survivors),
@@ -109,6 +100,18 @@ def plan_recovery(
         missing_voters=max(needed - len(remaining), 0),
         missing_entries=None if kept is None or newest is None else max(newest - kept, 0),
     )
+
+
+def _remedy(survivors: Sequence[Known], needed: int, *, blocked: bool, any_unclear: bool) -> Remedy:
+    """Return the least drastic remedy that gives the cluster the ``needed`` number of working voters."""
+    voters = _voters(survivors)
+    if sum(not voter.sealed for voter in voters) >= needed:
+        return Remedy.REPAIR if blocked or any(map(hangs, voters)) else Remedy.NOTHING
+    if len(voters) >= needed:
+        return Remedy.UNSEAL
+    if any_unclear:
+        return Remedy.CLARIFY
+    return Remedy.REPAIR_SURVIVORS if any(map(hangs, voters or survivors)) else Remedy.RECOVER
 
 
 def runs(member: Known) -> bool:
@@ -130,8 +133,8 @@ def _is_gone(member: Known) -> bool:
 
 
 def _voters(members: Iterable[_M]) -> list[_M]:
-    return [each for each in members if each.suffrage is Suffrage.VOTER]
+    return [member for member in members if member.suffrage is Suffrage.VOTER]
 
 
 def _last_entry(members: Iterable[Known]) -> int | None:
-    return max((each.last_log_index for each in members if each.last_log_index), default=None)
+    return max((member.last_log_index for member in members if member.last_log_index), default=None)

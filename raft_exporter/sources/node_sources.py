@@ -46,7 +46,7 @@ _OBSERVER_SECONDS: Final = 2.0
 _FIND_SECONDS: Final = 5.0
 """Time between two searches for a server on this host."""
 _RARE_FIND_SECONDS: Final = 30.0
-"""The same if the members are configured: the sidecar works without an API, and the node may have none."""
+"""Time between two searches if the members are configured. Such a node may have no API."""
 _FLUSH_SECONDS: Final = 0.1
 """Time between two evaluations of the received telemetry."""
 
@@ -188,7 +188,7 @@ class NodeSources:
     @property
     def backing_off(self) -> str:
         """Why the sidecar sends fewer requests to the node than usual, or an empty text."""
-        reasons = (each.throttle.reason for each in (self._api, self._prometheus) if each is not None)
+        reasons = (poller.throttle.reason for poller in (self._api, self._prometheus) if poller is not None)
         return next(filter(None, reasons), "")
 
     @property
@@ -212,9 +212,9 @@ class NodeSources:
         if self._api is None:
             return {}
         if not self._up(API) and not self._up(OBSERVER):
-            never = {name: each for name, each in self._api.advice.items() if each == NO_SETTING}
+            never = {name: advice for name, advice in self._api.advice.items() if advice == NO_SETTING}
             return needs.WHILE_API_IS_DOWN | never
-        if self._up(API) and all(isinstance(each, OptionalHint) for each in self.hints.values()):
+        if self._up(API) and all(isinstance(hint, OptionalHint) for hint in self.hints.values()):
             has_telemetry = self._up(TELEMETRY) or not class_of(self.kind).metrics_path
             return needs.with_access(has_telemetry=has_telemetry) | self._api.advice
         return self._api.advice
@@ -241,7 +241,7 @@ class NodeSources:
         """Look for a server on this host, unless an observer connects."""
         if OBSERVER in self._state.inputs.up:
             await asyncio.sleep(_OBSERVER_SECONDS)
-        node, peers = replace(config.node, heartbeat_timeout=None), [each.address for each in config.peers]
+        node, peers = replace(config.node, heartbeat_timeout=None), [peer.address for peer in config.peers]
         is_optional, logged = bool(peers or node.raft) and node.api.kind is None, ""
         while not self._is_observed(config):
             found = await self._finder.find(node, self._stored_id(), peers)

@@ -90,7 +90,7 @@ class Api:
     """
 
     throttle: Throttle | None = None
-    """It has the state of all turns. Without one, a request ends at its timeout."""
+    """Tracks open and refused requests across turns. Without a throttle, a request ends at its timeout."""
     _joins = False
 
     def __init__(

@@ -84,19 +84,18 @@ class Finder:
         addresses = filter(None, map(split_address, [node.raft] if node.raft else peers))
         ports = frozenset(port for _, port in addresses)
         wanted = _Wanted(node.id or stored_id, ports, node.api.token_file is not None)
-        systems = [each for each in SYSTEMS.values() if node.api.kind in {None, each.kind}]
-        named = {each.url: system for system in systems for each in system.variables if each.url}
-        usual = {f"http://127.0.0.1:{system.api_port}": system for system in systems}
-        # Last, because a server can listen on both of its ports.
-        second = {f"https://127.0.0.1:{system.https_port}": system for system in systems if system.https_port}
         reasons: list[str] = []
-        for urls in (named, usual, second):
-            asked = await asyncio.gather(*(self._ask(node, url, each, wanted) for url, each in urls.items()))
-            if found := [each for each in asked if isinstance(each, NodeConfig)]:
-                return self._only(found, "--node", (f"{each.api.kind} at {each.api.url}" for each in found))
-            reasons += (each for each in asked if isinstance(each, str) and each)
+        for urls in _candidate_urls(node):
+            asked = await asyncio.gather(
+                *(self._ask(node, url, system, wanted) for url, system in urls.items())
+            )
+            if found := [result for result in asked if isinstance(result, NodeConfig)]:
+                return self._only(
+                    found, "--node", (f"{config.api.kind} at {config.api.url}" for config in found)
+                )
+            reasons += (result for result in asked if isinstance(result, str) and result)
         if node.api.kind is None and (found := await self._find_programs(node, wanted)):
-            return self._only(found, "--system", (f"{each.system}" for each in found))
+            return self._only(found, "--system", (f"{config.system}" for config in found))
         self.hint = next(iter(reasons), "")
         return None
 
@@ -111,7 +110,7 @@ class Finder:
         """Return the configuration for each described program that reports its members and this node."""
         candidates = [with_defaults(replace(node, system=name)) for name in _NAME_MEMBERS]
         found = zip(candidates, await asyncio.gather(*map(self._identity_of, candidates)), strict=True)
-        return [each for each, own in found if own and not wanted.mismatch(own, 0)]
+        return [config for config, own in found if own and not wanted.mismatch(own, 0)]
 
     async def _identity_of(self, node: NodeConfig) -> NodeIdentity | None:
         """Return the identity of the node, if the answer has all fields of the description."""
@@ -163,5 +162,16 @@ class Finder:
         return replace(node, api=replace(node.api, kind=kind))
 
 
+def _candidate_urls(node: NodeConfig) -> list[dict[str, type[Adapter]]]:
+    """Return groups of URLs with their systems, in the order in which they are tried."""
+    systems = [system for system in SYSTEMS.values() if node.api.kind in {None, system.kind}]
+    return [
+        {variables.url: system for system in systems for variables in system.variables if variables.url},
+        {f"http://127.0.0.1:{system.api_port}": system for system in systems},
+        # A separate group, so that a server that listens on both ports is not found twice.
+        {f"https://127.0.0.1:{system.https_port}": system for system in systems if system.https_port},
+    ]
+
+
 def _identity(evidence: Sequence[Evidence]) -> NodeIdentity | None:
-    return next((each for each in evidence if isinstance(each, NodeIdentity)), None)
+    return next((item for item in evidence if isinstance(item, NodeIdentity)), None)

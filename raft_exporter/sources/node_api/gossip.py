@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Annotated, Final
 
 from msgspec import Meta, Struct
@@ -20,8 +20,9 @@ from raft_exporter.sources.raft_stats import MAX_SERVERS, Id, RaftAddress
 MEMBERS: Final = "/v1/agent/members"
 
 _HURRY: Final = 2
+"""Turns until the next request while a server has failed."""
 _PAUSE: Final = 300
-"""Turns until the next request while a server has failed, and after a refused or useless answer."""
+"""Turns until the next request after a refusal, or an invalid or costly answer."""
 _MANY_CLIENTS: Final = 50
 """Consul before 1.14.9, 1.15.5 and 1.16.1 ignores the filter. An answer with more clients is costly."""
 _ALIVE: Final = {1, "alive"}
@@ -60,9 +61,14 @@ class GossipMember(Struct, frozen=True, rename="pascal"):
     tags: Tags | None = None
 
     @property
+    def known_tags(self) -> Tags:
+        """Its tags. All are empty if the agent reports none."""
+        return self.tags or Tags()
+
+    @property
     def raft_address(self) -> str:
         """The Raft address that it advertises, or an empty text."""
-        tags = self.tags or Tags()
+        tags = self.known_tags
         host = self.addr  # the tag rpc_addr of Nomad is the address for its clients
         return f"{f'[{host}]' if ':' in host else host}:{tags.port}" if host and tags.port else ""
 
@@ -101,9 +107,9 @@ class Gossip:
                 self.hint = self._needs if error.reason == "permission" else OptionalHint(error)
             return
         members = found.members if isinstance(found, _Wrapped) else found
-        self._members = [each for each in members if each.raft_address][:MAX_SERVERS]
+        self._members = [member for member in members if member.raft_address][:MAX_SERVERS]
         self.hint = "" if members else self._needs  # Consul omits what the token may not read
-        self._wait = _HURRY if any(each.status in _FAILED for each in self._members) else EVERY
+        self._wait = _HURRY if any(member.status in _FAILED for member in self._members) else EVERY
         if len(members) - len(self._members) > _MANY_CLIENTS:
             self._wait = _PAUSE
 
@@ -113,38 +119,50 @@ class Gossip:
 
     def opinion(self, own: GossipMember, servers: Sequence[Server]) -> ServerOpinion:
         """Return what the gossip says about the cluster of ``own``, whose Raft has these ``servers``."""
-        own_tags, known = (
-            own.tags or Tags(),
-            {each.id for each in servers} | {each.address for each in servers},
-        )
+        own_tags = own.known_tags
         # The gossip of Nomad has the servers of all regions.
-        near = [
-            (each, each.tags) for each in self._members if each.tags and each.tags.region == own_tags.region
-        ]
-        has_standbys = not own_tags.promotes_all and any(
-            each.suffrage is Suffrage.NONVOTER for each in servers
-        )
-        addresses = {each.id: each.address for each in servers}
+        region = [member for member in self._members if member.known_tags.region == own_tags.region]
+        alive = [member for member in region if member.status in _ALIVE]
         return ServerOpinion(
             name=own.name if is_text(own.name, _MAX_NAME) else "",
             address=own.raft_address,
-            expected_voters=None if has_standbys else int(own_tags.expect or 0) or None,
-            future_voters=tuple(
-                tags.id
-                for _, tags in near
-                if tags.id and own_tags.promotes_all and not (tags.nonvoter or tags.read_replica)
-            ),
-            moved=tuple(
-                (tags.id, each.raft_address)
-                for each, tags in ((own, own_tags), *near)
-                if tags.id and (each is own or each.status in _ALIVE)
-                if differ(each.raft_address, addresses.get(tags.id, ""))
-            ),
-            failed_in_gossip=tuple(tags.id for each, tags in near if tags.id and each.status in _FAILED),
-            bootstrapped=tuple(
-                each.name
-                for each, tags in near
-                if tags.bootstrap and each.status in _ALIVE and is_text(each.name, _MAX_NAME)
-                if own_tags.bootstrap and known.isdisjoint((tags.id, each.raft_address))
-            ),
+            expected_voters=_expected_voters(own_tags, servers),
+            future_voters=_ids(filter(_may_vote, region)) if own_tags.promotes_all else (),
+            moved=_moved([own, *alive], servers),
+            failed_in_gossip=_ids(member for member in region if member.status in _FAILED),
+            bootstrapped=_bootstrapped(alive, servers) if own_tags.bootstrap else (),
         )
+
+
+def _ids(members: Iterable[GossipMember]) -> tuple[str, ...]:
+    return tuple(member.known_tags.id for member in members if member.known_tags.id)
+
+
+def _may_vote(member: GossipMember) -> bool:
+    return not (member.known_tags.nonvoter or member.known_tags.read_replica)
+
+
+def _expected_voters(own_tags: Tags, servers: Sequence[Server]) -> int | None:
+    """Return ``bootstrap_expect``, unless it may include the standbys of redundancy zones."""
+    has_nonvoters = any(server.suffrage is Suffrage.NONVOTER for server in servers)
+    return None if has_nonvoters and not own_tags.promotes_all else int(own_tags.expect or 0) or None
+
+
+def _moved(members: Iterable[GossipMember], servers: Sequence[Server]) -> tuple[tuple[str, str], ...]:
+    """Return the id and the advertised address of the members that have a different address in Raft."""
+    in_raft = {server.id: server.address for server in servers}
+    advertised = ((member.known_tags.id, member.raft_address) for member in members)
+    return tuple(
+        (peer, address) for peer, address in advertised if peer and differ(address, in_raft.get(peer, ""))
+    )
+
+
+def _bootstrapped(members: Iterable[GossipMember], servers: Sequence[Server]) -> tuple[str, ...]:
+    """Return the names of the members in bootstrap mode that are not in this Raft cluster."""
+    in_raft = {server.id for server in servers} | {server.address for server in servers}
+    return tuple(
+        member.name
+        for member in members
+        if member.known_tags.bootstrap and is_text(member.name, _MAX_NAME)
+        if in_raft.isdisjoint((member.known_tags.id, member.raft_address))
+    )

@@ -48,7 +48,7 @@ class Situation(Struct, frozen=True):
     """What the sidecar knows from its other sources. By default, it knows nothing."""
 
     summary: object = None
-    """It changes with the state of a member, and with the leader or the members of another sidecar."""
+    """The members' states, and the leader and members in each report. A change speeds up the requests."""
     is_well: bool = False
     sees_logs: bool = False
     """The sidecar of each member that is online reports its log."""

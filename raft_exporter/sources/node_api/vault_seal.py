@@ -17,7 +17,7 @@ BACKEND_STATUS: Final = "/v1/sys/seal-backend-status"
 _BACKEND_PAUSE: Final = 3
 """Turns between two requests for the state of the seal."""
 _KIND_PAUSE: Final = 30 * EVERY
-"""The same for its kind, which changes only with a migration."""
+"""Turns between two requests for the seal type, which changes only with a migration."""
 
 
 class _Backends(Struct, frozen=True):

@@ -27,8 +27,8 @@ from raft_exporter.sources.probe.tls_probe import TlsProber
 
 _log = logging.getLogger(__name__)
 
-_WITNESSED: Final = 2.5
-"""As a multiple of T. Each sidecar asks its node once per T, and the others fetch its report as often."""
+_SELF_REPORT_VALID: Final = 2.5
+"""How long a log from a member's own sidecar is recent, in T. Reading and fetching it take up to T each."""
 
 _Protocols: TypeAlias = Mapping[ProbePort, PortProtocol]
 
@@ -101,7 +101,7 @@ class ProbeSource:
         for prober in self._probers.workers():
             prober.timing, prober.lacks_tls = timing, lacks_tls
             if isinstance(prober, RaftProber):
-                prober.only_touches = is_logged and self._is_witnessed(prober.peer, now)
+                prober.only_touches = is_logged and self._answers_own_sidecar(prober.peer, now)
 
     def stop(self) -> set[asyncio.Task[None]]:
         """Stop all probers. Return their tasks: they end when no answer is left unread at a node."""
@@ -114,10 +114,13 @@ class ProbeSource:
         has_api = api.url is not None or api.kind in SYSTEMS
         return probe.enabled and (not has_api or probe.port is not None or self._kind() is not None)
 
-    def _is_witnessed(self, peer: str, now: float) -> bool:
+    def _answers_own_sidecar(self, peer: str, now: float) -> bool:
         """Return whether the API of a member has just answered its own sidecar, so that its process runs."""
         member = self._state.members.get(peer)
-        return member is not None and now - member.witnessed_log_at < _WITNESSED * self._state.thresholds.unit
+        return (
+            member is not None
+            and now - member.witnessed_log_at < _SELF_REPORT_VALID * self._state.thresholds.unit
+        )
 
     def _prober(self, peer: str, target: _Target) -> RaftProber | TlsProber:
         if target.port == "tcp":
@@ -128,7 +131,7 @@ class ProbeSource:
 
     def _port(self) -> ProbePort:
         """Return the protocol of the Raft ports: the configured one, else the one of the node's system."""
-        system = next((each for each in SYSTEMS if each == self._kind()), None)
+        system = next((kind for kind in SYSTEMS if kind == self._kind()), None)
         return self._config.probe.port or system or "plain"
 
     def _take_result(self, result: ProbeResult) -> None:
