@@ -376,7 +376,7 @@ class ReportedOverride(Struct, frozen=True):
     until_online: bool = False
 
 
-class ReportedProblem(Struct, frozen=True):
+class UnverifiedProblem(Struct, frozen=True):
     """A problem of the ``members``, which the ``sidecars`` had found while ``leader`` led."""
 
     check: str
@@ -411,7 +411,7 @@ class Assessment(Struct, frozen=True):
     """The checks that it has not watched for long enough, or that have raised an exception."""
     unseen: tuple[str, ...] = ()
     """The members that it can't judge."""
-    unverified: tuple[ReportedProblem, ...] = ()
+    unverified: tuple[UnverifiedProblem, ...] = ()
     resolved: tuple[tuple[str, str], ...] = ()
     """The problems whose end it has seen lately."""
 

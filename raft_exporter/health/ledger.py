@@ -7,7 +7,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import ReportedProblem
+from raft_exporter.cluster.evidence import UnverifiedProblem
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import BY_NAME
@@ -105,10 +105,10 @@ class Ledger:
             self.resolved[key] for key in ended
         ]
 
-    def reported_unverified(self) -> tuple[ReportedProblem, ...]:
+    def reported_unverified(self) -> tuple[UnverifiedProblem, ...]:
         """Return the unverified problems for the report, so that a sidecar that restarts learns of them."""
         return tuple(
-            ReportedProblem(
+            UnverifiedProblem(
                 check=problem.check.name,
                 peer=problem.peer,
                 cause=problem.cause.name if problem.cause else "",

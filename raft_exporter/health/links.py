@@ -8,11 +8,11 @@ from typing import TypeAlias
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.progress import leader_of_any
 
-Link: TypeAlias = frozenset[str]
-"""The ids of the members at both ends."""
+Ends: TypeAlias = frozenset[str]
+"""The ids of the members at both ends of a link."""
 
 
-def broken_links(state: ClusterState, voters: Set[str], now: float) -> set[Link]:
+def broken_links(state: ClusterState, voters: Set[str], now: float) -> set[Ends]:
     """Return the links between followers that fail at one end, and are not seen to work at the other."""
     followers, unconnected = voters - {leader_of_any(state, now)}, _unconnected(state, now)
     return {
@@ -25,7 +25,7 @@ def broken_links(state: ClusterState, voters: Set[str], now: float) -> set[Link]
     }
 
 
-def survives_any_failure(voters: Set[str], broken: Collection[Link], quorum: int) -> bool:
+def survives_any_failure(voters: Set[str], broken: Collection[Ends], quorum: int) -> bool:
     """Return whether some voter still reaches a quorum, whichever of these voters fails."""
     reached = {
         candidate: {voter for voter in voters if frozenset((candidate, voter)) not in broken}

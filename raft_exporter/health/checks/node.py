@@ -22,12 +22,10 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.checks.needs import DISK, SNAPSHOTS
+from raft_exporter.health.trends import CLOCK_DIFFERENCE
 
 _UNSAVED: Final = 100_000
 """Log entries since the last snapshot: more than ten times what hashicorp/raft and its products expect."""
-
-_CLOCK_DIFFERENCE: Final = 10.0
-"""Seconds. The sidecars know the difference to within a second or two."""
 
 
 def _node_isolated(seen: Seen) -> Iterator[Finding]:
@@ -320,7 +318,7 @@ def _clock_differs(seen: Seen) -> Iterator[Finding]:
     state = seen.state
     reporting = state.reports.credible(state.thresholds, seen.now)
     others = [ahead for peer, ahead in seen.sidecar.clocks.items() if peer in reporting]
-    differing = [ahead for ahead in others if abs(ahead) >= _CLOCK_DIFFERENCE]
+    differing = [ahead for ahead in others if abs(ahead) >= CLOCK_DIFFERENCE]
     if 2 * len(differing) > len(others):
         ahead = min(differing, key=abs)
         how = f"{abs(ahead):.0f} s {'behind' if ahead > 0 else 'ahead of'}"

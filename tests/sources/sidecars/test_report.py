@@ -15,10 +15,10 @@ from raft_exporter.cluster.evidence import (
     ReportedLog,
     ReportedMember,
     ReportedOverride,
-    ReportedProblem,
     ReportedVoter,
     Server,
     Suffrage,
+    UnverifiedProblem,
 )
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS, MAX_TEXT, Override
 from raft_exporter.runtime.errors import ReportError
@@ -76,7 +76,7 @@ REPORT = Report(
         applies_nothing=True,
         unsure=("disk_full",),
         unseen=("n3",),
-        unverified=(ReportedProblem("leader_unresponsive", "n1", "audit", ("n1",), ("n1",), "n1"),),
+        unverified=(UnverifiedProblem("leader_unresponsive", "n1", "audit", ("n1",), ("n1",), "n1"),),
         resolved=(("peer_offline", "n3"),),
     ),
 )
