@@ -47,9 +47,9 @@ _SHARED: Final = {
 
 def groups() -> str:
     """Return three groups. Mimir and Azure allow 20 rules in each."""
-    pages = [each for each in CHECKS if each.severity is Severity.CRITICAL]
-    of_nodes = [each for each in CHECKS if each not in pages and each.subject is Subject.NODE]
-    others = [each for each in CHECKS if each not in (*pages, *of_nodes)]
+    pages = [check for check in CHECKS if check.severity is Severity.CRITICAL]
+    of_nodes = [check for check in CHECKS if check not in pages and check.subject is Subject.NODE]
+    others = [check for check in CHECKS if check not in (*pages, *of_nodes)]
     text = "".join(
         f"- name: raft.{name}\n  interval: 5s\n  rules:{''.join(map(_alert, checks))}\n"
         for name, checks in (("pager", pages), ("health", others), ("nodes", of_nodes))

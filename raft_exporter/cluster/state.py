@@ -341,10 +341,10 @@ class ClusterState:
         """Return whether each voter reports that it does not lead, or is gone. One that hangs can lead."""
         if self.role(now) is not Role.FOLLOWER:
             return False
-        following = {self.node.id, *(peer for peer, each in reports.items() if each.report.follows)}
+        following = {self.node.id, *(peer for peer, received in reports.items() if received.report.follows)}
         return all(
-            each.server.id in following or (each.detected.state is State.OFFLINE and not each.hangs)
-            for each in self.members.voters
+            member.server.id in following or (member.detected.state is State.OFFLINE and not member.hangs)
+            for member in self.members.voters
         )
 
     def _has_leader(self, now: float) -> bool:
@@ -421,7 +421,7 @@ class ClusterState:
             self.inputs.rejected["report", "another_cluster"] += 1
         else:
             self.reports.take(report, self.thresholds, now)
-            if row := next((each for each in report.members if each.peer == report.reporter), None):
+            if row := next((entry for entry in report.members if entry.peer == report.reporter), None):
                 reporter.add_witness(row, now - report.age)
             if log := report.log:
                 reporter.add_witnessed_log(log.index, log.term, now - report.age - log.age)
@@ -436,7 +436,7 @@ class ClusterState:
         """Use the name that a member reports for itself. A server of Nomad knows only its own."""
         if report.configuration is not None and not reporter.server.name:
             name = next(
-                (each.name for each in report.configuration.servers if each.id == report.reporter), ""
+                (server.name for server in report.configuration.servers if server.id == report.reporter), ""
             )
             reporter.server = replace(reporter.server, name=name)
 
@@ -444,9 +444,9 @@ class ClusterState:
         """Find out whether the cluster goes on without this node, which has no leader to tell it."""
         if self.own is None or self._has_leader(now):
             return
-        reports = (each.report for each in self.reports.credible(self.thresholds, now).values())
-        current = (each.configuration for each in reports if each.has_leader and each.configuration)
-        if members := frozenset(server.id for each in current for server in each.servers):
+        reports = (received.report for received in self.reports.credible(self.thresholds, now).values())
+        current = (report.configuration for report in reports if report.has_leader and report.configuration)
+        if members := frozenset(server.id for configuration in current for server in configuration.servers):
             self.remaining_members = None if self.node.id in members else members
 
     def _take_probe(self, result: ProbeResult, now: float) -> None:
@@ -613,7 +613,7 @@ class ClusterState:
             self.own.server.address,
             node.left_address,
         }
-        new = next((each.address for each in configuration.servers if each.id == node.id), "")
+        new = next((server.address for server in configuration.servers if server.id == node.id), "")
         node.left_address = node.opinion.address if was_here and differ(new, node.opinion.address) else ""
         if known is None or configuration.servers != known.servers:
             self._reachable_since = NEVER  # the majority changed, not the network: don't wait

@@ -26,7 +26,7 @@ def stores_entries(member: Member, log: LogHistory, now: float) -> bool:
 
 def any_log_changed(state: ClusterState, since: float) -> bool:
     """Return whether any leader has written since a time. Each new leader adds an entry."""
-    return any(each.log_changed_at > since for each in state.members.values())
+    return any(member.log_changed_at > since for member in state.members.values())
 
 
 def leads_fewer_members(state: ClusterState, now: float) -> bool:

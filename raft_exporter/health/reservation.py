@@ -27,20 +27,25 @@ class Reservation:
 
     def waiting(self, state: ClusterState, now: float) -> list[str]:
         """Return the members with an override at any sidecar, the oldest one first."""
-        requests = (each for each in _requests(state, now) if not self._is_done(state, each, now))
+        requests = (request for request in _requests(state, now) if not self._is_done(state, request, now))
         return list(
-            dict.fromkeys(each.peer for each in sorted(requests, key=lambda each: (each.set_at, each.peer)))
+            dict.fromkeys(
+                request.peer
+                for request in sorted(requests, key=lambda request: (request.set_at, request.peer))
+            )
         )
 
     def update(self, state: ClusterState, now: float) -> None:
         """Name a member if none is named, or if the named one can't get a majority."""
-        self._known_since = {each: self._known_since.get(each, now) for each in _requests(state, now)}
+        self._known_since = {
+            request: self._known_since.get(request, now) for request in _requests(state, now)
+        }
         waiting = self.waiting(state, now)
         if self.member not in waiting:
             self.member = ""
         if not waiting:
             return
-        named = Counter(each for each in self._choices(state, now).values() if each in waiting)
+        named = Counter(peer for peer in self._choices(state, now).values() if peer in waiting)
         voters = len(state.members.voters)
         if self.member and named.total() - named[self.member] <= voters - majority(voters):
             return
@@ -62,9 +67,9 @@ class Reservation:
         choices = {peer: received.assessment.reserved for peer, received in reports.items()}
         choices[state.node.id or ""] = self.member
         return {
-            each.server.id: choices[each.server.id]
-            for each in state.members.voters
-            if each.server.id in choices
+            member.server.id: choices[member.server.id]
+            for member in state.members.voters
+            if member.server.id in choices
         }
 
     def _is_done(self, state: ClusterState, request: ReportedOverride, now: float) -> bool:
@@ -78,7 +83,8 @@ class Reservation:
 def own_overrides(state: ClusterState) -> tuple[ReportedOverride, ...]:
     """Return the active overrides of this sidecar, for its report."""
     return tuple(
-        ReportedOverride(peer, each.set_at, each.until_online) for peer, each in state.overrides.items()
+        ReportedOverride(peer, override.set_at, override.until_online)
+        for peer, override in state.overrides.items()
     )
 
 
@@ -86,6 +92,6 @@ def _requests(state: ClusterState, now: float) -> list[ReportedOverride]:
     """Return the overrides of this sidecar, and those that only others have, also if they do not answer."""
     muted = state.reports.muted(now)
     assessments = (received.assessment for received in state.reports.latest().values() if muted)
-    reported = {each.peer: each for assessment in assessments for each in assessment.overrides}
+    reported = {override.peer: override for assessment in assessments for override in assessment.overrides}
     others = (reported.get(peer) or ReportedOverride(peer, 0.0) for peer in muted)
-    return [each for each in (*own_overrides(state), *others) if each.peer in state.members]
+    return [request for request in (*own_overrides(state), *others) if request.peer in state.members]

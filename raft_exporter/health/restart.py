@@ -76,7 +76,7 @@ def restart_advice(
 
 
 def _with(restart: Restart, problems: Iterable[Problem]) -> Problem | None:
-    return next((each for each in problems if each.restart is restart), None)
+    return next((problem for problem in problems if problem.restart is restart), None)
 
 
 def _summary(problem: Problem, state: ClusterState, health: HealthChecks) -> str:
@@ -86,7 +86,7 @@ def _summary(problem: Problem, state: ClusterState, health: HealthChecks) -> str
 def _why_not_reserved(state: ClusterState, health: HealthChecks, peer: str, now: float) -> str:
     if peer not in health.reservation.waiting(state, now):
         return "The restart is not reserved: the member is not in maintenance."
-    voters = {each.server.id for each in state.members.voters}
+    voters = {member.server.id for member in state.members.voters}
     supporters = health.reservation.supporters(state, peer, now)
     if len(supporters) >= majority(len(voters)):
         return ""
@@ -126,7 +126,7 @@ def _reasons(
     if first is None or first.peer != peer:
         yield from () if first is None else (f"{_summary(first, state, health)} Restart it first.",)
         yield from waiting
-    seals = [each for each in (*verdict.problems, *verdict.pending) if each.check is SEAL_FAILING]
+    seals = [problem for problem in (*verdict.problems, *verdict.pending) if problem.check is SEAL_FAILING]
     if seals and not verdict.vote.is_down(peer):
         yield f"{_summary(seals[0], state, health)} A server that restarts can't unseal."
     if state.members[peer].is_voter:
@@ -147,7 +147,7 @@ def _reasons_of_voter(
         yield f"{state.name_of(peer)} is probably installing a snapshot. A restart would make it start over."
     elif is_lost and voter.absence is not Absence.RECOVERING and is_unused:
         return  # the quorum does not depend on it
-    elif expired := [each for each in verdict.problems if each.cause is EXPIRED]:
+    elif expired := [problem for problem in verdict.problems if problem.cause is EXPIRED]:
         yield f"{_summary(expired[0], state, health)} A server that restarts can't reconnect."
     elif verdict.has_leader is False:
         yield "The cluster has no leader."
@@ -155,9 +155,11 @@ def _reasons_of_voter(
         yield from risk
     elif not (is_lost or is_first or voter.absence):
         forbidding = (
-            each for each in verdict.problems if each.restart is Restart.NO_OTHER or each.blocks_writes
+            problem
+            for problem in verdict.problems
+            if problem.restart is Restart.NO_OTHER or problem.blocks_writes
         )
-        yield from [_summary(each, state, health) for each in forbidding if each.peer != peer][:1]
+        yield from [_summary(problem, state, health) for problem in forbidding if problem.peer != peer][:1]
 
 
 def _risk(
@@ -168,24 +170,24 @@ def _risk(
     if quorum is None:
         yield "The sidecar does not know the members of the cluster."
         return
-    others = [each.server.id for each in state.members.voters if each.server.id != peer]
-    doubts = {each: text for each in others if (text := _doubt(state, verdict, each, peer))}
-    counting = [each for each in others if each not in doubts]
+    others = [member.server.id for member in state.members.voters if member.server.id != peer]
+    doubts = {other: text for other in others if (text := _doubt(state, verdict, other, peer))}
+    counting = [other for other in others if other not in doubts]
     # While the writes are blocked, there are no new entries.
     unseen = [
-        each for each in counting if health.log.behind.get(each) is None and verdict.writes is not False
+        other for other in counting if health.log.behind.get(other) is None and verdict.writes is not False
     ]
     # Clusters of five or more voters must still be able to lose one more.
     reserve = 1 if quorum.voters >= 5 and keeps_reserve else 0
     spare = len(counting) - quorum.quorum
     if spare < reserve:
-        yield from (f"{state.name_of(each)} {text}." for each, text in doubts.items())
+        yield from (f"{state.name_of(other)} {text}." for other, text in doubts.items())
         lost = "the cluster has no quorum" if spare < 0 else "one more failure stops writes"
         yield f"While {state.name_of(peer)} restarts, {lost}."
     elif spare - len(unseen) < reserve:
         how = " Run raft-exporter doctor: it names the missing setting." if LOGS in health.blind else ""
         yield f"The sidecar can't see the log of {state.names_of(unseen)}, so it may be behind.{how}"
-    elif all(len(verdict.vote.known_to(each).intersection(counting)) < quorum.quorum for each in counting):
+    elif all(len(verdict.vote.known_to(other).intersection(counting)) < quorum.quorum for other in counting):
         yield (
             f"The sidecar can't tell whether {state.names_of(counting)} reach each other: it has no "
             "report from them that shows it. Ask the sidecar of one of them."
@@ -199,7 +201,7 @@ def _doubt(state: ClusterState, verdict: Verdict, peer: str, restarted: str) -> 
         return voter.why
     if member.evidence.unanswered or member.evidence.refusals:
         return "has not answered the last probe"
-    cut_off = {each for each in verdict.vote.cannot_connect(peer) if verdict.voters[each].takes_part} - {
-        restarted
-    }
+    cut_off = {
+        reporter for reporter in verdict.vote.cannot_connect(peer) if verdict.voters[reporter].takes_part
+    } - {restarted}
     return f"is unreachable from {state.names_of(cut_off)}" if cut_off else ""

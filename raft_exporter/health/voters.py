@@ -251,5 +251,5 @@ def _fails_repeatedly(state: ClusterState, member: Member, now: float) -> bool:
     """
     if not member.is_flapping(now):
         return False
-    others = (each for each in state.members.voters if each is not member)
-    return not all(each.failed_since(member.first_failure_at) for each in others)
+    others = (other for other in state.members.voters if other is not member)
+    return not all(other.failed_since(member.first_failure_at) for other in others)

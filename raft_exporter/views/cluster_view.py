@@ -328,7 +328,7 @@ def _health_view(
     notices = health.notices(state, verdict, now)
     status = health.status(state, verdict, notices, now)
     current = [problem.key for problem in (*notices.problems, *notices.pending)]
-    missing = {peer for peer, each in verdict.voters.items() if each.standing is not Standing.COUNTS}
+    missing = {peer for peer, voter in verdict.voters.items() if voter.standing is not Standing.COUNTS}
 
     def view(problem: Problem) -> CheckView:
         check, whole, since = problem.check, problem.part_of, max(now - problem.since, 0.0)
@@ -369,7 +369,7 @@ def _health_view(
             need.name,
             need.text,
             setting_for(need, state, health.sidecar.advice),
-            tuple(each.name for each in checks),
+            tuple(check.name for check in checks),
         )
         for need, checks in health.blind.items()
     )
@@ -487,18 +487,18 @@ def _reporters(state: ClusterState, names: dict[str, str], now: float) -> tuple[
     return tuple(
         ReporterView(
             id=reporter,
-            age_seconds=max(now - each.at, 0.0),
-            isolated=each.report.isolated,
+            age_seconds=max(now - latest.at, 0.0),
+            isolated=latest.report.isolated,
             credible=reporter in credible or (reporter == state.node.id and not state.isolated),
             sees={
                 peer: SightView(
-                    seen=each.at - contact.contact_at < state.thresholds.suspect_after,
+                    seen=latest.at - contact.contact_at < state.thresholds.suspect_after,
                     silence_seconds=max(now - contact.silent_since, 0.0),
                     refused=contact.refused,
                 )
-                for peer, contact in sorted(each.members.items())
+                for peer, contact in sorted(latest.members.items())
                 if peer in state.members
             },
         )
-        for reporter, each in sorted(received.items(), key=lambda each: names.get(each[0], each[0]))
+        for reporter, latest in sorted(received.items(), key=lambda item: names.get(item[0], item[0]))
     )

@@ -8,14 +8,9 @@ from functools import lru_cache
 from itertools import chain
 from typing import Final
 
-from msgspec.structs import asdict
-
 from raft_exporter import __version__
-from raft_exporter.cluster.evidence import ObservationKind, Outcome, ProbeKind, Role, Suffrage, Timer
-from raft_exporter.cluster.histogram import BOUNDS
-from raft_exporter.cluster.override import FORCED, IGNORE
+from raft_exporter.cluster.evidence import ObservationKind, Role, Suffrage, Timer
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.cluster.thresholds import WITHOUT_EFFECT
 from raft_exporter.config.reloader import Reloads
 from raft_exporter.health.checks import CHECKS
@@ -25,24 +20,18 @@ from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.verdict import Verdict
 from raft_exporter.runtime.logs import OUTPUT
 from raft_exporter.views import metrics
-from raft_exporter.views.cluster_view import NodeView, member_view, node_view
+from raft_exporter.views.cluster_view import NodeView, node_view
+from raft_exporter.views.earlier_series import NEVER_REJECTED
+from raft_exporter.views.member_metrics import MemberMetrics, one_of
 from raft_exporter.views.metrics import Metric
-from raft_exporter.views.problem_labels import LOOKBACK, EndedSeries, SteadyTexts
+from raft_exporter.views.problem_labels import EndedSeries, SteadyTexts
 from raft_exporter.views.process_metrics import process_metrics
-from raft_exporter.views.text_format import Buckets, Family, Sample, render
+from raft_exporter.views.text_format import Family, Sample, render
 from raft_exporter.views.verdict_metrics import VerdictMetrics
 
 CONTENT_KIND: Final = "raft"
 """The ``kind`` of a node whose API is not used."""
 
-REMOVED: Final = "removed"
-"""The ``suffrage`` of a member that the cluster removed while it was offline."""
-
-_OF_PEERS: Final = [metric for metric in metrics.METRICS if metric.name.startswith("raft_peer_")]
-_STATES: Final = tuple(State)
-_FAILURES: Final = [each for each in Outcome if each is not Outcome.OK]
-_FEW_HEARTBEAT_BOUNDS: Final = (0.001, 0.005, 0.025, 0.1, 0.5, 2.5)
-_FEW_PROBE_BOUNDS: Final = dict.fromkeys(ProbeKind, _FEW_HEARTBEAT_BOUNDS[1:]) | {ProbeKind.SIDECAR: ()}
 _WHILE_ACTIVE: Final = {
     metrics.HEALTH_CHECK_ACTIVE.name,
     metrics.PEER_OVERRIDE_ACTIVE.name,
@@ -54,15 +43,6 @@ _WHILE_ACTIVE_IF_SMALL: Final = _WHILE_ACTIVE | {
     metrics.PEER_OVERRIDE.name,
     metrics.PEER_OVERRIDE_EXPIRY.name,
 }
-_UNUSED_REASONS: Final = {
-    "http": "address failed_logins handshake header malformed not_local shed unread",
-    "report": "url",
-    "telemetry": "dropped_by_kernel not_text",
-}
-_NEVER_REJECTED: Final = {
-    (source, each): 0 for source, text in _UNUSED_REASONS.items() for each in text.split()
-}
-"""Released series that are always 0."""
 
 
 class Exposition:
@@ -89,7 +69,6 @@ class Exposition:
     ) -> None:
         self._p99 = p99
         self._ended = {name: EndedSeries() for name in _WHILE_ACTIVE_IF_SMALL}
-        self._heartbeats, self._heartbeats_at = 0, NEVER
         self._texts = SteadyTexts(state)
         self._state = state
         self._now = now
@@ -101,6 +80,7 @@ class Exposition:
         started = Reloads(successful=True, succeeded_at=wall())
         self._reloads = reloads or (lambda: started)
         self._health = health or HealthChecks()
+        self._member_metrics = MemberMetrics(state, self._health)
         self._verdict_metrics = VerdictMetrics(state, self._health)
 
     def text(
@@ -130,7 +110,8 @@ class Exposition:
         sparse = _WHILE_ACTIVE_IF_SMALL if small else _WHILE_ACTIVE
         verdict = self._health.verdict(self._state, now)
         yield from self._verdict_metrics.collect(verdict, node.term, url, now)
-        for metric, samples in chain(self._cluster(verdict, now, small), self._peers(now, small)):
+        members = self._member_metrics.collect(now, self._wall(), small=small)
+        for metric, samples in chain(self._cluster(verdict, now, small), members):
             yield metric, self._with_ended(metric, samples, now) if metric.name in sparse else samples
         yield from self._exporter(small, url.startswith("https:"))
         yield metrics.SCRAPE_DURATION, _one(self._perf() - started)
@@ -153,7 +134,7 @@ class Exposition:
         )
         yield metrics.NODE_INFO, [(info, 1)]
         yield from self._server(now)
-        yield metrics.NODE_ROLE, _one_of(Role, view.role)
+        yield metrics.NODE_ROLE, one_of(Role, view.role)
         yield metrics.NODE_TERM, _one(view.term)
         yield metrics.NODE_LAST_LOG_INDEX, _one(view.last_log_index)
         yield metrics.NODE_COMMIT_INDEX, _one(view.commit_index)
@@ -172,12 +153,12 @@ class Exposition:
         yield metrics.NODE_MAIN_LOOP_SILENCE, _one(view.main_loop_silence_seconds)
         yield metrics.NODE_LEADER_CHANGES, _one(node.leader_changes_total)
         yield metrics.NODE_ELECTIONS, _one(node.elections_total)
-        operations = {each: node.timers.get(each, (0, 0.0)) for each in (Timer.COMMIT, Timer.STORE_LOGS)}
-        yield metrics.NODE_OPERATIONS, [((each,), count) for each, (count, _) in operations.items()]
-        yield metrics.NODE_OPERATION_SECONDS, [((each,), total) for each, (_, total) in operations.items()]
-        yield metrics.NODE_OPERATION_P99, [((each,), self._p99(each, now)) for each in operations]
+        operations = {timer: node.timers.get(timer, (0, 0.0)) for timer in (Timer.COMMIT, Timer.STORE_LOGS)}
+        yield metrics.NODE_OPERATIONS, [((timer,), count) for timer, (count, _) in operations.items()]
+        yield metrics.NODE_OPERATION_SECONDS, [((timer,), total) for timer, (_, total) in operations.items()]
+        yield metrics.NODE_OPERATION_P99, [((timer,), self._p99(timer, now)) for timer in operations]
         threads = (Timer.MAIN_THREAD, Timer.FSM_THREAD)
-        yield metrics.NODE_THREAD_SATURATION, [((each,), node.latest(each, now)) for each in threads]
+        yield metrics.NODE_THREAD_SATURATION, [((timer,), node.latest(timer, now)) for timer in threads]
 
     def _server(self, now: float) -> Iterator[Family]:
         state, sidecar = self._state, self._health.sidecar
@@ -196,7 +177,7 @@ class Exposition:
         suffrages = [member.server.suffrage for member in state.members.values() if not member.removed]
         yield (
             metrics.CLUSTER_MEMBERS,
-            [((each,), suffrages.count(each) if suffrages else None) for each in Suffrage],
+            [((suffrage,), suffrages.count(suffrage) if suffrages else None) for suffrage in Suffrage],
         )
         quorum, writes = verdict.suspected_quorum, verdict.suspected_writes
         yield metrics.CLUSTER_QUORUM, _one(quorum.quorum if quorum else None)
@@ -204,8 +185,10 @@ class Exposition:
         yield metrics.CLUSTER_VOTERS_ONLINE, _one(online)
         yield metrics.CLUSTER_FAILURE_TOLERANCE, _one(quorum.failure_tolerance if quorum else None)
         yield metrics.CONFIGURATION_INDEX, _one(state.configuration.index if state.configuration else None)
-        problems = [each for each in self._health.active if each.peer not in state.overrides]
-        active = {(each.check.name, each.peer): self._wall() - (now - each.since) for each in problems}
+        problems = [problem for problem in self._health.active if problem.peer not in state.overrides]
+        active = {
+            (problem.check.name, problem.peer): self._wall() - (now - problem.since) for problem in problems
+        }
         own, ones = state.node.id or "", dict.fromkeys(sorted(active), 1)
         # Released rules for a lost quorum read the 0 of node_isolated.
         zeros = {(NODE_ISOLATED.name, own): 0} if small else _inactive_checks(own, tuple(state.members))
@@ -217,69 +200,6 @@ class Exposition:
 
         blind = {check.name for checks in self._health.blind.values() for check in checks}
         yield metrics.BLIND_CHECK, [((name,), 1) for name in sorted(blind)]
-
-    def _led_lately(self, now: float) -> bool:
-        """Return whether members have answered heartbeats of this node lately."""
-        total = sum(member.heartbeats_total for member in self._state.members.values())
-        if total != self._heartbeats:
-            self._heartbeats, self._heartbeats_at = total, now
-        return now - self._heartbeats_at < LOOKBACK
-
-    def _peers(self, now: float, small: bool) -> Iterator[Family]:
-        rows: dict[Metric, list[Sample]] = {metric: [] for metric in _OF_PEERS}
-        wall, led_lately = self._wall(), self._led_lately(now)
-        autopilot = dict(self._state.recent_opinion(now).autopilot)
-        named = {peer for _, peer in self._health.ledger.fired} | {each.peer for each in self._health.active}
-        if self._state.role(now) is Role.LEADER:
-            named.add(self._state.node.id or "")
-        for peer, member in self._state.members.items():
-            server, override = member.server, self._state.overrides.get(peer)
-            view = member_view(self._state, peer, server.name, now, wall)
-            suffrage = REMOVED if view.removed else view.suffrage
-            rows[metrics.PEER_INFO].append(((peer, view.name, view.address, suffrage), 1))
-            if view.name and peer in named:
-                rows[metrics.PEER_NAME].append(((peer, view.name), 1))
-            if member.abandoned:
-                rows[metrics.PEER_ABANDONED].append(((peer,), 1))
-            rows[metrics.PEER_STATE] += _one_of(State, view.state, peer)
-            rows[metrics.PEER_JUDGED_STATE] += _one_of(State, view.judged_state, peer)
-            rows[metrics.PEER_STATE_AGE].append(((peer,), view.since_seconds))
-            rows[metrics.PEER_SILENCE] += [
-                ((peer, source), seconds)
-                for source, seconds in asdict(view.silence_seconds).items()
-                if seconds is not None or not small
-            ]
-            forced = override.state if override else ""
-            # Released alert rules need one 0: they count the lost voters that have no override.
-            rows[metrics.PEER_OVERRIDE] += _one_of((forced or IGNORE,) if small else FORCED, forced, peer)
-            if override:
-                rows[metrics.PEER_OVERRIDE_ACTIVE].append(((peer, forced), 1))
-                rows[metrics.PEER_OVERRIDE_END].append(((peer,), override.expires_at))
-            if override or not small:
-                rows[metrics.PEER_OVERRIDE_EXPIRY].append(((peer,), override.expires_at if override else 0))
-            rows[metrics.PEER_FLAPPING].append(((peer,), view.flapping))
-            contact_age = member.contact_age(now)
-            last_contact = 0 if contact_age is None else wall - contact_age
-            rows[metrics.PEER_LAST_CONTACT].append(((peer,), last_contact))
-            rows[metrics.PEER_HEARTBEATS].append(((peer,), member.heartbeats_total))
-            rows[metrics.PEER_HEARTBEAT_FAILURES].append(((peer,), member.heartbeat_failures_total))
-            rows[metrics.PEER_TERM].append(((peer,), view.term))
-            rows[metrics.PEER_LAST_LOG_INDEX].append(((peer,), view.last_log_index))
-            rows[metrics.PEER_AUTOPILOT_HEALTHY] += [((peer,), autopilot[peer])] if peer in autopilot else []
-            rows[metrics.PEER_TRANSITIONS] += [((peer, to), member.transitions.get(to, 0)) for to in _STATES]
-            if not small or (led_lately and member.heartbeats_total):
-                durations = Buckets(member.heartbeats, _FEW_HEARTBEAT_BOUNDS if small else BOUNDS)
-                rows[metrics.PEER_HEARTBEAT_DURATION].append(((peer,), durations))
-            for kind, record in member.probes.items():
-                if (small or kind is ProbeKind.TCP) and not record.total:
-                    continue
-                rows[metrics.PEER_PROBES].append(((peer, kind), record.total))
-                rows[metrics.PEER_PROBE_FAILURES] += [
-                    ((peer, kind, reason), record.failures.get(reason, 0)) for reason in _FAILURES
-                ]
-                durations = Buckets(record.durations, _FEW_PROBE_BOUNDS[kind] if small else BOUNDS)
-                rows[metrics.PEER_PROBE_DURATION].append(((peer, kind), durations))
-        yield from rows.items()
 
     def _exporter(self, small: bool, https: bool) -> Iterator[Family]:
         inputs = self._state.inputs
@@ -297,7 +217,7 @@ class Exposition:
         yield metrics.OBSERVATIONS, [((kind,), inputs.observations[kind]) for kind in ObservationKind]
         yield metrics.OBSERVATIONS_DROPPED, _one(inputs.dropped)
         yield metrics.API_REQUESTS, _one(inputs.requests)
-        rejected = inputs.rejected if small else _NEVER_REJECTED | dict(inputs.rejected)
+        rejected = inputs.rejected if small else NEVER_REJECTED | dict(inputs.rejected)
         yield metrics.REJECTED, list(rejected.items())
         yield metrics.EVENT_LOOP_LAG, _one(self._lag())
         yield metrics.LOG_MESSAGES, [((level,), count) for level, count in OUTPUT.written.items()]
@@ -315,8 +235,3 @@ def _inactive_checks(own: str, members: tuple[str, ...]) -> dict[tuple[str, str]
     """Return a 0 for each health check and each member that it can be about."""
     about = {Subject.CLUSTER: ("",), Subject.NODE: (own,), Subject.MEMBER: members}
     return {(check.name, peer): 0 for check in CHECKS for peer in about[check.subject]}
-
-
-@lru_cache(maxsize=1 << 10)
-def _one_of(states: Iterable[str], current: str, *labels: str) -> tuple[Sample, ...]:
-    return tuple(((*labels, each), each == current) for each in states)

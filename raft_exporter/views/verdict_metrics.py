@@ -36,7 +36,7 @@ class VerdictMetrics:
         own, names = state.node.id or "", state.names()
         node = own, short(names.get(own, own))
         members = {} if witness is Witness.NO_MEMBER else state.members
-        present = [peer for peer, each in members.items() if not each.removed]
+        present = [peer for peer, member in members.items() if not member.removed]
         muted = state.muted(now)
         is_watchful = self._health.published.is_watchful(witness, now)
         listed = present if is_watchful else sorted({_next(own, present), *muted.intersection(present)})
@@ -81,7 +81,7 @@ def _in_two_labels(step: str) -> tuple[str, str]:
 
 def _next(own: str, members: list[str]) -> str:
     """Return the member after this one in a ring. So the sidecars together list each member once."""
-    return min((each for each in members if each > own), default=min(members))
+    return min((peer for peer in members if peer > own), default=min(members))
 
 
 def _about(check: HealthCheck, peer: str, name: str) -> tuple[str, ...]:

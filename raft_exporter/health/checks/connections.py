@@ -104,8 +104,8 @@ def unreachable_leader(seen: Seen) -> Iterator[Finding]:
     for reporter, received in state.reports.credible(thresholds, seen.now).items():
         if (contact := received.members.get(leader)) and not contact.never_connected:
             seconds[reporter] = contact.unconnected
-    followers = (each.server.id for each in state.members.voters if each is not member)
-    failing = [each for peer in followers if (each := seconds.get(peer)) is not None]
+    followers = (voter.server.id for voter in state.members.voters if voter is not member)
+    failing = [duration for peer in followers if (duration := seconds.get(peer)) is not None]
     if seen.quorum is not None and len(failing) >= seen.quorum.quorum:
         # A leader that can't send either is replaced within this time.
         wait = max(_UNREACHABLE_AFTER, 4 * thresholds.heartbeat_timeout)
@@ -117,9 +117,14 @@ def failed_in_gossip(seen: Seen) -> list[str]:
     state, own = seen.state, seen.state.own
     if own is None or seen.status is None or not state.node.opinion.failed_in_gossip:
         return []
-    others = {peer for peer, each in state.members.items() if each is not own and peer not in seen.failing}
+    others = {
+        peer for peer, member in state.members.items() if member is not own and peer not in seen.failing
+    }
     failed = others.intersection(state.node.opinion.failed_in_gossip)
     involved = (own, *(state.members[peer] for peer in failed))
-    if any(each.transitions[State.ONLINE] > 1 and seen.now - each.returned_at < _REJOIN for each in involved):
+    if any(
+        member.transitions[State.ONLINE] > 1 and seen.now - member.returned_at < _REJOIN
+        for member in involved
+    ):
         return []
     return [own.server.id] if len(failed) > 1 and failed == others else sorted(failed)

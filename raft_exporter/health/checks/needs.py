@@ -38,7 +38,7 @@ def _healthy(state: ClusterState) -> Iterator[Member]:
 
 def unheard_main_loops(state: ClusterState, now: float) -> list[str]:
     """Return the ids of the healthy members whose main loop no sidecar has heard lately."""
-    return [each.server.id for each in _healthy(state) if now - each.main_loop_heard_at >= _RECENT]
+    return [member.server.id for member in _healthy(state) if now - member.main_loop_heard_at >= _RECENT]
 
 
 def _leads(seen: Seen) -> bool:
@@ -72,15 +72,15 @@ def _terms(seen: Seen) -> bool:
     return (
         status is not None
         and status.term is not None
-        and all(each.term is not None for each in _healthy(seen.state))
+        and all(member.term is not None for member in _healthy(seen.state))
     )
 
 
 def _certificates(seen: Seen) -> bool:
     """Return whether no port refuses the probes in a way that TLS would explain."""
-    others = (each for each in seen.state.members.values() if not each.probes[ProbeKind.TCP].total)
+    others = (member for member in seen.state.members.values() if not member.probes[ProbeKind.TCP].total)
     return all(
-        seen.now - max(each.evidence.opaque_at, each.evidence.process_at) >= _RECENT for each in others
+        seen.now - max(member.evidence.opaque_at, member.evidence.process_at) >= _RECENT for member in others
     )
 
 
@@ -95,7 +95,7 @@ LOGS: Final = Need(
     "log",
     "which log entries each member has",
     "give each sidecar a token for the API of its node, and let the sidecars reach each other",
-    lambda seen: all(seen.now - each.log_at < _RECENT for each in _healthy(seen.state)),
+    lambda seen: all(seen.now - member.log_at < _RECENT for member in _healthy(seen.state)),
     without_api=f"{_PROBE_ALL}; with gRPC, {_DESCRIBE}",
 )
 LEADER: Final = Need(

@@ -224,7 +224,7 @@ def _source_down(seen: Seen) -> Iterator[Finding]:
     if down and not is_gone:  # a server that is down or removed has an alert of its own
         cause = _API_FAILURES.get(seen.sidecar.node_failure)
         why = f" ({seen.sidecar.node_error})" if seen.sidecar.node_error else ""
-        detail = f"The source is {listed([_SOURCES.get(each, each) for each in down])}{why}."
+        detail = f"The source is {listed([_SOURCES.get(source, source) for source in down])}{why}."
         yield Finding(cause=cause, detail="" if cause and cause.summary else detail)
 
 
@@ -293,7 +293,9 @@ def _state_unknown(seen: Seen) -> Iterator[Finding]:
     }
     if unknown:
         others = [
-            f"{seen.name(peer)} answers as {each.other_id}" for peer, each in unknown.items() if each.other_id
+            f"{seen.name(peer)} answers as {member.other_id}"
+            for peer, member in unknown.items()
+            if member.other_id
         ]
         why = f": {', '.join(others)}" if others else ""
         yield Finding(detail=f"The state of {seen.state.names_of(unknown)} is unknown{why}.")

@@ -72,19 +72,19 @@ _INSTEAD: Final = {
 }
 """A cluster without a quorum has no leader, and can't add or remove members."""
 _WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
-    each: _for_quorum(_INSTEAD.get(each, each), _KEEP_DATA)
-    for each in causes.LOST
-    if each not in {causes.STRANGER, causes.OTHER_CLUSTER, causes.NOT_FOLLOWING}
+    cause: _for_quorum(_INSTEAD.get(cause, cause), _KEEP_DATA)
+    for cause in causes.LOST
+    if cause not in {causes.STRANGER, causes.OTHER_CLUSTER, causes.NOT_FOLLOWING}
 }
-_AT_RISK: Final[dict[Cause | None, Cause]] = {each: _for_quorum(each, _NO_RESTART) for each in causes.LOST}
+_AT_RISK: Final[dict[Cause | None, Cause]] = {cause: _for_quorum(cause, _NO_RESTART) for cause in causes.LOST}
 
 
 def _quorum_lost(seen: Seen) -> Iterator[Finding]:
     quorum = seen.quorum
     if quorum is not None and quorum.lost:
-        lost = {peer: each for peer, each in seen.voters.items() if each.standing is Standing.LOST}
-        present = (each for peer, each in lost.items() if seen.state.members[peer].is_voter)
-        failed = sum(each.absence is not Absence.CATCHING_UP for each in present)
+        lost = {peer: voter for peer, voter in seen.voters.items() if voter.standing is Standing.LOST}
+        present = (voter for peer, voter in lost.items() if seen.state.members[peer].is_voter)
+        failed = sum(voter.absence is not Absence.CATCHING_UP for voter in present)
         found, online = causes.why_lost(seen, lost), quorum.voters_online
         yield Finding(
             missing=_missing(seen, found),
@@ -122,8 +122,8 @@ def _two_clusters(seen: Seen) -> Iterator[Finding]:
     state, own = seen.state, seen.state.node.id or ""
     others = [
         peer
-        for peer, each in state.identities.strangers.items()
-        if each.in_other_cluster and peer in state.members
+        for peer, stranger in state.identities.strangers.items()
+        if stranger.in_other_cluster and peer in state.members
     ]
     yield from (Finding(peer=peer) for peer in ([own] if state.identities.is_outsider else others))
     if seen.leader.id == own and (names := ", ".join(state.node.opinion.bootstrapped)):

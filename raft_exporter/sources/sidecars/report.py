@@ -252,10 +252,10 @@ def encode(
         ),
         configuration=_encode_configuration(report.configuration),
         members=members[:MAX_ENTRIES],
-        checks=[_Check(*each, causes.get(each, "")) for each in report.checks[:MAX_ENTRIES]],
+        checks=[_Check(*key, causes.get(key, "")) for key in report.checks[:MAX_ENTRIES]],
         assessment=None if report.assessment is None else _encode_assessment(report.assessment),
-        muted=[_Muted(*each) for each in report.muted[:MAX_ENTRIES]],
-        muted_if_refused=[_Muted(*each) for each in muted_if_refused[:MAX_ENTRIES]],
+        muted=[_Muted(*mute) for mute in report.muted[:MAX_ENTRIES]],
+        muted_if_refused=[_Muted(*mute) for mute in muted_if_refused[:MAX_ENTRIES]],
         overrides=encoded,
         overrides_proof="" if token is None else prove_overrides(bytes(encoded), token),
     )
@@ -291,15 +291,15 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
         installing_snapshot=node.installing_snapshot,
         heartbeat_timeout=node.heartbeat_timeout_seconds,
         configuration=configuration,
-        checks=tuple((each.check, each.peer) for each in document.checks),
+        checks=tuple((row.check, row.peer) for row in document.checks),
         leads=node.leads,
         has_leader=node.has_leader,
         sealed=node.sealed,
         api_down=node.api_down,
         follows=node.follows,
         log=None if node.log is None else ReportedLog(**asdict(node.log)),
-        muted=tuple((each.id, each.seconds) for each in muted),
-        causes=tuple((each.check, each.peer, each.cause) for each in document.checks if each.cause),
+        muted=tuple((row.id, row.seconds) for row in muted),
+        causes=tuple((row.check, row.peer, row.cause) for row in document.checks if row.cause),
         address=node.address[:_MAX_ADDRESS],
         cluster_id=node.cluster_id,
         leader=node.leader,
@@ -308,7 +308,7 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
     )
     return Message(
         report=_with_assessment(report, document.assessment),
-        overrides=tuple(each for each in overrides if each is not None),
+        overrides=tuple(override for override in overrides if override is not None),
         refused=overrides.count(None),
         fresh=proved,
     )
@@ -327,11 +327,13 @@ def _with_assessment(report: Report, sent: _Assessment | None) -> Report:
 def _encode_assessment(known: Assessment) -> _Assessment:
     return _Assessment(
         leader=known.leader,
-        voters=[_Voter(**asdict(each)) for each in known.voters if is_text(each.peer, _MAX_ID)][:MAX_ENTRIES],
+        voters=[_Voter(**asdict(voter)) for voter in known.voters if is_text(voter.peer, _MAX_ID)][
+            :MAX_ENTRIES
+        ],
         confirming=list(known.confirming[:MAX_ENTRIES]),
         blind=list(known.blind),
         disabled=list(known.disabled),
-        overrides=[_Override(**asdict(each)) for each in known.overrides[:MAX_ENTRIES]],
+        overrides=[_Override(**asdict(override)) for override in known.overrides[:MAX_ENTRIES]],
         reserved=known.reserved or "",
         api_expired=known.api_expired,
         leaderless=known.leaderless,
@@ -350,18 +352,18 @@ def _encode_assessment(known: Assessment) -> _Assessment:
 def _decode_configuration(received: _Configuration | None) -> Configuration | None:
     if received is None:
         return None
-    _check_ids(*(each.id for each in received.servers))
-    if not all(_is_address(each.address) and _is_address(each.name) for each in received.servers):
+    _check_ids(*(server.id for server in received.servers))
+    if not all(_is_address(server.address) and _is_address(server.name) for server in received.servers):
         raise ReportError("malformed", "expected addresses and names without control characters")
-    return Configuration(tuple(Server(**asdict(each)) for each in received.servers), received.index)
+    return Configuration(tuple(Server(**asdict(server)) for server in received.servers), received.index)
 
 
 def _encode_configuration(known: Configuration | None) -> _Configuration | None:
     if known is None or len(known.servers) > MAX_ENTRIES:
         return None
-    if not all(is_text(each.id, _MAX_ID) and _is_address(each.address) for each in known.servers):
+    if not all(is_text(server.id, _MAX_ID) and _is_address(server.address) for server in known.servers):
         return None
-    return _Configuration([_Server(**asdict(each)) for each in known.servers], known.index)
+    return _Configuration([_Server(**asdict(server)) for server in known.servers], known.index)
 
 
 def _is_address(text: str) -> bool:
@@ -369,7 +371,7 @@ def _is_address(text: str) -> bool:
 
 
 def _check_ids(*ids: str) -> None:
-    if not all(is_text(each, _MAX_ID) for each in ids) or len(set(ids)) < len(ids):
+    if not all(is_text(peer, _MAX_ID) for peer in ids) or len(set(ids)) < len(ids):
         raise ReportError("malformed", "expected server ids without control characters, each once")
 
 
@@ -406,7 +408,7 @@ def is_sound(override: Override, wall: float) -> bool:
         override.state in {*FORCED, ""}
         and is_text(override.peer, _MAX_ID)
         and (not override.node or is_text(override.node, _MAX_ID))
-        and all(not each or is_text(each, MAX_TEXT) for each in (override.author, override.reason))
+        and all(not text or is_text(text, MAX_TEXT) for text in (override.author, override.reason))
         and 0 <= override.set_at <= wall + _MAX_AHEAD
         and 0 <= override.expires_at <= override.set_at + MAX_SECONDS
     )

@@ -1,0 +1,130 @@
+"""The metrics that have a series for each member."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from functools import lru_cache
+from typing import Final, TypeAlias
+
+from msgspec.structs import asdict
+
+from raft_exporter.cluster.evidence import Outcome, ProbeKind, Role
+from raft_exporter.cluster.histogram import BOUNDS
+from raft_exporter.cluster.member import Member
+from raft_exporter.cluster.override import FORCED, IGNORE, Override
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.health.health_checks import HealthChecks
+from raft_exporter.views import metrics
+from raft_exporter.views.cluster_view import MemberView, member_view
+from raft_exporter.views.metrics import Metric
+from raft_exporter.views.problem_labels import LOOKBACK
+from raft_exporter.views.text_format import Buckets, Family, Sample
+
+REMOVED: Final = "removed"
+"""The ``suffrage`` of a member that the cluster removed while it was offline."""
+
+_OF_PEERS: Final = [metric for metric in metrics.METRICS if metric.name.startswith("raft_peer_")]
+_STATES: Final = tuple(State)
+_FAILURES: Final = [outcome for outcome in Outcome if outcome is not Outcome.OK]
+_FEW_HEARTBEAT_BOUNDS: Final = (0.001, 0.005, 0.025, 0.1, 0.5, 2.5)
+_FEW_PROBE_BOUNDS: Final = dict.fromkeys(ProbeKind, _FEW_HEARTBEAT_BOUNDS[1:]) | {ProbeKind.SIDECAR: ()}
+
+_Rows: TypeAlias = dict[Metric, list[Sample]]
+
+
+class MemberMetrics:
+    """The metrics whose names begin with ``raft_peer_``."""
+
+    def __init__(self, state: ClusterState, health: HealthChecks) -> None:
+        self._state, self._health = state, health
+        self._heartbeats, self._heartbeats_at = 0, NEVER
+
+    def collect(self, now: float, wall: float, *, small: bool) -> Iterator[Family]:
+        """Yield the metrics at the observed time ``now`` and the Unix time ``wall``."""
+        rows: _Rows = {metric: [] for metric in _OF_PEERS}
+        state, named, led_lately = self._state, self._named(now), self._led_lately(now)
+        autopilot = dict(state.recent_opinion(now).autopilot)
+        for peer, member in state.members.items():
+            view = member_view(state, peer, member.server.name, now, wall)
+            _add_state(rows, view, small=small)
+            _add_override(rows, peer, state.overrides.get(peer), small=small)
+            _add_counters(rows, member, small=small, led_lately=led_lately)
+            if view.name and peer in named:
+                rows[metrics.PEER_NAME].append(((peer, view.name), 1))
+            if peer in autopilot:
+                rows[metrics.PEER_AUTOPILOT_HEALTHY].append(((peer,), autopilot[peer]))
+            contact_age = member.contact_age(now)
+            rows[metrics.PEER_LAST_CONTACT].append(
+                ((peer,), 0 if contact_age is None else wall - contact_age)
+            )
+        yield from rows.items()
+
+    def _named(self, now: float) -> set[str | None]:
+        """Return the members whose names an alert can need: those with a problem, and a leader."""
+        leader = self._state.node.id if self._state.role(now) is Role.LEADER else None
+        return {
+            leader,
+            *(problem.peer for problem in (*self._health.ledger.fired.values(), *self._health.active)),
+        }
+
+    def _led_lately(self, now: float) -> bool:
+        """Return whether members have answered heartbeats of this node lately."""
+        total = sum(member.heartbeats_total for member in self._state.members.values())
+        if total != self._heartbeats:
+            self._heartbeats, self._heartbeats_at = total, now
+        return now - self._heartbeats_at < LOOKBACK
+
+
+@lru_cache(maxsize=1 << 10)
+def one_of(values: Iterable[str], current: str, *labels: str) -> tuple[Sample, ...]:
+    """Return a 1 for the current value of the last label, and a 0 for each other one."""
+    return tuple(((*labels, value), value == current) for value in values)
+
+
+def _add_state(rows: _Rows, view: MemberView, *, small: bool) -> None:
+    peer, suffrage = view.id, REMOVED if view.removed else view.suffrage
+    rows[metrics.PEER_INFO].append(((peer, view.name, view.address, suffrage), 1))
+    if view.abandoned:
+        rows[metrics.PEER_ABANDONED].append(((peer,), 1))
+    rows[metrics.PEER_STATE] += one_of(State, view.state, peer)
+    rows[metrics.PEER_JUDGED_STATE] += one_of(State, view.judged_state, peer)
+    rows[metrics.PEER_STATE_AGE].append(((peer,), view.since_seconds))
+    rows[metrics.PEER_SILENCE] += [
+        ((peer, source), seconds)
+        for source, seconds in asdict(view.silence_seconds).items()
+        if seconds is not None or not small
+    ]
+    rows[metrics.PEER_FLAPPING].append(((peer,), view.flapping))
+    rows[metrics.PEER_TERM].append(((peer,), view.term))
+    rows[metrics.PEER_LAST_LOG_INDEX].append(((peer,), view.last_log_index))
+
+
+def _add_override(rows: _Rows, peer: str, override: Override | None, *, small: bool) -> None:
+    forced = override.state if override else ""
+    # Released alert rules need one 0: they count the lost voters that have no override.
+    rows[metrics.PEER_OVERRIDE] += one_of((forced or IGNORE,) if small else FORCED, forced, peer)
+    if override:
+        rows[metrics.PEER_OVERRIDE_ACTIVE].append(((peer, forced), 1))
+        rows[metrics.PEER_OVERRIDE_END].append(((peer,), override.expires_at))
+    if override or not small:
+        rows[metrics.PEER_OVERRIDE_EXPIRY].append(((peer,), override.expires_at if override else 0))
+
+
+def _add_counters(rows: _Rows, member: Member, *, small: bool, led_lately: bool) -> None:
+    peer = member.server.id
+    rows[metrics.PEER_HEARTBEATS].append(((peer,), member.heartbeats_total))
+    rows[metrics.PEER_HEARTBEAT_FAILURES].append(((peer,), member.heartbeat_failures_total))
+    rows[metrics.PEER_TRANSITIONS] += [((peer, to), member.transitions.get(to, 0)) for to in _STATES]
+    if not small or (led_lately and member.heartbeats_total):
+        durations = Buckets(member.heartbeats, _FEW_HEARTBEAT_BOUNDS if small else BOUNDS)
+        rows[metrics.PEER_HEARTBEAT_DURATION].append(((peer,), durations))
+    for kind, record in member.probes.items():
+        if (small or kind is ProbeKind.TCP) and not record.total:
+            continue
+        rows[metrics.PEER_PROBES].append(((peer, kind), record.total))
+        rows[metrics.PEER_PROBE_FAILURES] += [
+            ((peer, kind, reason), record.failures.get(reason, 0)) for reason in _FAILURES
+        ]
+        durations = Buckets(record.durations, _FEW_PROBE_BOUNDS[kind] if small else BOUNDS)
+        rows[metrics.PEER_PROBE_DURATION].append(((peer, kind), durations))
