@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Server, SidecarPaused, Suffrage
+from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.cluster.thresholds import Thresholds
@@ -26,6 +27,7 @@ from raft_exporter.runtime.logs import event, setup
 from raft_exporter.runtime.observed_clock import ObservedClock
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.tasks import Tasks, start_once
+from raft_exporter.runtime.this_host import booted_at
 from raft_exporter.sources.disk import DataDirectory
 from raft_exporter.sources.node_sources import NodeSources, check_tls
 from raft_exporter.sources.observer.source import ObserverSource
@@ -105,6 +107,7 @@ class Sidecar:
         self._data = DataDirectory(config.node.data_dir, lambda: self._node.data_dir)
         self._reloader = Reloader(config, load or (lambda: config), self._apply, self._wall)
         self._tasks = Tasks()
+        self._booted_at = booted_at()
         self._test_alert_until = NEVER
 
     async def start(self) -> list[str]:
@@ -242,7 +245,7 @@ class Sidecar:
         if self.state.isolated is not isolated:
             self._events.record(EntryKind.REJOINED if isolated else EntryKind.ISOLATED)
         known = self.state.configuration is not None
-        self.overrides.update(members_known=known, returning=self.health.log.returning)
+        self.overrides.update(members_known=known, finished=self.health.maintenance.finished)
         self._probing.update(now)
         self._others.update(now)
 
@@ -266,6 +269,10 @@ class Sidecar:
         origin = Origin(config.alertmanager, config.cluster.name, self._namespace, self._own_url())
         return [alert(problem, members, origin, now - problem.since, wall) for problem in problems]
 
+    def _mutes(self) -> list[Override]:
+        now, wall = self._now(), self._wall()
+        return [mute.as_override(now, wall) for mute in self.state.mutes.active(now)]
+
     def _own_url(self) -> str:
         groups = target_groups(self.state, self._others.urls()) or ()
         return own_url(groups, self.state.node.id, self._config, self._server.urls)
@@ -286,6 +293,8 @@ class Sidecar:
             profile=self._node.profile,
             auto_unseal=self._node.auto_unseal,
             host=self._host,
+            booted_at=self._booted_at,
+            uses_reports=self._config.reports.enabled,
             api_may_wait=self._node.may_wait,
             node_failure=self._node.failure,
             clocks=dict(self._others.clocks),
@@ -343,6 +352,7 @@ class Sidecar:
             ready=self.ready,
             events=self._events.log,
             overrides=self.overrides,
+            mutes=self._mutes,
             save=self._store.save,
             report=lambda: self._others.report(
                 self.health.report(self.state, self._now()), self.overrides.entries()

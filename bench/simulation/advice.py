@@ -31,12 +31,21 @@ def wrong_advice(world: World, history: Answers) -> Iterator[Violation]:
     def is_needed(node: str, at: float) -> bool:
         return _lasted(lambda then: has_quorum(then) and not has_quorum(then, node), at)
 
+    def is_unsafe(node: str, answer: Answer) -> bool:
+        """The one exception: without reports, a yes may assume the links, if it says so."""
+        if node not in answer.safe or not is_needed(node, answer.at):
+            return False
+        others = [other for other in world.script.nodes if other != node]
+        return node not in answer.assumed or _lasted(
+            lambda then: sum(world.works(other, then) for other in others) < world.script.majority, answer.at
+        )
+
     def commits(at: float) -> bool:
         return _lasted(lambda then: bool(history.committing[int(then / STEP)]), at)
 
     for node, answers in history.answers.items():
         for peer in world.script.nodes:
-            for span in _spans(each.at for each in answers if peer in each.safe and is_needed(peer, each.at)):
+            for span in _spans(answer.at for answer in answers if is_unsafe(peer, answer)):
                 yield Violation(Invariant.UNSAFE_RESTART, f"{node} about {peer}, {_text(span)}")
         for span in _spans(each.at for each in answers if each.has_file and commits(each.at)):
             yield Violation(Invariant.FALSE_RECOVERY, f"{node}, {_text(span)}")

@@ -18,10 +18,14 @@ from raft_exporter.cluster.evidence import (
     RequestServed,
     Role,
 )
-from raft_exporter.cluster.override import IGNORE, Override
+from raft_exporter.cluster.override import IGNORE
 from raft_exporter.cluster.saved_state import Memory
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.restart import restart_advice
+from raft_exporter.health.trends import SidecarStatus
+from raft_exporter.storage.event_recorder import EventRecorder
+from raft_exporter.storage.events import EventLog
+from raft_exporter.storage.overrides import OverrideService
 from raft_exporter.views import metrics
 from raft_exporter.views.cluster_view import ReporterView, cluster_view
 from raft_exporter.views.recovery import advice, plan_of
@@ -54,6 +58,8 @@ class Answer(NamedTuple):
     """The recovery plan has a ``peers.json``."""
     safe: frozenset[str]
     """The members that may be restarted."""
+    assumed: frozenset[str]
+    """The members whose yes says that it assumes working links between the other voters."""
     reserved: bool
     """The maintenance of this host may begin."""
     reporters: frozenset[str]
@@ -97,18 +103,29 @@ def ask(world: World) -> Answers:
 
 
 class _Simulation(Simulation):
+    def __init__(self, world: World) -> None:
+        super().__init__(world)
+        self.planned = dict(world.script.maintenances)
+        """The maintenances that have not started yet."""
+
     def new_sidecar(self, node: str, now: float, ends: float, kept: tuple[Memory, float] | None) -> Sidecar:
         return _Sidecar(self, node, now, ends, kept)
 
 
 class _Sidecar(Sidecar):
     def __init__(
-        self, simulation: Simulation, node: str, now: float, ends: float, kept: tuple[Memory, float] | None
+        self, simulation: _Simulation, node: str, now: float, ends: float, kept: tuple[Memory, float] | None
     ) -> None:
         self._health = HealthChecks()
         self._unserved_since: float | None = None
         super().__init__(simulation, node, now, ends, kept)
         self._metrics = VerdictMetrics(self.state, self._health)
+        self._settings = SidecarStatus(uses_reports=self.world.script.uses_reports)
+        self._now, self._planned = now, simulation.planned
+        events = EventRecorder(EventLog(1), self._wall, lambda _: None)
+        self.overrides: OverrideService = OverrideService(self.state, events, self._wall, lambda: self._now)
+        if isinstance(before := simulation.sidecars.get(node), _Sidecar) and self.world.script.has_store:
+            self.overrides.restore(before.overrides.entries())
 
     def scrape(self, now: float) -> Scrape:
         """Read what Prometheus reads."""
@@ -120,10 +137,10 @@ class _Sidecar(Sidecar):
 
     def report(self, now: float) -> Report | None:
         report = self._health.report(self.state, self._time(now))
-        script = self.world.script
-        if report is None or script.shares_overrides or self.node not in self.state.overrides:
+        if report is None or self.world.script.shares_overrides:
             return report
-        return replace(report, muted=((self.node, max(script.maintenances[self.node][1] - now, 0.0)),))
+        muted = tuple((override.peer, override.end - self._wall()) for override in self.overrides.active())
+        return replace(report, muted=muted)
 
     def answer(self, now: float) -> Answer:
         """Ask what the commands ask."""
@@ -145,6 +162,7 @@ class _Sidecar(Sidecar):
             or any(each.check == "quorum_lost" for each in (*health.checks, *health.confirming)),
             has_file=any("peers.json" in step for step in recovery_steps),
             safe=frozenset(each.id for each in restarts if each.safe),
+            assumed=frozenset(restart.id for restart in restarts if restart.unchecked),
             reserved=any(
                 each.id == self.node and each.id in state.overrides and each.safe and each.reserved
                 for each in restarts
@@ -163,8 +181,8 @@ class _Sidecar(Sidecar):
             term, (index, _) = self.raft.state(evidence.peer, now).term, self.raft.log(evidence.peer, now)
             evidence = replace(evidence, term=term, last_log_index=index)
         elif isinstance(evidence, Report) and self.world.script.shares_overrides:
-            self.state.overrides |= self.simulation.sidecars[evidence.reporter].state.overrides
-            self._update_overrides(now)  # as a real sidecar, it takes none that has expired
+            other = cast("_Sidecar", self.simulation.sidecars[evidence.reporter])
+            self.overrides.take(other.overrides.entries())
         super()._observed(evidence, now)
         if isinstance(evidence, NodeStatus):
             self._send_request(now, leads=evidence.role is Role.LEADER)
@@ -178,16 +196,20 @@ class _Sidecar(Sidecar):
             super()._observed(RequestServed(served=not fails, waiting=waiting), now)
 
     def _detect(self, observed: float, now: float) -> None:
-        self._update_overrides(now)
+        self._now = now
+        self._start_maintenance(now)
         if self.state.detect(observed) or self._health.is_due(self.state, observed):
-            self._health.update(self.state, observed)
+            self._health.update(self.state, observed, self._settings)
+        self.overrides.update(
+            members_known=self.state.knows_members, finished=self._health.maintenance.finished
+        )
 
-    def _update_overrides(self, now: float) -> None:
-        """Start the maintenance of this host, also after a restart, and end all that are over."""
-        planned = self.world.script.maintenances
-        running = {node: span for node, span in planned.items() if span[0] <= now < span[1]}
-        overrides = {node: each for node, each in self.state.overrides.items() if node in running}
-        if span := running.get(self.node):
-            start, end = (self.world.wall(self.node, each) for each in span)
-            overrides[self.node] = Override(start, self.node, IGNORE, end, "ann", "upgrade", self.node, True)
-        self.state.overrides = overrides
+    def _start_maintenance(self, now: float) -> None:
+        """Do what ``maintenance start`` does on this host, as soon as the sidecar answers."""
+        start, end = self._planned.get(self.node, (0.0, 0.0))
+        if start <= now < end and self.node in self.state.members:
+            del self._planned[self.node]
+            self.overrides.set(self.node, IGNORE, end - now, "ann", "upgrade", until_online=True)
+
+    def _wall(self) -> float:
+        return self.world.wall(self.node, self._now)

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.output import show
-from raft_exporter.cli.override import author_option
+from raft_exporter.cli.override import author_option, describe_sharing
 from raft_exporter.cli.safe_to_restart import THIS_NODE, described, wait_until_safe
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.cli.terminal import Terminal
@@ -67,8 +67,8 @@ def start(
     """Wait until MEMBER can be stopped without risking the quorum, and mute its alerts.
 
     MEMBER is its id, name, address or host. Default: the server of this sidecar. The sidecars of most voters
-    reserve the restart for one member at a time. The maintenance ends by itself when the member was down and
-    has caught up. The exit code is 1 if it was not safe and reserved in time. An override of the member that
+    reserve the restart for one member at a time. The maintenance ends by itself when the member has restarted
+    and caught up. The exit code is 1 if it was not safe and reserved in time. An override of the member that
     lasts longer stays as it is.
     """
     peer = client.restart_advice(member).id
@@ -93,6 +93,7 @@ def start(
     if not advice.safe:
         sys.exit(1)
     terminal.show(Paragraph(_muted(override, own=override is not previous)))
+    _warn_if_local(client, advice, override)
 
 
 @maintenance.command(epilog="Example: raft-exporter maintenance end n2")
@@ -114,6 +115,17 @@ def end(client: SidecarClient, member: str, reason: str | None, author: str) -> 
     show(f"the maintenance of {advice.readable_name} has ended")
 
 
+def _warn_if_local(client: SidecarClient, advice: RestartAdvice, override: ActiveOverride) -> None:
+    """Warn if the other sidecars have not reserved the restart, or can't end the maintenance."""
+    if advice.not_reserved:
+        show(f"raft-exporter: warning: {advice.not_reserved}", err=True)
+        return
+    with suppress(ClientError):
+        is_shared, where = describe_sharing(client, override, patience=0.0)
+        if not is_shared:
+            show(f"raft-exporter: warning: the other hosts can't end this maintenance. {where}", err=True)
+
+
 def _wait_for_turn(client: SidecarClient, peer: str, patience: float) -> RestartAdvice:
     """Return an advice that is safe only if the other sidecars have also reserved the restart."""
 
@@ -129,7 +141,7 @@ def _wait_for_turn(client: SidecarClient, peer: str, patience: float) -> Restart
 
 
 def _is_pending(advice: RestartAdvice) -> bool:
-    """Return whether only the reservation is missing. A sidecar before version 0.3.0 makes none."""
+    """Return whether only the reservation is missing. Not each sidecar makes one."""
     return advice.safe and advice.reserved is False
 
 

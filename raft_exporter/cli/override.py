@@ -32,13 +32,15 @@ def _author(_: click.Context, __: click.Parameter, text: str | None) -> str:
     if text:
         return text
     try:
-        return getpass.getuser()
+        return os.environ.get("SUDO_USER") or getpass.getuser()
     except (OSError, KeyError):  # the user of a container often has no name
         return f"uid {os.getuid()}"
 
 
 author_option = click.option(
-    "--author", callback=_author, help="Your name, shown to others. Default: the current user."
+    "--author",
+    callback=_author,
+    help="Your name, shown to others. Default: the current user, or the one who ran sudo.",
 )
 
 
@@ -83,7 +85,7 @@ def set_override(
     if not answer.stored:
         _warn_not_stored(answer.store_error)
     with suppress(ClientError):  # the override is set, even if the other sidecars are not known
-        show(_describe_sharing(client, override))
+        show(describe_sharing(client, override)[1])
 
 
 def _warn_not_stored(error: str) -> None:
@@ -94,12 +96,14 @@ def _warn_not_stored(error: str) -> None:
     show(f"raft-exporter: warning: {text}", err=True)
 
 
-def _describe_sharing(client: SidecarClient, override: ActiveOverride) -> str:
-    """Wait until the other sidecars have received an override, and return which ones have it."""
+def describe_sharing(
+    client: SidecarClient, override: ActiveOverride, patience: float = _EXCHANGE_SECONDS
+) -> tuple[bool, str]:
+    """Wait until the other sidecars have received an override. Return whether all have it, and a sentence."""
     names = {member.id: member.name for member in client.cluster().members}
     asked = client.sidecars()
     asked.pop(override.node, None)
-    having, end = [override.node], time.monotonic() + _EXCHANGE_SECONDS
+    having, end = [override.node], time.monotonic() + patience
     while True:
         found = {peer: _has(other, override) for peer, other in asked.items()}
         having += [peer for peer, has in found.items() if has]
@@ -110,9 +114,9 @@ def _describe_sharing(client: SidecarClient, override: ActiveOverride) -> str:
     listed = ", ".join(sorted(names.get(peer) or peer for peer in having))
     sidecars = f"the sidecar{'s' if len(having) > 1 else ''} of {listed}"
     if not asked:
-        return f"It is active at {sidecars}."
+        return True, f"It is active at {sidecars}."
     clocks = _wrong_clocks(client, [names.get(peer) or peer for peer in asked])
-    return f"It is active only at {sidecars}: {clocks or _SHARE}"
+    return False, f"It is active only at {sidecars}: {clocks or _SHARE}"
 
 
 def _wrong_clocks(client: SidecarClient, names: list[str]) -> str:
@@ -151,14 +155,16 @@ def clear_override(client: SidecarClient, peer: str, reason: str | None, author:
 @json_option("RAFT_EXPORTER_OVERRIDE_LIST_JSON")
 @with_client
 def list_overrides(client: SidecarClient, as_json: bool) -> None:
-    """List the active overrides."""
+    """List the active overrides, including those that only another sidecar has."""
     answer = client.overrides()
     if as_json:
         show_json(answer)
-    elif not answer.overrides:
+    elif not (answer.overrides or answer.elsewhere):
         show("no active overrides")
     else:
-        Terminal().print(_table(answer.overrides))
+        Terminal().print(_table(answer.overrides + answer.elsewhere))
+        for mute in answer.elsewhere:
+            show(f"Only the sidecar of {mute.node} can clear the override of {mute.peer}: {_SHARE}")
 
 
 def _table(overrides: tuple[ActiveOverride, ...]) -> Table:

@@ -68,6 +68,8 @@ def safe_to_restart(
     advice = wait_until_safe(ask, patience)
     if choose and advice.safe:
         show(advice.id)
+        if advice.unchecked:
+            show(advice.unchecked, err=True)
         return
     Terminal().show(*described(advice))
     if not advice.safe:
@@ -85,6 +87,8 @@ def _lines(advice: RestartAdvice) -> list[str]:
     if advice.urgent:
         return [f"Restart {advice.readable_name} first. {advice.urgent}"]
     lines = [f"{advice.readable_name} can be restarted now."]
+    if advice.unchecked:
+        lines.append(advice.unchecked)
     if advice.leader:
         lines.append("It is the leader. Restart it last, because an election interrupts writes.")
     if advice.away_seconds is not None:

@@ -374,6 +374,8 @@ class ReportedOverride(Struct, frozen=True):
     peer: str
     set_at: float
     until_online: bool = False
+    author: str = ""
+    reason: str = ""
 
 
 class UnverifiedProblem(Struct, frozen=True):
@@ -414,6 +416,10 @@ class Assessment(Struct, frozen=True):
     unverified: tuple[UnverifiedProblem, ...] = ()
     resolved: tuple[tuple[str, str], ...] = ()
     """The problems whose end it has seen lately."""
+    restarted: tuple[tuple[str, float], ...] = ()
+    """The member and the ``set_at`` of each maintenance whose restart it has noticed."""
+    uptime: float | None = None
+    """The seconds since that sidecar started."""
 
 
 class Report(Struct, frozen=True, tag=True):

@@ -116,15 +116,6 @@ class Reports:
         leaders = [peer for peer, received in self.credible(thresholds, now).items() if received.report.leads]
         return leaders[0] if len(leaders) == 1 else None
 
-    def muted(self, now: float) -> set[str]:
-        """Return the members with an override at another sidecar, also if that one no longer answers."""
-        return {
-            peer
-            for received in self._latest.values()
-            for peer, seconds in received.report.muted
-            if now - received.at < seconds
-        }
-
     def latest(self) -> dict[str, ReceivedReport]:
         """Return the last report of each reporter, credible or not."""
         return dict(self._latest)

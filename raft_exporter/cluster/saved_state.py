@@ -7,6 +7,7 @@ from typing import Final
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Server
+from raft_exporter.cluster.mutes import Mute
 from raft_exporter.cluster.states import Reason, State
 
 MAX_AGE: Final = 3600.0
@@ -25,6 +26,7 @@ class RememberedMember(Struct, frozen=True):
     failures: tuple[float, ...] = ()
     """When it went offline lately."""
     flapping: bool = False
+    mutes: tuple[Mute, ...] = ()
 
 
 class Memory(Struct, frozen=True):

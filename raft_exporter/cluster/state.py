@@ -43,6 +43,7 @@ from raft_exporter.cluster.identity import Identities
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.cluster.member import HeartbeatSource, Member, Transition
 from raft_exporter.cluster.membership import Members
+from raft_exporter.cluster.mutes import Mutes
 from raft_exporter.cluster.names import listed, readable
 from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.override import IGNORE, Override
@@ -80,6 +81,7 @@ class ClusterState:
         self.members = Members(self.reports)
         self.overrides: dict[str, Override] = {}
         """The active overrides, by member. They change the shown state, never the detected one."""
+        self.mutes = Mutes()
         self.identities = Identities(self.node, self.members)
         self._static = tuple(static)
         self._held_configuration: Configuration | None = None
@@ -200,7 +202,10 @@ class ClusterState:
 
     def remember(self, now: float) -> Memory:
         """Return what is stored for the next start of the sidecar."""
-        members = tuple(member.remember(now) for member in self.members.values())
+        members = tuple(
+            replace(member.remember(now), mutes=self.mutes.remember(peer, now))
+            for peer, member in self.members.items()
+        )
         return Memory(node=self.node.id, members=members)
 
     def restore(self, memory: Memory, age: float, now: float) -> bool:
@@ -213,6 +218,7 @@ class ClusterState:
         if not 0 <= age <= MAX_AGE or self.node.id not in {None, memory.node}:
             return False
         self.members.restore(memory, age, now)
+        self.mutes.restore((mute for member in memory.members for mute in member.mutes), now - age)
         if self.node.id is None:
             self.node.id = memory.node
             for server in self.members.remembered:
@@ -238,7 +244,7 @@ class ClusterState:
 
     def muted(self, now: float) -> set[str]:
         """Return the members that have an override at any sidecar."""
-        return {*self.overrides, *self.reports.muted(now)}
+        return {*self.overrides, *(mute.override.peer for mute in self.mutes.active(now))}
 
     @property
     def was_removed(self) -> bool:
@@ -416,11 +422,12 @@ class ClusterState:
             return
         self._take_other_report(OtherReport(report.reporter, report), now)
         if reporter.removed:
-            pass  # its sidecar uses an old configuration
+            self.mutes.take(report, self.members, now)  # the rest of its report is about an old configuration
         elif report.reporter in self.identities.strangers or self.is_foreign(report):
             self.inputs.rejected["report", "another_cluster"] += 1
         else:
             self.reports.take(report, self.thresholds, now)
+            self.mutes.take(report, self.members, now)
             if row := next((entry for entry in report.members if entry.peer == report.reporter), None):
                 reporter.add_witness(row, now - report.age)
             if log := report.log:
@@ -585,6 +592,7 @@ class ClusterState:
         if identity.id != node.id:
             if node.id is not None:
                 self.members.forget_restored(now)
+                self.mutes = Mutes()
             elif self.configuration is None and node.address != identity.id:
                 # Until now, the node was listed by its address. Dropping that entry is not a removal.
                 self.members.pop(node.address, None)

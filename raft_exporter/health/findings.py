@@ -162,6 +162,7 @@ def _problem(key: Key, finding: Finding, phase: Phase, since: float, raise_after
         detail=finding.detail,
         abandoned=finding.abandoned,
         own=True,
+        blocks_writes=check.blocks_writes(finding.cause),
     )
 
 

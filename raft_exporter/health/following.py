@@ -52,11 +52,15 @@ def _missed_by(leader: str, state: ClusterState, now: float) -> list[str]:
             peer
             for peer, member in state.members.items()
             if _is_out_of_reach(state, member, now)
-            or (peer in unhealthy and now - member.returned_at >= _OPINION_AGE)
+            or (peer in unhealthy and not _has_just_returned(member, now))
         ]
     received = state.reports.credible(state.thresholds, now).get(leader)
     voters = received.assessment.voters if received and received.report.leads else ()
     return [voter.peer for voter in voters if voter.absence in _MISSED and not voter.takes_part]
+
+
+def _has_just_returned(member: Member, now: float) -> bool:
+    return member.detected.state is State.ONLINE and now - member.returned_at < _OPINION_AGE
 
 
 def _is_out_of_reach(state: ClusterState, member: Member, now: float) -> bool:

@@ -20,10 +20,10 @@ from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_
 from raft_exporter.health.findings import Findings
 from raft_exporter.health.ledger import Ledger
 from raft_exporter.health.logs import LogHistory
+from raft_exporter.health.maintenance import Maintenance, muted_members, own_overrides
 from raft_exporter.health.notify import Notices, loss_by_isolation, notices_of
 from raft_exporter.health.problem import Problem
 from raft_exporter.health.published import Published, Witness, alert_ends_at, witness_of
-from raft_exporter.health.reservation import Reservation, own_overrides
 from raft_exporter.health.status import HealthStatus, status_of
 from raft_exporter.health.trends import SidecarStatus, Trends
 from raft_exporter.health.verdict import Verdict, judge
@@ -42,7 +42,7 @@ class HealthChecks:
         self.findings = Findings()
         self.ledger = Ledger()
         self.published = Published()
-        self.reservation = Reservation()
+        self.maintenance = Maintenance()
         self.sidecar = _NOTHING
         """What the sidecar last reported about itself."""
         self._trends = Trends()
@@ -97,8 +97,9 @@ class HealthChecks:
         self.sidecar, self._updated_at = sidecar, now
         try:
             self._trends.update(state, now, sidecar)
-            self.findings.update(self._seen(state, now))
-            self.reservation.update(state, now)
+            seen = self._seen(state, now)
+            self.findings.update(seen)
+            self.maintenance.update(seen)
             return self._enter_verdict(state, now)
         except Exception as error:  # all sidecars see the same cluster, so they would all end together
             self.findings.errors = dict.fromkeys(BY_NAME, error)
@@ -141,6 +142,11 @@ class HealthChecks:
             if problem.has_notified and alert_ends_at(problem) > now
             if not problem.replaced_by and key not in self.ledger.unconfirmed
         ]
+
+    def unmuted(self, state: ClusterState) -> list[Problem]:
+        """Return the ``active`` problems that no override of this sidecar mutes."""
+        overrides = own_overrides(state)
+        return [problem for problem in self.active if problem.peer not in muted_members(problem, overrides)]
 
     def outvoted(self, now: float) -> list[Problem]:
         """Return the problems of this sidecar that the others have not confirmed for a minute."""
@@ -245,7 +251,9 @@ class HealthChecks:
             resolved=self.ledger.reported_resolved(),
             disabled=tuple(sorted(self.sidecar.disabled)),
             overrides=own_overrides(state),
-            reserved=self.reservation.member,
+            reserved=self.maintenance.reserved,
+            restarted=self.maintenance.restarted,
+            uptime=now - state.started_at,
             api_expired=self.sidecar.api_expired,
             applies_nothing=applies_nothing(state, self._trends, now),
         )

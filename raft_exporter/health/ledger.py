@@ -45,10 +45,12 @@ class Ledger:
         known = self.unconfirmed | self.open
         return {key: problem for key, problem in known.items() if problem.phase is not Phase.PENDING}
 
-    def with_start(self, problem: Problem) -> Problem:
-        """Return a problem with the time at which it began. A report does not have that time."""
+    def completed(self, problem: Problem) -> Problem:
+        """Return a problem with what its record knows, and a report does not: its start and its members."""
         known = self.open.get(problem.key) or self.unconfirmed.get(problem.key)
-        return problem if known is None or problem.own else replace(problem, since=known.since)
+        if known is None or problem.own:
+            return problem
+        return replace(problem, since=known.since, members=problem.members or known.members)
 
     def unverified(
         self,
@@ -56,27 +58,18 @@ class Ledger:
         vote: Vote,
         voters: Mapping[str, Voter],
         agreed: Iterable[Problem],
-        now: float,
     ) -> dict[Key, Problem]:
         """Return the problems that are no longer firing, although nothing shows that they have ended."""
-        firing = {problem.key for problem in agreed if problem.phase is Phase.FIRING}
-        relayed = {
-            problem.key: problem for problem in _relayed(state, vote, now) if not self._is_solved(problem.key)
-        }
+        firing = {problem.key: problem for problem in agreed if problem.phase is Phase.FIRING}
         silent = [
             problem
-            for key, problem in (relayed | self.open).items()
+            for key, problem in self._known(state, vote).items()
             if key not in firing and not _is_obsolete(problem, state, vote, voters)
         ]
         kept = [problem for problem in silent if not _is_refuted(problem, vote)]
-        doubted = {problem.peer for problem in kept if problem.check.name in LOWER_TOLERANCE}
-        return {
-            problem.key: replace(
-                problem, phase=Phase.UNVERIFIED, blocks_writes=problem.blocks_writes and None
-            )
-            for problem in silent
-            if problem in kept or _rests_on(problem, doubted)
-        }
+        doubted = _doubted(kept, firing.values(), vote)
+        kept += [problem for problem in silent if _rests_on(problem, doubted)]
+        return {problem.key: _as_unverified(problem) for problem in kept}
 
     def enter(
         self, agreed: Sequence[Problem], unconfirmed: Sequence[Problem], blinded_by: str, now: float
@@ -124,6 +117,11 @@ class Ledger:
         """Return the resolved problems for the report. Another sidecar may have missed the evidence."""
         return tuple(filter(self._is_solved, self.resolved))
 
+    def _known(self, state: ClusterState, vote: Vote) -> dict[Key, Problem]:
+        """Return the open problems of this sidecar, and the unverified ones of the others."""
+        relayed = (problem for problem in _relayed(state, vote) if not self._is_solved(problem.key))
+        return {problem.key: problem for problem in relayed} | self.open
+
     def _is_solved(self, key: Key) -> bool:
         return key in self.resolved and key not in self._handed_over
 
@@ -135,7 +133,7 @@ class Ledger:
         )
 
 
-def _relayed(state: ClusterState, vote: Vote, now: float) -> Iterator[Problem]:
+def _relayed(state: ClusterState, vote: Vote) -> Iterator[Problem]:
     """Yield the problems that other sidecars hold as unverified. Checks of later versions are ignored."""
     for received in vote.credible.values():
         for row in received.assessment.unverified:
@@ -146,12 +144,11 @@ def _relayed(state: ClusterState, vote: Vote, now: float) -> Iterator[Problem]:
                 yield Problem(
                     check=check,
                     peer=row.peer,
-                    since=now,
+                    since=vote.now,
                     cause=next((cause for cause in check.causes if cause.name == row.cause), None),
                     members=row.members,
                     sidecars=frozenset(row.sidecars),
                     leader=row.leader,
-                    blocks_writes=check.affects_writes,
                 )
 
 
@@ -183,6 +180,18 @@ def _are_gone(peers: Iterable[str], state: ClusterState, voters: Mapping[str, Vo
         for peer in peers
         if peer in state.members
     )
+
+
+def _as_unverified(problem: Problem) -> Problem:
+    return replace(
+        problem, phase=Phase.UNVERIFIED, blocks_writes=None if problem.check.affects_writes else False
+    )
+
+
+def _doubted(unverified: Iterable[Problem], firing: Iterable[Problem], vote: Vote) -> set[str]:
+    """Return the voters with a problem that is unverified, or that only late reports have."""
+    late = (problem for problem in firing if problem.sidecars.isdisjoint(vote.fresh))
+    return {problem.peer for problem in (*unverified, *late) if problem.check.name in LOWER_TOLERANCE}
 
 
 def _rests_on(problem: Problem, doubted: set[str]) -> bool:

@@ -24,6 +24,7 @@ from raft_exporter.health.checks.quorum import (
     TWO_CLUSTERS,
     WRITES_UNKNOWN,
 )
+from raft_exporter.health.maintenance import all_overrides, muted_members
 from raft_exporter.health.parts import whole_of
 from raft_exporter.health.problem import Phase, Problem
 from raft_exporter.health.trends import SidecarStatus
@@ -46,6 +47,15 @@ class Notices(Struct, frozen=True):
     pending: tuple[Problem, ...]
     suspected: tuple[Problem, ...]
 
+    def shown(self, sidecar: SidecarStatus) -> tuple[Problem, ...]:
+        """Return the problems for the API. If reports are turned off, nothing can confirm a suspicion."""
+        if sidecar.uses_reports:
+            return self.problems
+        return (
+            *(problem for problem in self.suspected if problem.check is not WRITES_UNKNOWN),
+            *self.problems,
+        )
+
     def for_alertmanager(self, state: ClusterState) -> list[Problem]:
         """Return what this sidecar sends by itself. No Prometheus confirms its suspicions on that way."""
         is_only_sidecar = all(member.sidecar_at == NEVER for member in state.members.values())
@@ -65,14 +75,14 @@ class Notices(Struct, frozen=True):
 
 def notices_of(state: ClusterState, sidecar: SidecarStatus, verdict: Verdict, now: float) -> Notices:
     """Finish the problems of a verdict at the observed time ``now``."""
-    overridden = state.muted(now)
+    overrides = all_overrides(state, now)
 
     def finished(problems: Iterable[Problem]) -> list[Problem]:
         found = []
         for problem in problems:
             is_off = problem.disabled or problem.check.name in sidecar.disabled
             if problem.check.affects_writes or not is_off:  # blocked writes are always shown
-                is_muted = is_off or _is_overridden(problem, overridden, verdict)
+                is_muted = is_off or _is_overridden(problem, muted_members(problem, overrides), verdict)
                 found.append(replace(worded(problem, state, sidecar), muted=is_muted))
         return found
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
 from typing import Final
 
 from msgspec import Struct
@@ -10,20 +11,25 @@ from msgspec import Struct
 from raft_exporter.cluster.names import readable
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import Reason
+from raft_exporter.health import progress
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.causes import EXPIRED
 from raft_exporter.health.checks.check import Restart
-from raft_exporter.health.checks.needs import LOGS
+from raft_exporter.health.checks.needs import LEADERS_REPORT, LOGS
 from raft_exporter.health.checks.node import SEAL_FAILING
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.notify import worded
 from raft_exporter.health.problem import Problem
 from raft_exporter.health.status import ALONE, JUST_WOKEN, REMOVED
 from raft_exporter.health.verdict import Verdict
-from raft_exporter.health.voters import UNSEEN_LOG, Absence, Standing
+from raft_exporter.health.voters import UNSEEN_LOG, Absence, Quorum, Standing
 
 _TRAILING_LOGS: Final = 10_240
 """The log entries that hashicorp/raft keeps after a snapshot (``Config.TrailingLogs``)."""
+_NO_RESERVATION: Final = (
+    "Reports are turned off, so nothing is reserved. Make sure that no other server restarts."
+)
 
 
 class RestartAdvice(Struct, frozen=True):
@@ -40,10 +46,12 @@ class RestartAdvice(Struct, frozen=True):
     urgent: str = ""
     """What to do if it comes before all other members, because it is a leader that blocks the writes."""
     reserved: bool | None = None
-    """Whether most sidecars have reserved the next restart for it. It needs an override for that."""
+    """Whether most sidecars have reserved the next restart for it. Null without reports."""
     not_reserved: str = ""
     """Why they have not."""
     address: str = ""
+    unchecked: str = ""
+    """What a yes assumes, because the sidecar can't see it while reports are turned off."""
 
     @property
     def readable_name(self) -> str:
@@ -55,153 +63,219 @@ def restart_advice(
     state: ClusterState, health: HealthChecks, peer: str, now: float, verdict: Verdict | None = None
 ) -> RestartAdvice:
     """Return whether the member ``peer`` may be restarted at the observed time ``now``."""
-    verdict = verdict or health.verdict(state, now)
-    not_reserved = _why_not_reserved(state, health, peer, now)
-    waiting = () if not not_reserved else tuple(_overrides(state, health, peer, now))
-    is_early = state.has_just_woken(now)
-    reasons = (JUST_WOKEN,) if is_early else tuple(_reasons(state, health, verdict, peer, waiting))
-    first, kept = _with(Restart.FIRST, verdict.problems), state.node.opinion.trailing_logs or _TRAILING_LOGS
-    return RestartAdvice(
-        id=peer,
-        name=state.unique_name(peer),
-        safe=not reasons,
-        reasons=reasons,
-        leader=peer == verdict.leader,
-        away_seconds=kept / health.log.growth if health.log.growth else None,
-        urgent=worded(first, state, health.sidecar).step if first is not None and first.peer == peer else "",
-        reserved=not not_reserved,
-        not_reserved=not_reserved,
-        address=state.members[peer].server.address,
-    )
+    return _Restart(state, health, verdict or health.verdict(state, now), peer, now).advice()
+
+
+@dataclass(frozen=True)
+class _Restart:
+    """The restart of the member ``peer``. Each generator yields reasons against it."""
+
+    state: ClusterState
+    health: HealthChecks
+    verdict: Verdict
+    peer: str
+    now: float
+
+    def advice(self) -> RestartAdvice:
+        """Return the answer."""
+        state, peer, uses_reports = self.state, self.peer, self.health.sidecar.uses_reports
+        reasons, not_reserved, first = tuple(self._reasons()), self._why_not_reserved(), self._first
+        kept, growth = state.node.opinion.trailing_logs or _TRAILING_LOGS, self.health.log.growth
+        return RestartAdvice(
+            id=peer,
+            name=state.unique_name(peer),
+            safe=not reasons,
+            reasons=reasons,
+            leader=peer == self.verdict.leader,
+            away_seconds=kept / growth if growth else None,
+            urgent=self._worded(first).step if first and first.peer == peer else "",
+            reserved=not not_reserved if uses_reports else None,
+            not_reserved=not_reserved,
+            address=state.members[peer].server.address,
+            unchecked="" if uses_reports or reasons else self._unchecked_links(),
+        )
+
+    @property
+    def _first(self) -> Problem | None:
+        """The problem of a leader that must restart before all other members."""
+        return _with(Restart.FIRST, self.verdict.problems)
+
+    @property
+    def _is_first(self) -> bool:
+        return self._first is not None and self._first.peer == self.peer
+
+    @property
+    def _others(self) -> list[str]:
+        return [member.server.id for member in self.state.members.voters if member.server.id != self.peer]
+
+    def _worded(self, problem: Problem) -> Problem:
+        return worded(problem, self.state, self.health.sidecar)
+
+    def _why_not_reserved(self) -> str:
+        state, maintenance = self.state, self.health.maintenance
+        if not self.health.sidecar.uses_reports:
+            return _NO_RESERVATION
+        if self.peer not in maintenance.waiting(state, self.now):
+            return "The restart is not reserved: the member is not in maintenance."
+        voters = {member.server.id for member in state.members.voters}
+        if len(maintenance.supporters(state, self.peer, self.now)) >= majority(len(voters)):
+            return ""
+        silent = voters - {state.node.id, *state.reports.credible(state.thresholds, self.now)}
+        why = f" There is no report from the sidecar of {state.names_of(silent)}." if silent else ""
+        return f"The restart is not reserved: that needs the sidecars of {majority(len(voters))} voters.{why}"
+
+    def _reasons(self) -> Iterator[str]:
+        if self.state.was_removed and self.peer == self.state.node.id:
+            return
+        if cannot_tell := next(self._why_it_cannot_tell(), ""):
+            yield cannot_tell
+            return
+        if not self._is_first:
+            yield from self._others_come_first()
+        if not self.verdict.vote.is_down(self.peer):
+            yield from self._seal()
+        if self._installs_snapshot():
+            name = self.state.name_of(self.peer)
+            yield f"{name} is probably installing a snapshot. A restart would make it start over."
+        elif self.state.members[self.peer].is_voter and not self._is_unused():
+            yield from self._cluster_needs_it()
+
+    def _why_it_cannot_tell(self) -> Iterator[str]:
+        state, verdict = self.state, self.verdict
+        if state.has_just_woken(self.now):
+            yield JUST_WOKEN
+        if state.was_removed:
+            yield REMOVED
+        if verdict.alone and not verdict.vote.is_down(self.peer):
+            why = "is in another cluster than most voters" if state.identities.is_outsider else ALONE
+            yield f"This node {why}. Ask the sidecar of another node."
+        if any(BY_NAME[name].restart is not Restart.ANY for name in self.health.errors):
+            yield "A health check has failed with an internal error. Ask the sidecar of another node."
+        if self._first is None and _with(Restart.FIRST, verdict.pending) is not None:
+            yield "The leader may be stalled. Ask again in a few seconds."
+
+    def _others_come_first(self) -> Iterator[str]:
+        """A member with an override may be stopped at any moment, unless this one has the reservation."""
+        if self._first is not None:
+            yield f"{self._worded(self._first).summary} Restart it first."
+        waiting = self.health.maintenance.waiting(self.state, self.now)
+        has_turn = (
+            not self._why_not_reserved() if self.health.sidecar.uses_reports else waiting[:1] == [self.peer]
+        )
+        for other in waiting:
+            if other != self.peer and not has_turn:
+                override = self.state.overrides.get(other)
+                what = f"({override.state}): {override.reason}" if override else "at another sidecar"
+                yield f"{self.state.name_of(other)} has an override {what}."
+
+    def _seal(self) -> Iterator[str]:
+        problems = (*self.verdict.problems, *self.verdict.pending)
+        if failing := next((problem for problem in problems if problem.check is SEAL_FAILING), None):
+            yield f"{self._worded(failing).summary} A server that restarts can't unseal."
+        elif self.health.sidecar.auto_unseal and LEADERS_REPORT in self.health.findings.blind:
+            yield "Only the leader's sidecar knows whether auto-unseal works, and it sends no report."
+
+    def _installs_snapshot(self) -> bool:
+        member, voter = self.state.members[self.peer], self.verdict.voters.get(self.peer)
+        if voter is not None:
+            return (
+                member.is_voter and voter.standing is Standing.LOST and voter.absence is Absence.CATCHING_UP
+            )
+        reason, is_returning = member.detected.reason, self.peer in self.health.log.returning
+        return reason is Reason.INSTALLING_SNAPSHOT or (is_returning and reason is Reason.MAIN_LOOP_SILENT)
+
+    def _is_unused(self) -> bool:
+        """Return whether it is proven that the quorum does not depend on this voter."""
+        voter, vote = self.verdict.voters[self.peer], self.verdict.vote
+        # Until it is known whether writes work, a voter that only refuses connections may be the new leader.
+        is_settled = self.verdict.writes is not None or vote.is_down(self.peer)
+        is_lost = voter.standing is Standing.LOST and voter.absence is not Absence.RECOVERING
+        return is_lost and is_settled and vote.is_proven_lost(self.peer)
+
+    def _cluster_needs_it(self) -> Iterator[str]:
+        verdict, voter = self.verdict, self.verdict.voters[self.peer]
+        is_repair = voter.standing is Standing.LOST or self._is_first
+        if expired := next((problem for problem in verdict.problems if problem.cause is EXPIRED), None):
+            yield f"{self._worded(expired).summary} A server that restarts can't reconnect."
+        elif verdict.has_leader is False:
+            yield "The cluster has no leader."
+        elif verdict.quorum is None:
+            yield "The sidecar does not know the members of the cluster."
+        elif risk := list(self._risk(verdict.quorum, keeps_reserve=not is_repair)):
+            yield from risk
+        elif not (is_repair or voter.absence):
+            yield from self._forbidding_problem()
+
+    def _forbidding_problem(self) -> Iterator[str]:
+        for problem in self.verdict.problems:
+            if problem.peer != self.peer and (problem.restart is Restart.NO_OTHER or problem.blocks_writes):
+                yield self._worded(problem).summary
+                return
+
+    def _risk(self, quorum: Quorum, *, keeps_reserve: bool) -> Iterator[str]:
+        """Yield why the other voters can't do without this one."""
+        state = self.state
+        doubts = {other: text for other in self._others if (text := self._doubt(other))}
+        counting = [other for other in self._others if other not in doubts]
+        # Clusters of five or more voters must still be able to lose one more.
+        needed = quorum.quorum + (quorum.voters >= 5 and keeps_reserve)
+        if len(counting) < needed:
+            yield from (f"{state.name_of(other)} {text}." for other, text in doubts.items())
+            lost = (
+                "the cluster has no quorum"
+                if len(counting) < quorum.quorum
+                else "one more failure stops writes"
+            )
+            yield f"While {state.name_of(self.peer)} restarts, {lost}."
+        else:
+            yield from self._missing_proof(counting, needed, quorum.quorum)
+
+    def _missing_proof(self, counting: Sequence[str], needed: int, quorum: int) -> Iterator[str]:
+        state, health, verdict = self.state, self.health, self.verdict
+        # While the writes are blocked, there are no new entries.
+        unseen = [
+            voter
+            for voter in counting
+            if health.log.behind.get(voter) is None and verdict.writes is not False
+        ]
+        if len(counting) - len(unseen) < needed:
+            how = " Run raft-exporter doctor: it names the missing setting." if LOGS in health.blind else ""
+            yield f"The sidecar can't see the log of {state.names_of(unseen)}, so it may be behind.{how}"
+        elif health.sidecar.uses_reports and not self._are_connected(counting, quorum):
+            yield (
+                f"The sidecar can't tell whether {state.names_of(counting)} reach each other: it has no "
+                "report from them that shows it. Ask the sidecar of one of them."
+            )
+
+    def _are_connected(self, voters: Sequence[str], quorum: int) -> bool:
+        return any(len(self.verdict.vote.known_to(voter).intersection(voters)) >= quorum for voter in voters)
+
+    def _unchecked_links(self) -> str:
+        """Return what a yes assumes without reports. A follower that keeps up is connected to its leader."""
+        state, others = self.state, self._others
+        keep_up = all(
+            progress.stores_entries(state.members[other], self.health.log, self.now) for other in others
+        )
+        if (
+            not state.members[self.peer].is_voter
+            or state.node.id in others
+            or (keep_up and self.verdict.leader in others)
+        ):
+            return ""
+        return f"Reports are turned off, so this assumes that {state.names_of(others)} can reach each other."
+
+    def _doubt(self, other: str) -> str:
+        """Return why another voter can't replace this one now, or an empty text."""
+        voters, evidence = self.verdict.voters, self.state.members[other].evidence
+        if voters[other].standing is not Standing.COUNTS and voters[other] != UNSEEN_LOG:
+            return voters[other].why
+        if evidence.unanswered or evidence.refusals:
+            return "has not answered the last probe"
+        cut_off = {voter for voter in self.verdict.vote.cannot_connect(other) if voters[voter].takes_part} - {
+            self.peer
+        }
+        return f"is unreachable from {self.state.names_of(cut_off)}" if cut_off else ""
 
 
 def _with(restart: Restart, problems: Iterable[Problem]) -> Problem | None:
     return next((problem for problem in problems if problem.restart is restart), None)
-
-
-def _summary(problem: Problem, state: ClusterState, health: HealthChecks) -> str:
-    return worded(problem, state, health.sidecar).summary
-
-
-def _why_not_reserved(state: ClusterState, health: HealthChecks, peer: str, now: float) -> str:
-    if peer not in health.reservation.waiting(state, now):
-        return "The restart is not reserved: the member is not in maintenance."
-    voters = {member.server.id for member in state.members.voters}
-    supporters = health.reservation.supporters(state, peer, now)
-    if len(supporters) >= majority(len(voters)):
-        return ""
-    silent = voters - {state.node.id, *state.reports.credible(state.thresholds, now)}
-    why = f" There is no report from the sidecar of {state.names_of(silent)}." if silent else ""
-    return f"The restart is not reserved: that needs the sidecars of {majority(len(voters))} voters.{why}"
-
-
-def _overrides(state: ClusterState, health: HealthChecks, peer: str, now: float) -> Iterator[str]:
-    """Yield the other members that may be stopped at any moment."""
-    for other in health.reservation.waiting(state, now):
-        if other != peer:
-            override = state.overrides.get(other)
-            what = f"({override.state}): {override.reason}" if override else "at another sidecar"
-            yield f"{state.name_of(other)} has an override {what}."
-
-
-def _reasons(
-    state: ClusterState, health: HealthChecks, verdict: Verdict, peer: str, waiting: Iterable[str]
-) -> Iterator[str]:
-    """Yield why the member must not be restarted now. ``waiting`` are the reasons of other overrides."""
-    if state.was_removed:
-        if peer != state.node.id:
-            yield REMOVED
-        return
-    if verdict.alone and not verdict.vote.is_down(peer):
-        why = "is in another cluster than most voters" if state.identities.is_outsider else ALONE
-        yield f"This node {why}. Ask the sidecar of another node."
-        return
-    if any(BY_NAME[name].restart is not Restart.ANY for name in health.errors):
-        yield "A health check has failed with an internal error. Ask the sidecar of another node."
-        return
-    first = _with(Restart.FIRST, verdict.problems)
-    if first is None and _with(Restart.FIRST, verdict.pending) is not None:
-        yield "The leader may be stalled. Ask again in a few seconds."
-        return
-    if first is None or first.peer != peer:
-        yield from () if first is None else (f"{_summary(first, state, health)} Restart it first.",)
-        yield from waiting
-    seals = [problem for problem in (*verdict.problems, *verdict.pending) if problem.check is SEAL_FAILING]
-    if seals and not verdict.vote.is_down(peer):
-        yield f"{_summary(seals[0], state, health)} A server that restarts can't unseal."
-    if state.members[peer].is_voter:
-        yield from _reasons_of_voter(
-            state, health, verdict, peer, is_first=first is not None and first.peer == peer
-        )
-
-
-def _reasons_of_voter(
-    state: ClusterState, health: HealthChecks, verdict: Verdict, peer: str, *, is_first: bool
-) -> Iterator[str]:
-    voter = verdict.voters[peer]
-    is_lost = voter.standing is Standing.LOST
-    # Until it is known whether writes work, a voter that only refuses connections may just have been elected.
-    is_settled = verdict.writes is not None or verdict.vote.is_down(peer)
-    is_unused = is_settled and verdict.vote.is_proven_lost(peer)
-    if is_lost and voter.absence is Absence.CATCHING_UP:
-        yield f"{state.name_of(peer)} is probably installing a snapshot. A restart would make it start over."
-    elif is_lost and voter.absence is not Absence.RECOVERING and is_unused:
-        return  # the quorum does not depend on it
-    elif expired := [problem for problem in verdict.problems if problem.cause is EXPIRED]:
-        yield f"{_summary(expired[0], state, health)} A server that restarts can't reconnect."
-    elif verdict.has_leader is False:
-        yield "The cluster has no leader."
-    elif risk := list(_risk(state, health, verdict, peer, keeps_reserve=not (is_lost or is_first))):
-        yield from risk
-    elif not (is_lost or is_first or voter.absence):
-        forbidding = (
-            problem
-            for problem in verdict.problems
-            if problem.restart is Restart.NO_OTHER or problem.blocks_writes
-        )
-        yield from [_summary(problem, state, health) for problem in forbidding if problem.peer != peer][:1]
-
-
-def _risk(
-    state: ClusterState, health: HealthChecks, verdict: Verdict, peer: str, *, keeps_reserve: bool
-) -> Iterator[str]:
-    """Yield why the other voters can't do without this one."""
-    quorum = verdict.quorum
-    if quorum is None:
-        yield "The sidecar does not know the members of the cluster."
-        return
-    others = [member.server.id for member in state.members.voters if member.server.id != peer]
-    doubts = {other: text for other in others if (text := _doubt(state, verdict, other, peer))}
-    counting = [other for other in others if other not in doubts]
-    # While the writes are blocked, there are no new entries.
-    unseen = [
-        other for other in counting if health.log.behind.get(other) is None and verdict.writes is not False
-    ]
-    # Clusters of five or more voters must still be able to lose one more.
-    reserve = 1 if quorum.voters >= 5 and keeps_reserve else 0
-    spare = len(counting) - quorum.quorum
-    if spare < reserve:
-        yield from (f"{state.name_of(other)} {text}." for other, text in doubts.items())
-        lost = "the cluster has no quorum" if spare < 0 else "one more failure stops writes"
-        yield f"While {state.name_of(peer)} restarts, {lost}."
-    elif spare - len(unseen) < reserve:
-        how = " Run raft-exporter doctor: it names the missing setting." if LOGS in health.blind else ""
-        yield f"The sidecar can't see the log of {state.names_of(unseen)}, so it may be behind.{how}"
-    elif all(len(verdict.vote.known_to(other).intersection(counting)) < quorum.quorum for other in counting):
-        yield (
-            f"The sidecar can't tell whether {state.names_of(counting)} reach each other: it has no "
-            "report from them that shows it. Ask the sidecar of one of them."
-        )
-
-
-def _doubt(state: ClusterState, verdict: Verdict, peer: str, restarted: str) -> str:
-    """Return why a voter can't replace the ``restarted`` one now, or an empty text."""
-    voter, member = verdict.voters[peer], state.members[peer]
-    if voter.standing is not Standing.COUNTS and voter != UNSEEN_LOG:
-        return voter.why
-    if member.evidence.unanswered or member.evidence.refusals:
-        return "has not answered the last probe"
-    cut_off = {
-        reporter for reporter in verdict.vote.cannot_connect(peer) if verdict.voters[reporter].takes_part
-    } - {restarted}
-    return f"is unreachable from {state.names_of(cut_off)}" if cut_off else ""

@@ -60,7 +60,7 @@ def status_of(
 ) -> HealthStatus:
     """Return the status. ``was_well``: the sidecar saw no critical problem before those that are pending."""
     counted = (
-        problem for problem in notices.problems if not problem.muted and problem.check is not TEST_ALERT
+        problem for problem in notices.shown(sidecar) if not problem.muted and problem.check is not TEST_ALERT
     )
     severities = {problem.check.severity for problem in counted}
     about_writes = next(_doubts_about_writes(state, sidecar, verdict, notices, now), None)

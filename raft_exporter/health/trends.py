@@ -89,6 +89,10 @@ class SidecarStatus(Struct, frozen=True):
     """The kind of ``node_error``, such as ``sealed``."""
     clocks: Mapping[str, float] = {}
     """By how many seconds the clock of each member's sidecar is ahead."""
+    booted_at: float = 0.0
+    """The Unix time at which this host booted, or 0."""
+    uses_reports: bool = True
+    """False if the configuration turns the reports off."""
     test_alert: bool = False
     """An operator tests alert delivery."""
     disabled: frozenset[str] = frozenset()

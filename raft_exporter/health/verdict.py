@@ -80,14 +80,14 @@ def judge(
 ) -> Verdict:
     """Return the verdict at the time of the vote. It changes nothing, so each request can ask for it."""
     voters, now = vote.voters(own_voters), vote.now
-    agreed = [*map(ledger.with_start, vote.problems(findings.pending | findings.firing, voters))]
+    agreed = [*map(ledger.completed, vote.problems(findings.pending | findings.firing, voters))]
     quorum, alone = quorum_of(state, voters, now), _is_alone(vote, agreed)
     if quorum is not None and quorum.lost and not vote.proves_no_quorum():
         voters, alone = _without_unproven_losses(vote, voters), True
         quorum = quorum_of(state, voters, now)
     proven = {problem.key: problem for problem in agreed if _is_proven(problem, vote, quorum, alone=alone)}
     if not alone:
-        proven |= ledger.unverified(state, vote, voters, proven.values(), now)
+        proven |= ledger.unverified(state, vote, voters, proven.values())
     problems, pending = _by_phase(proven.values())
     suspected = _suspected(vote, findings, alone=alone)
     has_leader = None if alone else _has_leader(state, vote, proven.values(), now)

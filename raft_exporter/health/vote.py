@@ -184,9 +184,7 @@ class Vote:
         return len(sidecars) > against
 
     def _agreed(self, problem: Problem, phase: Phase, sidecars: set[str]) -> Problem:
-        blocks_writes = problem.check.affects_writes and (
-            problem.cause is None or problem.cause.blocks_writes
-        )
+        blocks_writes = problem.check.blocks_writes(problem.cause)
         if blocks_writes is None and is_most(len(sidecars), len(self._voters)):
             blocks_writes = True
         return replace(

@@ -1,9 +1,10 @@
-"""Recognizes the names and addresses of this host."""
+"""The names, the addresses and the boot time of this host."""
 
 from __future__ import annotations
 
 import ipaddress
 import socket
+import time
 from typing import Final
 
 _DISCARD: Final = 9
@@ -31,3 +32,9 @@ def is_this_host(host: str) -> bool:
 def _is_own_name(name: str, own: str) -> bool:
     """Return whether two names are the same. One of them can be without the domain."""
     return bool(name) and (f"{name}.".startswith(f"{own}.") or f"{own}.".startswith(f"{name}."))
+
+
+def booted_at() -> float:
+    """Return the Unix time at which this host booted. 0 if the system does not tell."""
+    clock = getattr(time, "CLOCK_BOOTTIME", None)
+    return 0.0 if clock is None else time.time() - time.clock_gettime(clock)

@@ -8,18 +8,11 @@ from typing import Final
 
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import DOWN, Reason, State
 from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.storage.override_register import Overrides, as_it_applies
 
 _AUTHOR: Final = "raft-exporter"
-
-_SETTLED: Final = 20.0
-"""Seconds, besides a HeartbeatTimeout, until Prometheus has scraped the end of a problem at all sidecars.
-
-Only one of them may have the override, and the scrapes can be 15 s apart.
-"""
 
 
 class OverrideService:
@@ -42,10 +35,6 @@ class OverrideService:
         self._overrides = Overrides()
         self._complete_since = wall()
         """The Unix time since which no cleared override is missing here."""
-        self._down: dict[str, float] = {}
-        """The Unix time at which each member was last down or behind during its maintenance."""
-        self._moved_at: dict[str, float] = {}
-        """The ``moved_at`` of each member in maintenance, at the last update."""
 
     def entries(self) -> tuple[Override, ...]:
         """Return all overrides, including cleared ones, for the other sidecars and the database."""
@@ -53,7 +42,7 @@ class OverrideService:
 
     def active(self) -> tuple[Override, ...]:
         """Return the active overrides, in the order of the members' ids."""
-        return tuple(each for _, each in sorted(self._state.overrides.items()))
+        return tuple(override for _, override in sorted(self._state.overrides.items()))
 
     def restore(self, entries: Iterable[Override]) -> None:
         """Merge stored overrides, without events."""
@@ -102,28 +91,31 @@ class OverrideService:
         self._end_expired()
         wall = self._wall()
         accepted = (
-            each.shared
-            for each in entries
-            if each.peer in self._state.members
-            and (fresh or each.set_at > self._complete_since or not each.shared.is_active(wall))
+            override.shared
+            for override in entries
+            if override.peer in self._state.members
+            and (fresh or override.set_at > self._complete_since or not override.shared.is_active(wall))
         )
         changed = self._overrides.merge(accepted, wall)
         before, names = self._state.overrides, self._state.names()
         self._state.overrides = self._active()
-        for each in map(as_it_applies, changed):
-            if each.peer in self._state.overrides:
-                self._events.record_override(EntryKind.OVERRIDE_SET, each, names[each.peer])
-            elif each.peer in before:
-                ended = EntryKind.OVERRIDE_CLEARED if each.cleared else EntryKind.OVERRIDE_EXPIRED
-                self._events.record_override(ended, each, names[each.peer])
+        for override in map(as_it_applies, changed):
+            if override.peer in self._state.overrides:
+                self._events.record_override(EntryKind.OVERRIDE_SET, override, names[override.peer])
+            elif override.peer in before:
+                ended = EntryKind.OVERRIDE_CLEARED if override.cleared else EntryKind.OVERRIDE_EXPIRED
+                self._events.record_override(ended, override, names[override.peer])
 
-    def update(self, *, members_known: bool, returning: Collection[str] = ()) -> None:
+    def update(self, *, members_known: bool, finished: Collection[tuple[str, float]] = ()) -> None:
         """End expired overrides. If the members are known, remove the overrides of members that have left.
 
-        The ``returning`` members have not caught up since they were down.
+        ``finished`` has the member and the ``set_at`` of override maintenance that is over.
         """
         self._end_expired()
-        self._end_returned(returning)
+        self._state.mutes.finish(finished)
+        for override in self.active():
+            if (override.peer, override.set_at) in finished:
+                self.clear(override.peer, _AUTHOR, "online again")
         if self._overrides.drop(self._wall(), self._state.members if members_known else None):
             self._complete_since = self._wall()
 
@@ -135,23 +127,6 @@ class OverrideService:
     def _end_expired(self) -> None:
         before = self._state.overrides
         active = self._state.overrides = self._active()
-        for peer, each in before.items():
+        for peer, override in before.items():
             if peer not in active and peer in self._state.members:
-                self._events.record_override(EntryKind.OVERRIDE_EXPIRED, each, self._state.names()[peer])
-
-    def _end_returned(self, returning: Collection[str]) -> None:
-        """End the maintenance of each member that was down or moved, and has been up to date for a while."""
-        wall = self._wall()
-        members, overrides = self._state.members, self._state.overrides
-        waiting = {peer for peer, each in overrides.items() if each.until_online and peer in members}
-        before, self._moved_at = self._moved_at, {peer: members[peer].moved_at for peer in waiting}
-        self._down = {peer: at for peer, at in self._down.items() if peer in waiting}
-        settled = _SETTLED + self._state.thresholds.heartbeat_timeout
-        for peer in waiting:
-            detected = members[peer].detected
-            has_moved = peer in before and members[peer].moved_at > before[peer]
-            is_down = detected.state in DOWN or detected.reason is Reason.REFUSED
-            if is_down or has_moved or (peer in self._down and peer in returning):
-                self._down[peer] = wall
-            elif detected.state is State.ONLINE and wall - self._down.get(peer, wall) > settled:
-                self.clear(peer, _AUTHOR, "online again")
+                self._events.record_override(EntryKind.OVERRIDE_EXPIRED, override, self._state.names()[peer])

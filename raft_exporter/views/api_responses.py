@@ -71,10 +71,12 @@ class ActiveOverride(Struct, frozen=True):
         )
 
 
-class ActiveOverrides(Struct, frozen=True):
+class ActiveOverrides(Struct, frozen=True, omit_defaults=True):
     """All active overrides."""
 
     overrides: tuple[ActiveOverride, ...]
+    elsewhere: tuple[ActiveOverride, ...] = ()
+    """The overrides that only the sidecar of their ``node`` has. They mute their members here, too."""
 
 
 class OverrideSet(Struct, frozen=True, omit_defaults=True):

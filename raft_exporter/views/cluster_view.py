@@ -16,6 +16,7 @@ from raft_exporter.cluster import readings
 from raft_exporter.cluster.evidence import Role, Suffrage
 from raft_exporter.cluster.leadership import leadership, role_of
 from raft_exporter.cluster.member import age
+from raft_exporter.cluster.override import IGNORE
 from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
@@ -154,6 +155,8 @@ class MemberView(Struct, frozen=True):
     """Whether its process runs, as the sidecar on its host sees it. Null if that sidecar does not say."""
     server_version: str = ""
     """The version of its server, as its sidecar reports it. Empty if it is unknown."""
+    muted_by: OverrideView | None = None
+    """An override that only another sidecar has. It mutes the member here, too."""
 
 
 class SightView(Struct, frozen=True):
@@ -286,8 +289,15 @@ def cluster_view(
     """Return the view at the observed time ``now`` and the Unix time ``wall``. Members are sorted by name."""
     names, checks = state.names(), health or HealthChecks()
     verdict = checks.verdict(state, now)
+    mutes = {
+        mute.override.peer: OverrideView(IGNORE, mute.override.reason, mute.author, mute.until - now)
+        for mute in state.mutes.active(now)
+    }
     members = (
-        _with_standing(member_view(state, peer, name, now, wall), state, verdict)
+        replace(
+            _with_standing(member_view(state, peer, name, now, wall), state, verdict),
+            muted_by=mutes.get(peer),
+        )
         for peer, name in sorted(names.items(), key=itemgetter(1))
     )
     return ClusterView(
@@ -327,7 +337,8 @@ def _health_view(
 ) -> HealthView:
     notices = health.notices(state, verdict, now)
     status = health.status(state, verdict, notices, now)
-    current = [problem.key for problem in (*notices.problems, *notices.pending)]
+    shown = notices.shown(health.sidecar)
+    current = [problem.key for problem in (*shown, *notices.pending)]
     missing = {peer for peer, voter in verdict.voters.items() if voter.standing is not Standing.COUNTS}
 
     def view(problem: Problem) -> CheckView:
@@ -375,8 +386,8 @@ def _health_view(
     )
     return HealthView(
         status=status.word,
-        headline=headline(status.word, notices.problems, notices.pending),
-        checks=tuple(map(view, notices.problems)),
+        headline=headline(status.word, shown, notices.pending),
+        checks=tuple(map(view, shown)),
         unknown=status.doubt.text,
         confirming=tuple(map(view, notices.pending)),
         ending=tuple(ending),

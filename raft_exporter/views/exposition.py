@@ -185,7 +185,7 @@ class Exposition:
         yield metrics.CLUSTER_VOTERS_ONLINE, _one(online)
         yield metrics.CLUSTER_FAILURE_TOLERANCE, _one(quorum.failure_tolerance if quorum else None)
         yield metrics.CONFIGURATION_INDEX, _one(state.configuration.index if state.configuration else None)
-        problems = [problem for problem in self._health.active if problem.peer not in state.overrides]
+        problems = self._health.unmuted(state)
         active = {
             (problem.check.name, problem.peer): self._wall() - (now - problem.since) for problem in problems
         }

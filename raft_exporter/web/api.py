@@ -11,10 +11,8 @@ from typing import Annotated, Final
 import msgspec
 from aiohttp import web
 from msgspec import Meta, Struct
-from msgspec.structs import replace
 
-from raft_exporter.cluster.override import DEFAULT_SECONDS, FORCED, MAX_SECONDS, MAX_TEXT
-from raft_exporter.cluster.states import State
+from raft_exporter.cluster.override import DEFAULT_SECONDS, FORCED, MAX_SECONDS, MAX_TEXT, Override
 from raft_exporter.cluster.thresholds import WITHOUT_EFFECT
 from raft_exporter.config import Config
 from raft_exporter.health.restart import RestartAdvice
@@ -22,7 +20,7 @@ from raft_exporter.runtime.errors import RaftExporterError, StoreError
 from raft_exporter.runtime.text import is_text, one_line, shown
 from raft_exporter.sources.sidecars.report import SEALED_WITHOUT_ID, WITHOUT_ID
 from raft_exporter.storage import database
-from raft_exporter.storage.events import Entry, EntryKind, EventLog
+from raft_exporter.storage.events import Entry, EventLog
 from raft_exporter.storage.overrides import OverrideService
 from raft_exporter.views.api_responses import (
     MAX_EVENTS,
@@ -38,6 +36,7 @@ from raft_exporter.views.cluster_view import ClusterView, MemberView
 from raft_exporter.views.discovery import TargetGroup, with_own_address
 from raft_exporter.views.member_lookup import find_members
 from raft_exporter.web.access import REPORT, Access, came_through_socket
+from raft_exporter.web.earlier_clients import for_first_client, may_be_first_client
 
 DEFAULT_EVENTS: Final = 100
 
@@ -71,6 +70,8 @@ class Parts(Struct, frozen=True, kw_only=True):
     wall: Callable[[], float]
     store_error: Callable[[], str] = str
     sealed: Callable[[], bool] = bool
+    mutes: Callable[[], Sequence[Override]] = tuple
+    """Returns the overrides that only other sidecars have."""
 
 
 LAST_NUMBER: Final = 2**63 - 1
@@ -168,8 +169,8 @@ class Handlers:
                 after, min(before, log.first_id), limit - len(entries), peer
             )
         events = tuple(map(Event.of, entries))
-        if _may_be_first_client(request):
-            events = tuple(map(_for_first_client, events))
+        if may_be_first_client(request):
+            events = tuple(map(for_first_client, events))
         return _json(Events(events, latest[-1].id if latest else 0))
 
     async def _stored_events(self, after: int, before: int, limit: int, peer: str | None) -> list[Entry]:
@@ -209,8 +210,10 @@ class Handlers:
 
     async def _overrides(self, _: web.Request) -> web.Response:
         now = self._parts.wall()
-        active = self._parts.overrides.active()
-        return _json(ActiveOverrides(tuple(ActiveOverride.of(each, now) for each in active)))
+        own = tuple(ActiveOverride.of(override, now) for override in self._parts.overrides.active())
+        return _json(
+            ActiveOverrides(own, tuple(ActiveOverride.of(mute, now) for mute in self._parts.mutes()))
+        )
 
     async def _set_override(self, request: web.Request) -> web.Response:
         self._access.check_change(request)
@@ -235,8 +238,18 @@ class Handlers:
             reason = _text("reason", reason)
         peer = self._member(request.match_info["peer"])
         if self._parts.overrides.clear(peer, author, reason) is None:
-            raise web.HTTPNotFound(reason=f"{shown(peer)} has no override")
+            raise web.HTTPNotFound(reason=self._no_override(peer))
         return _json(OverrideCleared(peer, *await self._save()))
+
+    def _no_override(self, peer: str) -> str:
+        holders = {mute.node for mute in self._parts.mutes() if mute.peer == peer}
+        if not holders:
+            return f"{shown(peer)} has no override"
+        hosts = _listed([member for member in self._parts.view().members if member.id in holders])
+        return (
+            f"only the sidecar of {hosts or 'a former member'} has this override: end it there, or wait "
+            "until it expires. If all sidecars have the same web.token_file, each one can end an override"
+        )
 
     async def _save(self) -> tuple[bool, str]:
         """Write the overrides. Return whether they are stored, and else the error of the database."""
@@ -278,27 +291,6 @@ def _without_queries(value: object) -> object:
     if isinstance(value, list | tuple):
         return [_without_queries(each) for each in value]
     return _QUERY.sub(r"\1?hidden", value) if isinstance(value, str) else value
-
-
-def _may_be_first_client(request: web.Request) -> bool:
-    """Return whether the request is like those of the first release of the command ``events``.
-
-    It refuses the whole answer if that has a kind or a state that it does not know.
-    """
-    return (
-        request.headers.get("User-Agent", "").startswith("python-requests/")
-        and list(request.query) in (["after", "limit"], ["after", "limit", "peer"])
-        and not came_through_socket(request)
-    )
-
-
-def _for_first_client(event: Event) -> Event:
-    """Return the event with the kinds and states of the first release. Its text stays."""
-    kind = EntryKind.STATE if event.kind in {EntryKind.CHECK_RAISED, EntryKind.CHECK_CLEARED} else event.kind
-    before, after = (
-        State.OFFLINE if each is State.RECOVERING else each for each in (event.before, event.after)
-    )
-    return replace(event, kind=kind, before=before, after=after)
 
 
 def _listed(members: Sequence[MemberView]) -> str:

@@ -5,6 +5,9 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import Role, StatusLost
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.health.restart import restart_advice
+from raft_exporter.storage.event_recorder import EventRecorder
+from raft_exporter.storage.events import EventLog
+from raft_exporter.storage.overrides import OverrideService
 from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.recovery import plan_of
 from tests.cluster.story import FIVE, Story, fetched, probe, refused, status, unanswered, unreachable
@@ -19,6 +22,8 @@ class Sidecars:
         self.logs = dict.fromkeys(self.stories, 10)
         self.dead, self.frozen, self.stopped = set(), set(), set()
         """The processes that are killed or frozen, and the sidecars that do not run."""
+        self.not_following = set()
+        """The nodes that answer probes, but reject the leader, as with a wrong certificate."""
         self.heartbeat_age = 0.1
         """What each follower reports about its leader. None: telemetry has not delivered it yet."""
         self.blocked = {}
@@ -62,7 +67,22 @@ class Sidecars:
                     if other != node and (node, other) not in self.deaf:
                         story.take(fetched(other), reports[other])
                 self.events[node].append(story.health.update(story.table, self.now, story.sidecar))
+                self._end_maintenances(story)
         return self
+
+    def restart(self, node, *, store=False):
+        """Replace a sidecar with a new process. With a ``store``, it keeps its members and overrides."""
+        old, new = self[node], Story(*FIVE[: len(self.stories)], node=FIVE[int(node[1:]) - 1], now=self.now)
+        new.sidecar = old.sidecar
+        if store:
+            new.table.restore(old.table.remember(old.now), self.now - old.now, self.now)
+            new.table.overrides = old.table.overrides
+        self.stories[node] = new
+        self.stopped.discard(node)
+        return self
+
+    def statuses(self):
+        return {verdict.status for verdict in self.verdicts()}
 
     def verdicts(self):
         return [story.verdict() for node, story in self.stories.items() if node not in self.stopped]
@@ -99,10 +119,18 @@ class Sidecars:
         )
         return {peer for node, peer in asked if (found := self.advice(node, peer)).safe and found.reserved}
 
+    def _end_maintenances(self, story):
+        if finished := story.health.maintenance.finished:
+            events = EventRecorder(EventLog(1), lambda: self.now, lambda _: None)
+            overrides = list(story.table.overrides.values())
+            service = OverrideService(story.table, events, lambda: self.now)
+            service.restore(overrides)
+            service.update(members_known=True, finished=finished)
+
     def _follows(self, node):
         return (
             bool(self.leader)
-            and node not in self.dead | self.frozen
+            and node not in self.dead | self.frozen | self.not_following
             and (self.leader, node) not in self.blocked
         )
 

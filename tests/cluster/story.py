@@ -51,8 +51,8 @@ def names_all(text, *facts):
 class Story:
     """A cluster state, its health checks and its clock. By default, n1 is the node of this sidecar."""
 
-    def __init__(self, *servers, h=1.0, node=N1):
-        self.now = 0.0
+    def __init__(self, *servers, h=1.0, node=N1, now=0.0):
+        self.now = now
         self.table = ClusterState(Thresholds.of(h), (), self.now)
         self.health = HealthChecks()
         self.sidecar = SidecarStatus()
@@ -94,7 +94,7 @@ class Story:
         raised = []
         while self.now < until:
             before = self.names()
-            self.repeat(min(self.now + every, until), *evidence, every=every)
+            self.detect(*evidence, at=round(min(self.now + every, until), 6))
             self.health.update(self.table, self.now, self.sidecar)
             assert not self.health.errors
             assert all(self.summaries())

@@ -4,7 +4,7 @@ from itertools import permutations
 
 import pytest
 
-from raft_exporter.health.reservation import Reservation
+from raft_exporter.health.maintenance import Maintenance
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import probe, unreachable
 from tests.cluster.test_verdict import as_released
@@ -60,7 +60,7 @@ def test_a_sidecar_that_restarts_keeps_to_the_reservation_of_the_others():
     sidecars = Sidecars()
     sidecars.maintain("n2")
     sidecars.run(5).maintain("n3", set_at=0)
-    sidecars.run(2)["n1"].health.reservation = Reservation()
+    sidecars.run(2)["n1"].health.maintenance = Maintenance()
     assert all_reserved(sidecars, 10) == {"n2"}
 
 

@@ -6,14 +6,12 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Outcome, Server
+from raft_exporter.cluster.evidence import Server
 from raft_exporter.cluster.override import Override
-from raft_exporter.cluster.states import Detected, Reason, State
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.others import OtherSidecars
 from raft_exporter.sources.sidecars.report import decode
 from raft_exporter.storage.events import EntryKind
-from tests.cluster.story import examples, probe, unreachable
 from tests.storage.sidecar import Sidecar
 
 HOUR = 3600.0
@@ -58,77 +56,12 @@ def test_the_override_of_a_member_that_left_is_removed_once_the_members_are_know
     assert not sidecar.overrides.entries()
 
 
-def test_a_maintenance_ends_when_the_member_was_down_and_is_online_again(sidecar):
-    sidecar.overrides.set("n2", "ignore", HOUR, "ann", "upgrade", until_online=True)
-    for state, reason, active in (
-        (State.ONLINE, Reason.FRESH, True),
-        (State.SUSPECT, Reason.SILENT, True),
-        (State.ONLINE, Reason.FRESH, True),
-        (State.SUSPECT, Reason.REFUSED, True),
-        (State.OFFLINE, Reason.REFUSED, True),
-        (State.RECOVERING, Reason.RECOVERING, True),
-        (State.ONLINE, Reason.FRESH, True),
-        (State.ONLINE, Reason.FRESH, False),
-    ):
-        sidecar.state.members["n2"].detected = Detected(state, reason, since=0.0)
-        sidecar.wall += 16
-        sidecar.overrides.update(members_known=True)
-        assert ("n2" in sidecar.state.overrides) is active, state
+def test_a_finished_maintenance_is_cleared_but_not_a_later_one(sidecar):
+    first = sidecar.overrides.set("n2", "ignore", HOUR, "ann", "upgrade", until_online=True)
+    sidecar.overrides.update(members_known=True, finished={("n2", first.set_at)})
     assert kinds(sidecar) == [EntryKind.OVERRIDE_SET, EntryKind.OVERRIDE_CLEARED]
-
-
-NEW_POD = [unreachable("n2"), probe("n2", new_ip=True)]
-
-
-@examples(
-    "before, during, ends",
-    {
-        "a new pod": ([], NEW_POD, True),
-        "no name in between": ([], [probe("n2", Outcome.LOCAL_ERROR, None), NEW_POD[1]], True),
-        "a new Raft address": ([], [Server("n2", "c:1")], True),
-        "a second new pod": (NEW_POD, NEW_POD, True),
-        "an earlier new pod": (NEW_POD, [probe("n2")], False),
-        "lost packets": ([], [unreachable("n2"), probe("n2")], False),
-        "a name with several addresses": ([], [probe("n2"), NEW_POD[1]], False),
-    },
-)
-def test_a_maintenance_ends_after_a_restart_that_only_the_address_shows(sidecar, before, during, ends):
-    member = sidecar.state.members["n2"]
-    member.detected = Detected(State.ONLINE, Reason.FRESH, since=0.0)
-
-    def observe(evidence):
-        for each in (probe("n2"), *evidence, probe("n2")):
-            sidecar.wall += 30
-            if isinstance(each, Server):
-                member.move(each, sidecar.wall)
-            else:
-                member.add_probe(each, sidecar.wall, sidecar.state.thresholds)
-            sidecar.overrides.update(members_known=True)
-
-    observe(before)
-    sidecar.overrides.set("n2", "ignore", HOUR, "ann", "upgrade", until_online=True)
-    observe(during)
-    assert ("n2" not in sidecar.state.overrides) is ends
-
-
-def test_a_maintenance_lasts_until_the_member_has_caught_up(sidecar):
-    sidecar.overrides.set("n2", "ignore", HOUR, "ann", "new disk", until_online=True)
-    for state, returning, active in (
-        (State.OFFLINE, ["n2"], True),
-        (State.ONLINE, ["n2"], True),
-        (State.ONLINE, [], False),
-    ):
-        sidecar.state.members["n2"].detected = Detected(state, Reason.FRESH, since=0.0)
-        sidecar.wall += 60
-        sidecar.overrides.update(members_known=True, returning=returning)
-        assert ("n2" in sidecar.state.overrides) is active
-
-
-def test_a_usual_override_stays_when_the_member_returns(sidecar):
-    sidecar.overrides.set("n2", "ignore", HOUR, "ann", "several restarts")
-    for state in (State.OFFLINE, State.ONLINE):
-        sidecar.state.members["n2"].detected = Detected(state, Reason.FRESH, since=0.0)
-        sidecar.overrides.update(members_known=True)
+    sidecar.overrides.set("n2", "ignore", HOUR, "ann", "again", until_online=True)
+    sidecar.overrides.update(members_known=True, finished={("n2", first.set_at)})
     assert "n2" in sidecar.state.overrides
 
 

@@ -109,6 +109,11 @@ class Script:
         """The number of voters that is a quorum."""
         return len(self.nodes) // 2 + 1
 
+    @property
+    def uses_reports(self) -> bool:
+        """False if all sidecars have turned reports off. If only one fetches none, it is misconfigured."""
+        return not self.without_reports.issuperset(self.nodes)
+
     def power_off(self, node: str, span: Span) -> None:
         """Switch a host off. Its node and its sidecar start shortly after the host."""
         self.host_down[node].append(span)

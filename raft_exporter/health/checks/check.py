@@ -243,6 +243,10 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
         """Return the first thing to do."""
         return about.step(self.abandoned_step if abandoned else (cause or self).step)
 
+    def blocks_writes(self, cause: Cause | None) -> bool | None:
+        """Return whether it proves that most writes fail. None: only if most sidecars find it."""
+        return self.affects_writes and (cause is None or cause.blocks_writes)
+
     @property
     def affects_writes(self) -> bool:
         """Whether writes fail, or may fail, while it fires."""

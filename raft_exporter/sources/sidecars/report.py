@@ -139,6 +139,13 @@ class _Override(Struct, rename={"peer": "id"}):
     peer: _Id
     set_at: _Age
     until_online: bool = False
+    author: str = ""
+    reason: str = ""
+
+    def __post_init__(self) -> None:
+        self.author, self.reason = (
+            text if is_text(text, MAX_TEXT) else "" for text in (self.author, self.reason)
+        )
 
 
 _Ids = Annotated[list[_Id], Meta(max_length=MAX_ENTRIES)]
@@ -154,7 +161,7 @@ class _Problem(Struct):
     leader: _Address = ""
 
 
-class _Assessment(Struct):
+class _Assessment(Struct, rename={"uptime": "uptime_seconds"}):
     # The fields have the names of those of Assessment.
     leader: _Address = ""
     voters: Annotated[list[_Voter], Meta(max_length=MAX_ENTRIES)] = []
@@ -171,6 +178,8 @@ class _Assessment(Struct):
     unseen: _Ids = []
     unverified: Annotated[list[_Problem], Meta(max_length=MAX_ENTRIES)] = []
     resolved: _Keys = []
+    restarted: Annotated[list[tuple[_Id, _Age]], Meta(max_length=MAX_ENTRIES)] = []
+    uptime: _Age | None = None
 
 
 _NO_OVERRIDES: Final = msgspec.Raw(b"[]")
@@ -346,6 +355,8 @@ def _encode_assessment(known: Assessment) -> _Assessment:
             if all(is_text(peer, _MAX_ID) for peer in (*problem.members, *problem.sidecars))
         ],
         resolved=list(known.resolved[:MAX_ENTRIES]),
+        restarted=list(known.restarted[:MAX_ENTRIES]),
+        uptime=known.uptime,
     )
 
 

@@ -126,7 +126,7 @@ def member_notes(view: ClusterView, names: Mapping[str, str]) -> Iterator[Text]:
             yield Text(f"{name} {member.cause}", "yellow")
         if member.restored:
             yield Text(f"{name}: state from before this sidecar restarted, not confirmed yet", "yellow")
-        if (override := member.override) is not None:
+        if (override := member.override or member.muted_by) is not None:
             yield Text(
                 f"{name}: override {override.state} by {override.author}, expires in "
                 f"{duration(override.expires_in_seconds)} ({override.reason}); "

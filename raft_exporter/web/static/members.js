@@ -76,7 +76,7 @@ function drawRow(row, member, history, reasons, change) {
   setText(role, [known && member.role, suffrage, member.own && "this node"].filter(Boolean).join(", "));
   setText(address, member.name === member.address ? member.id : member.address);
 
-  const { override } = member;
+  const override = member.override ?? member.muted_by;
   const [state, since] = status.children;
   const mark = override ? (override.state === "ignore" ? " (ignored)" : " (override)") : "";
   setAttribute(state, "data-state", member.state);

@@ -28,11 +28,11 @@ export function setUpOverrides(hello) {
 
 /** Update the list of active overrides. */
 export function drawOverrides(view) {
-  const overridden = view.members.filter((member) => member.override);
+  const overridden = view.members.filter((member) => member.override ?? member.muted_by);
   const items = overridden.length ? overridden : [null];
   updateChildren(byId("overrides"), items, (member) => member?.id ?? "", newItem, (item, member) => {
     if (!member) return;
-    const { state, author, reason, expires_in_seconds: seconds } = member.override;
+    const { state, author, reason, expires_in_seconds: seconds } = member.override ?? member.muted_by;
     setText(item.firstElementChild,
       `${member.name}: ${glyph(state)} ${state} by ${author}, expires in ${wholeDuration(seconds)}: ${reason}`);
     item.lastElementChild.onclick = () => change.clear(member.id);

@@ -69,7 +69,9 @@ REPORT = Report(
         confirming=(("no_leader", ""),),
         blind=("disk_full",),
         disabled=("clock_differs",),
-        overrides=(ReportedOverride("n3", WALL, until_online=True),),
+        overrides=(ReportedOverride("n3", WALL, until_online=True, author="ann", reason="new disk"),),
+        restarted=(("n3", WALL),),
+        uptime=90.0,
         reserved="n3",
         api_expired=True,
         leaderless=True,
@@ -147,7 +149,11 @@ BODY = {
         "confirming": [["no_leader", ""]],
         "blind": ["disk_full"],
         "disabled": ["clock_differs"],
-        "overrides": [{"id": "n3", "set_at": WALL, "until_online": True}],
+        "overrides": [
+            {"id": "n3", "set_at": WALL, "until_online": True, "author": "ann", "reason": "new disk"}
+        ],
+        "restarted": [["n3", WALL]],
+        "uptime_seconds": 90.0,
         "reserved": "n3",
         "api_expired": True,
         "leaderless": True,

@@ -1,0 +1,86 @@
+"""The overrides that only other sidecars have. Here, they mute a member, but do not change its state."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import Report, ReportedOverride
+from raft_exporter.cluster.override import IGNORE, Override
+
+
+class Mute(Struct, frozen=True):
+    """An override of the sidecar of ``holder``."""
+
+    holder: str
+    override: ReportedOverride
+    until: float
+    """The observed time at which it expires. In the stored state, this is the number of seconds left."""
+    finished: bool = False
+    """Its maintenance is over, although its holder still reports it."""
+
+    @property
+    def author(self) -> str:
+        """Who has set it. Not each report says that."""
+        return self.override.author or "an operator"
+
+    def as_override(self, now: float, wall: float) -> Override:
+        """Return how it applies at the observed time ``now``, which is the Unix time ``wall``."""
+        return Override(
+            set_at=self.override.set_at,
+            node=self.holder,
+            state=IGNORE,
+            expires_at=wall + self.until - now,
+            author=self.author,
+            reason=self.override.reason,
+            peer=self.override.peer,
+            until_online=self.override.until_online,
+        )
+
+
+class Mutes:
+    """The mutes in the last report of each sidecar. They outlast that report: its host may be off."""
+
+    def __init__(self) -> None:
+        self._mutes: list[Mute] = []
+
+    def take(self, report: Report, members: Collection[str], now: float) -> None:
+        """Replace the mutes of the sidecar that has sent a report."""
+        if not (self._mutes or report.muted):
+            return
+        described = (
+            {override.peer: override for override in report.assessment.overrides} if report.assessment else {}
+        )
+        finished = {mute.override for mute in self._mutes if mute.finished}
+        self._mutes = [mute for mute in self._mutes if mute.holder != report.reporter and mute.until > now]
+        for peer, seconds in dict(report.muted).items():
+            if peer in members:
+                override = described.get(peer) or ReportedOverride(peer, 0.0)
+                self._mutes.append(
+                    Mute(report.reporter, override, now - report.age + seconds, override in finished)
+                )
+
+    def active(self, now: float) -> list[Mute]:
+        """Return the mutes that are in effect."""
+        return [mute for mute in self._mutes if now < mute.until and not mute.finished]
+
+    def finish(self, maintenances: Collection[tuple[str, float]]) -> None:
+        """End the mutes with these members and ``set_at``."""
+        self._mutes = [
+            replace(mute, finished=True)
+            if (mute.override.peer, mute.override.set_at) in maintenances
+            else mute
+            for mute in self._mutes
+        ]
+
+    def remember(self, peer: str, now: float) -> tuple[Mute, ...]:
+        """Return the mutes of a member for the stored state."""
+        return tuple(
+            replace(mute, until=mute.until - now) for mute in self._mutes if mute.override.peer == peer
+        )
+
+    def restore(self, stored: Iterable[Mute], stored_at: float) -> None:
+        """Use the mutes that were stored at the observed time ``stored_at``."""
+        self._mutes = [replace(mute, until=stored_at + mute.until) for mute in stored]

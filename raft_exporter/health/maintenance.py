@@ -1,0 +1,185 @@
+"""A maintenance: its reservation, what it mutes, and its end. It starts as an override with ``until_online``.
+
+The reservation needs no shared token, and no clocks that agree. Each sidecar names one member with an
+override, and keeps it. The member that most voters' sidecars name has the reservation. Two majorities have a
+sidecar in common, so two members never have it at the same time.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable
+from typing import Final, NamedTuple, TypeAlias
+
+from raft_exporter.cluster.evidence import Outcome, ProbeKind, ReportedOverride
+from raft_exporter.cluster.member import Member
+from raft_exporter.cluster.quorum import majority
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import DOWN, State
+from raft_exporter.health.checks.check import Seen
+from raft_exporter.health.logs import CAUGHT_UP
+from raft_exporter.health.problem import Problem
+
+_SETTLED: Final = 20.0
+"""Seconds, besides a HeartbeatTimeout, until Prometheus has scraped the end of a problem at all sidecars."""
+
+CAUSED_BY_RESTART: Final = frozenset(
+    {
+        "address_changed",
+        "follower_lagging",
+        "leader_unresponsive",
+        "node_isolated",
+        "node_removed",
+        "peer_flapping",
+        "peer_offline",
+        "peer_stalled",
+        "peer_unreachable",
+        "quorum_at_risk",
+        "replication_stalled",
+        "source_down",
+        "state_unknown",
+        "term_too_high",
+        "token_refused",
+    }
+)
+"""The checks that can fail while a server stops, starts, joins or catches up."""
+
+_Identity: TypeAlias = tuple[str, float]
+"""The member and the ``set_at`` of an override. They are the same at all sidecars."""
+
+
+class _Start(NamedTuple):
+    """When this sidecar learned of an override, and how many probes of its member had timed out by then."""
+
+    at: float
+    timeouts: int
+
+
+def own_overrides(state: ClusterState) -> tuple[ReportedOverride, ...]:
+    """Return the active overrides of this sidecar, for its report."""
+    return tuple(
+        ReportedOverride(peer, override.set_at, override.until_online, override.author, override.reason)
+        for peer, override in state.overrides.items()
+    )
+
+
+def all_overrides(state: ClusterState, now: float) -> list[ReportedOverride]:
+    """Return the overrides of this sidecar, and those that only others have, even if they do not answer."""
+    overrides = (*own_overrides(state), *(mute.override for mute in state.mutes.active(now)))
+    return [override for override in overrides if override.peer in state.members]
+
+
+def muted_members(problem: Problem, overrides: Iterable[ReportedOverride]) -> set[str]:
+    """Return the members whose overrides apply to a problem. A maintenance covers what a restart causes."""
+    is_expected = problem.check.name in CAUSED_BY_RESTART and problem.blocks_writes is False
+    return {override.peer for override in overrides if is_expected or not override.until_online}
+
+
+class Maintenance:
+    """The maintenances that this sidecar knows, and the member for which it reserves the next restart."""
+
+    def __init__(self) -> None:
+        self.reserved = ""
+        self.finished: set[_Identity] = set()
+        """The maintenances whose member has restarted and caught up."""
+        self._starts: dict[_Identity, _Start] = {}
+        self._away_at: dict[_Identity, float] = {}
+        """When a member that has restarted was last down or behind."""
+
+    @property
+    def restarted(self) -> tuple[_Identity, ...]:
+        """The maintenances whose restart has begun. After a reboot, the member's sidecar can't know that."""
+        return tuple(self._away_at)
+
+    def update(self, seen: Seen) -> None:
+        """Follow each maintenance, and choose the member for the next restart."""
+        state, now = seen.state, seen.now
+        overrides = {(override.peer, override.set_at): override for override in all_overrides(state, now)}
+        self._starts = {
+            key: self._starts.get(key) or _Start(now, _timeouts(state.members[key[0]])) for key in overrides
+        }
+        self._away_at = {key: at for key, at in self._away_at.items() if key in overrides}
+        for key, override in overrides.items():
+            if key in self._away_at:
+                self._away_at[key] = self._away_at[key] if _is_back(seen, override.peer) else now
+            elif override.until_online and _has_restarted(seen, override, self._starts[key]):
+                self._away_at[key] = now
+        settled = _SETTLED + state.thresholds.heartbeat_timeout
+        self.finished = {key for key, at in self._away_at.items() if now - at > settled}
+        self._reserve(state, now)
+
+    def waiting(self, state: ClusterState, now: float) -> list[str]:
+        """Return the members with an override at any sidecar, the oldest one first."""
+        ordered = sorted(all_overrides(state, now), key=lambda override: (override.set_at, override.peer))
+        return list(dict.fromkeys(override.peer for override in ordered))
+
+    def supporters(self, state: ClusterState, peer: str, now: float) -> set[str]:
+        """Return the voters whose sidecars have reserved the next restart for a member."""
+        return {
+            voter
+            for voter, named in self._choices(state, now).items()
+            if (self.reserved if named is None else named) == peer
+        }
+
+    def _reserve(self, state: ClusterState, now: float) -> None:
+        """Name a member if none is named, or if the named one can't get a majority."""
+        waiting = self.waiting(state, now)
+        if self.reserved not in waiting:
+            self.reserved = ""
+        if not waiting:
+            return
+        named = Counter(peer for peer in self._choices(state, now).values() if peer in waiting)
+        voters = len(state.members.voters)
+        if self.reserved and named.total() - named[self.reserved] <= voters - majority(voters):
+            return
+        # The wait lets requests of the same moment reach all sidecars, so that they choose the same one.
+        if named or now - min(self._starts.values()).at >= state.thresholds.suspect_after:
+            self.reserved = max(waiting, key=lambda peer: named[peer])
+
+    def _choices(self, state: ClusterState, now: float) -> dict[str, str | None]:
+        """Return the member that the sidecar of each voter names. None: it accepts any member."""
+        reports = state.reports.credible(state.thresholds, now)
+        choices = {peer: received.assessment.reserved for peer, received in reports.items()}
+        choices[state.node.id or ""] = self.reserved
+        return {
+            peer: choices[peer]
+            for peer, member in state.members.items()
+            if member.is_voter and peer in choices
+        }
+
+
+def _has_restarted(seen: Seen, override: ReportedOverride, start: _Start) -> bool:
+    """Return whether anything shows a restart. Lost packets alone do not, and neither does a new sidecar."""
+    state, member = seen.state, seen.state.members[override.peer]
+    if member.detected.state in DOWN or member.failed_since(start.at):
+        return True
+    if member is state.own and (
+        seen.sidecar.booted_at > override.set_at or state.node.closed_since is not None
+    ):
+        return True
+    reports = state.reports.credible(state.thresholds, seen.now)
+    if any(
+        (override.peer, override.set_at) in received.assessment.restarted for received in reports.values()
+    ):
+        return True
+    own = reports.get(override.peer)
+    is_new = (
+        own is not None and own.assessment.uptime is not None and own.at - own.assessment.uptime > start.at
+    )
+    return is_new and _timeouts(member) > start.timeouts
+
+
+def _is_back(seen: Seen, peer: str) -> bool:
+    """Return whether a member is online, follows the leader, and has caught up."""
+    log, voter = seen.trends.log, seen.voters.get(peer)
+    has_caught_up = peer not in log.returning and (log.behind.get(peer) or 0.0) <= CAUGHT_UP
+    is_online = seen.state.members[peer].detected.state is State.ONLINE
+    return is_online and has_caught_up and (voter is None or voter.takes_part)
+
+
+def _timeouts(member: Member) -> int:
+    return sum(
+        record.failures[Outcome.TIMEOUT]
+        for kind, record in member.probes.items()
+        if kind is not ProbeKind.SIDECAR
+    )

@@ -1,0 +1,187 @@
+"""A problem stays until there is evidence of its end."""
+
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import (
+    Configuration,
+    RequestServed,
+    ServerOpinion,
+    SidecarPaused,
+    StatusLost,
+    UnverifiedProblem,
+)
+from raft_exporter.health.trends import SidecarStatus
+from raft_exporter.sources.sidecars.earlier_reports import converted
+from tests.cluster.sidecars import Sidecars
+from tests.cluster.story import N1, N2, greeted, probe, unanswered
+from tests.cluster.test_published import firing
+
+UNRESPONSIVE = "leader_unresponsive n1"
+with_or_without_store = pytest.mark.parametrize("store", [True, False], ids=["store", "no store"])
+
+
+def statuses_during(sidecars, seconds):
+    return {status for _ in range(2 * seconds) for status in sidecars.run(0.5).statuses()}
+
+
+def ended_at(sidecars, node):
+    return [problem.key for _, ended in sidecars.events[node] for problem in ended]
+
+
+def unresponsive():
+    sidecars = Sidecars().run(20)
+    sidecars.evidence["n1"] = [RequestServed(served=False, waiting=20.0)]
+    assert sidecars.run(3).answers() == {("n1", False, UNRESPONSIVE)}
+    return sidecars
+
+
+@pytest.fixture
+def unverified():
+    """The leader serves no requests, and its sidecar has stopped."""
+    sidecars = unresponsive()
+    sidecars.stopped, sidecars.evidence["n1"] = {"n1"}, []
+    return sidecars.run(10)
+
+
+def test_a_page_stays_when_the_only_sidecar_that_sees_its_problem_stops(unverified):
+    assert statuses_during(unverified, 90) == {"critical"}
+    assert (unverified.answers(), firing(unverified)) == ({("n1", None, UNRESPONSIVE)}, {UNRESPONSIVE})
+    health = unverified.view("n2").health
+    assert health.checks[0].unverified
+    assert "leaders_report" in {spot.name for spot in health.blind}
+    assert len(unverified["n2"].verdict().notifications) == 1
+    assert unverified.released() <= {"n1"}
+
+
+@with_or_without_store
+def test_sidecars_that_restart_in_turn_pass_it_on(unverified, store):
+    for node in ("n2", "n3"):
+        assert statuses_during(unverified.restart(node, store=store), 5) == {"critical"}
+
+
+def test_its_sidecar_resolves_it_only_after_it_has_watched_for_a_while(unverified):
+    assert statuses_during(unverified.restart("n1"), 15) == {"critical"}
+    assert unverified.run(8).statuses() == {"ok"}
+
+
+def test_a_sidecar_that_misses_the_evidence_learns_the_end_from_another_one(unverified):
+    unverified.deaf = {("n3", "n1")}
+    assert statuses_during(unverified.restart("n1").run(25), 5) == {"ok"}
+
+
+def test_a_new_leader_resolves_it(unverified):
+    unverified.leader = "n2"
+    assert unverified.run(2).answers() == {("n2", True)}
+
+
+def test_an_override_mutes_it_but_does_not_make_the_cluster_ok(unverified):
+    unverified["n2"].override("n1", "ignore")
+    assert (unverified.run(2).statuses(), firing(unverified)) == ({"unknown"}, set())
+
+
+def test_a_sidecar_that_loses_its_source_resolves_nothing():
+    sidecars = unresponsive()
+    sidecars.evidence["n1"] = [StatusLost()]
+    assert statuses_during(sidecars, 15) == {"critical"}
+
+
+@pytest.mark.parametrize("end", ["removed", "offline"])
+def test_a_full_disk_stays_until_its_member_is_gone(end):
+    sidecars = Sidecars(writes=True)
+    sidecars["n3"].sidecar = SidecarStatus(free_disk=0)
+    sidecars.run(25).stopped = {"n3"}
+    assert sidecars.run(15).answers() == {("n1", True, "quorum_at_risk", "disk_full n3")}
+    if end == "offline":
+        sidecars.dead = {"n3"}
+    else:
+        sidecars.evidence["n1"] = [Configuration((N1, N2), 9)]
+    assert "disk_full n3" not in sidecars.run(10)["n1"].agreed()
+
+
+@pytest.mark.parametrize("disabled", [frozenset(), frozenset({"seal_failing"})], ids=["on", "turned off"])
+def test_a_failing_seal_forbids_restarts_even_after_its_sidecar_has_stopped(disabled):
+    sidecars = Sidecars()
+    for story in sidecars.stories.values():
+        story.sidecar = SidecarStatus(disabled=disabled)
+    sidecars.evidence["n1"] = [ServerOpinion(seal_fails=True)]
+    assert sidecars.run(35).released() == set()
+    sidecars.stopped = {"n1"}
+    assert sidecars.run(15).released() == set()
+    assert sidecars.statuses() == {"ok" if disabled else "warning"}
+
+
+def test_with_auto_unseal_a_restart_needs_the_report_of_the_leaders_sidecar():
+    sidecars = Sidecars()
+    sidecars["n2"].sidecar, sidecars.stopped = SidecarStatus(auto_unseal=True), {"n1"}
+    assert "auto-unseal" in sidecars.run(8).advice("n2", "n3").reasons[0]
+    assert sidecars.advice("n3", "n2").safe
+
+
+def test_an_expired_certificate_forbids_restarts_even_if_its_check_is_turned_off():
+    sidecars = Sidecars()
+    for node, story in sidecars.stories.items():
+        story.sidecar = SidecarStatus(disabled=frozenset({"certificate_expiring"}))
+        sidecars.evidence[node] = [probe("n2", certificate_left=0.0)]
+    assert (sidecars.run(12).released(), sidecars.statuses()) == (set(), {"ok"})
+
+
+@pytest.mark.parametrize("how", ["restart", "restart with a store", "pause"])
+def test_a_sidecar_that_starts_or_was_paused_outvotes_no_other_one(how):
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
+    sidecars.run(25)
+    if how == "pause":
+        sidecars["n2"].take(SidecarPaused())
+    else:
+        sidecars.restart("n2", store="store" in how)
+    assert (statuses_during(sidecars, 40), ended_at(sidecars, "n1")) == ({"critical"}, [])
+
+
+def test_a_pending_problem_of_version_0_3_0_is_no_vote_against_it():
+    def starting(report):
+        sent = replace(report, checks=(), assessment=replace(report.assessment, confirming=report.checks))
+        return converted(sent) if report.reporter == "n2" else report
+
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
+    sidecars.run(25).rewrite = starting
+    assert statuses_during(sidecars, 5) == {"critical"}
+
+
+@with_or_without_store
+def test_no_sidecar_says_ok_if_all_restart_during_an_incident(store):
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
+    sidecars.run(25).restart("n1", store=store).restart("n2", store=store)
+    assert "ok" not in statuses_during(sidecars, 62)
+    assert sidecars.statuses() == {"critical"}
+
+
+def test_a_page_continues_while_a_hung_voter_loses_power():
+    sidecars = Sidecars()
+    sidecars.blocked = {(node, "n3"): unanswered for node in sidecars.stories}
+    sidecars.run(25).blocked = {}
+    sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
+    assert statuses_during(sidecars, 15) == {"critical"}
+
+
+def test_a_stalled_leader_stays_a_problem_while_only_its_process_is_seen():
+    sidecars = Sidecars()
+    sidecars.blocked = {(node, "n1"): unanswered for node in sidecars.stories}
+    sidecars.run(20).stopped = {"n1"}
+    sidecars.blocked = dict.fromkeys(sidecars.blocked, greeted)
+    assert sidecars.run(20).answers() == {("n1", None, "leader_stalled n1")}
+    sidecars.blocked = {}
+    assert sidecars.run(3).answers() == {("n1", True)}
+
+
+def test_unverified_problems_of_unknown_checks_or_members_are_ignored():
+    rows = (
+        UnverifiedProblem("new"),
+        UnverifiedProblem("disk_full", "n9"),
+        UnverifiedProblem("no_leader", "n1"),
+    )
+    sidecars = Sidecars()
+    sidecars.rewrite = lambda report: replace(report, assessment=replace(report.assessment, unverified=rows))
+    assert sidecars.run(2).answers() == {("n1", True)}

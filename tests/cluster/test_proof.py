@@ -1,0 +1,198 @@
+"""The effect pages, whatever its cause, and ``ok`` needs proof."""
+
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import Outcome, Role, ServerOpinion, StatusLost
+from raft_exporter.health.restart import restart_advice
+from raft_exporter.health.trends import SidecarStatus
+from tests.cluster.sidecars import Sidecars
+from tests.cluster.story import N1, N2, N3, Story, examples, leading, probe, refused, status, unreachable
+from tests.cluster.test_published import firing
+
+AT_RISK = ("n1", True, "quorum_at_risk", "peer_unreachable n3")
+
+
+def closes(peer):
+    """The answer of a Raft port that needs the key of a server."""
+    return probe(peer, Outcome.BAD_ANSWER)
+
+
+def exported(story):
+    """Return the checks that page if no other sidecar knows more."""
+    witness = story.health.witness(story.table, story.verdict())
+    found = story.health.published.series.values()
+    return {
+        series.problem.check.name
+        for series in found
+        if series.weight > witness and series.problem.check.severity == "critical"
+    }
+
+
+@pytest.mark.parametrize(("size", "expected"), [(3, AT_RISK), (5, ("n1", True, "peer_unreachable n3"))])
+def test_a_voter_that_runs_but_does_not_follow_is_missing(size, expected):
+    sidecars = Sidecars(size)
+    sidecars.not_following = {"n3"}
+    assert firing(sidecars.run(35)) == set()
+    assert sidecars.run(15).answers() == {expected}
+    problem = sidecars["n2"].verdict().problems[0]
+    assert (problem.cause.name, f"{size - 1} of {size}" in problem.text) == ("not_following", True)
+    sidecars.stopped = {"n3"}
+    assert sidecars.run(15).answers() == {expected}
+    sidecars.not_following = set()
+    assert sidecars.restart("n3").run(6).statuses() == {"ok"}
+
+
+@pytest.mark.parametrize("ways", [("in", "out"), ("in",)])
+@pytest.mark.parametrize("stopped", [set(), {"n1"}, {"n2"}])
+def test_a_dropped_raft_port_is_one_incident_that_names_the_follower(ways, stopped):
+    sidecars, fired = Sidecars(), set()
+    sidecars.stopped = stopped
+    sidecars.block("n3", unreachable, ways=ways)
+    for _ in range(50):
+        fired |= firing(sidecars.run(1))
+    assert "quorum_at_risk" in fired
+    assert {name.split()[-1] for name in fired} == {"quorum_at_risk", "n3"}
+
+
+@pytest.mark.parametrize(("is_healthy", "expected"), [(False, "critical"), (True, "unknown")])
+def test_the_leaders_opinion_counts_only_against_a_voter_that_no_sidecar_sees(is_healthy, expected):
+    sidecars = Sidecars()
+    sidecars.stopped, sidecars.blocked = {"n3"}, {("n1", "n3"): closes, ("n2", "n3"): closes}
+    sidecars.restart("n1", store=True).restart("n2", store=True)
+    sidecars.evidence["n1"] = [ServerOpinion(autopilot=(("n3", is_healthy),))]
+    assert sidecars.run(55).statuses() == {expected}
+
+
+def test_a_voter_whose_own_sidecar_sees_the_leader_is_not_missing():
+    sidecars = Sidecars()
+    sidecars.evidence["n1"] = [ServerOpinion(autopilot=(("n3", False),))]
+    assert sidecars.run(80).statuses() == {"ok"}
+
+
+@examples(
+    "size, dead, ways, pages",
+    {
+        "three voters": (3, set(), [("n2", "n3"), ("n3", "n2")], True),
+        "one direction": (3, set(), [("n2", "n3")], False),
+        "five voters": (5, set(), [("n2", "n3"), ("n3", "n2")], False),
+        "four of five voters": (5, {"n5"}, [("n2", "n3"), ("n3", "n2")], False),
+        "two links of one of them": (
+            5,
+            {"n5"},
+            [("n2", "n3"), ("n3", "n2"), ("n2", "n4"), ("n4", "n2")],
+            True,
+        ),
+    },
+)
+def test_a_link_between_followers_pages_if_the_next_election_needs_it(size, dead, ways, pages):
+    sidecars = Sidecars(size)
+    sidecars.dead, sidecars.blocked = dead, dict.fromkeys(ways, unreachable)
+    assert sidecars.run(65).statuses() == {"critical" if pages else "warning"}
+
+
+def test_a_follower_that_applies_nothing_is_a_ticket_and_at_risk():
+    sidecars = Sidecars()
+    sidecars.evidence["n3"] = [status(leader="n1", fsm_pending=46)]
+    assert sidecars.run(75).answers() == {("n1", True, "peer_stalled n3")}
+    assert sidecars.released() == {"n3"}
+
+
+def test_a_standby_that_can_not_forward_is_a_ticket():
+    sidecars = Sidecars()
+    sidecars.evidence["n3"] = [ServerOpinion(cannot_forward=True)]
+    assert sidecars.run(25).answers() == {("n1", True)}
+    assert sidecars.run(10).answers() == {("n1", True, "peer_unreachable n1")}
+
+
+def test_a_failure_tolerance_of_0_is_not_ok_although_no_check_fails():
+    sidecars = Sidecars(writes=True)
+    sidecars.blocked["n2", "n3"] = unreachable
+    assert {(verdict.status, verdict.quorum.failure_tolerance) for verdict in sidecars.run(5).verdicts()} == {
+        ("unknown", 0)
+    }
+
+
+def test_the_last_host_can_not_tell_although_it_has_a_warning():
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.stopped, sidecars.leader = {"n1", "n2"}, {"n1", "n2"}, ""
+    assert (sidecars.run(20).statuses(), sidecars["n3"].agreed()) == ({"unknown"}, {"node_isolated n3"})
+
+
+@examples(
+    "failure, evidence, pages",
+    {
+        "sealed": ("sealed", StatusLost(sealed=True), True),
+        "can't start": ("refused", StatusLost(refused=True), True),
+        "an old CA": ("tls", StatusLost(), True),
+        "not initialized": ("not_initialized", StatusLost(sealed=True), False),
+        "waits for more servers": ("", ServerOpinion(has_no_members=True), False),
+        "not bootstrapped": ("", status(leader="", last_log_index=0), False),
+    },
+)
+def test_a_new_sidecar_that_sees_no_cluster_pages_unless_its_server_is_new(failure, evidence, pages):
+    story = Story.without_node()
+    story.sidecar = SidecarStatus(node_failure=failure, node_error=failure)
+    story.run(40.0, evidence)
+    assert exported(story) == ({"writes_unknown"} if pages else set())
+    assert (story.verdict().status, story.verdict().notifications) == ("unknown", ())
+
+
+def test_configured_members_that_were_never_initialized_do_not_page():
+    story = Story.without_node(N1, N2, N3)
+    story.sidecar = SidecarStatus(node_failure="not_initialized")
+    story.run(90.0, refused("n1"), refused("n2"), refused("n3"))
+    assert exported(story) == set()
+
+
+@pytest.mark.parametrize(("blind", "pages"), [(("n1", "n2", "n3"), True), (("n1", "n2"), False)])
+def test_sidecars_that_lose_their_apis_page_if_all_do(blind, pages):
+    sidecars = Sidecars()
+    for node in blind:
+        sidecars[node].table.inputs.up["node"], sidecars.evidence[node] = False, [StatusLost()]
+    assert ("writes_unknown" in firing(sidecars.run(65))) is pages
+    assert (
+        "writes_unknown" in {problem.check.name for problem in sidecars["n1"].verdict().notifications}
+    ) is pages
+    assert sidecars.statuses() == {"unknown" if pages else "warning"}
+
+
+def test_probes_alone_stay_ok_and_do_not_page(story):
+    story.run(90.0, probe("n1"), probe("n2"), probe("n3"))
+    assert (story.verdict().status, story.verdict().writes, exported(story)) == ("ok", None, set())
+
+
+def test_a_probe_that_was_just_refused_forbids_the_restart_of_another_voter():
+    sidecars = Sidecars()
+    sidecars["n1"].take(refused("n3"))
+    assert "n3 has not answered the last probe." in sidecars.advice("n1", "n2").reasons
+
+
+@pytest.mark.parametrize(("writes", "safe"), [(True, True), (None, False)])
+def test_a_voter_that_only_refuses_is_unused_once_it_is_known_whether_writes_work(writes, safe):
+    sidecars = Sidecars()
+    sidecars.stopped = {"n3"}
+    sidecars.block("n3")
+    story = sidecars.run(5)["n1"]
+    story.take(unreachable("n2"))
+    verdict = replace(story.health.verdict(story.table, story.now), writes=writes)
+    assert restart_advice(story.table, story.health, "n3", story.now, verdict).safe is safe
+
+
+def test_a_member_that_denies_it_is_not_the_leader():
+    sidecars = Sidecars()
+    sidecars.evidence["n1"] = [status(Role.FOLLOWER, "", None)]
+    assert {verdict.leader for verdict in sidecars.run(1).verdicts()} == {None}
+
+
+def test_writes_need_a_leader_that_takes_part(story):
+    story.run(5.0, status(), probe("n1"), probe("n2"), probe("n3"))
+    story.run(9.0, status(contact=None), probe("n1"), unreachable("n2"), probe("n3"))
+    assert (story.verdict().leader, story.verdict().pending, story.verdict().writes) == ("n2", (), None)
+
+
+def test_the_checks_run_twice_per_t_and_when_a_problem_is_due(story):
+    story.run(5.0, leading(), probe("n1"), probe("n2"), probe("n3"))
+    assert [story.health.is_due(story.table, at) for at in (5.1, 5.5)] == [False, True]
+    story.run(20.5, leading(), probe("n1"), probe("n2"), refused("n3"))
+    assert [story.health.is_due(story.table, at) for at in (20.6, 20.8)] == [False, True]
