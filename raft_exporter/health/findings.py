@@ -7,14 +7,17 @@ from typing import Final
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
-from raft_exporter.health.checks import BY_NAME, CHECKS, importance
+from raft_exporter.health.checks import ABOUT_WRITES, BY_NAME, CHECKS, importance
 from raft_exporter.health.checks.check import Finding, HealthCheck, Key, Need, Seen, Subject
+from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.needs import LEADERS_REPORT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS, WRITES_UNKNOWN
 from raft_exporter.health.problem import Phase, Problem
 
 _START: Final = 60.0
 """Seconds after which a cluster is no longer starting, even if not all voters were online yet."""
+_OUTAGES: Final = {QUORUM_AT_RISK.name, PEER_OFFLINE.name, *ABOUT_WRITES}
+"""If one of these fires at another sidecar, that sidecar has already waited for the cluster to start."""
 
 _NEEDED_BY: Final = {
     need: [other for other in CHECKS if need in other.needs] for check in CHECKS for need in check.needs
@@ -170,5 +173,6 @@ def _has_run(state: ClusterState) -> bool:
     """Return whether the cluster has run before: for this sidecar, its predecessor, or another one."""
     voters = state.members.voters
     are_online = bool(voters) and all(member.detected.state is State.ONLINE for member in voters)
-    fired = (name for received in state.reports.latest().values() for name, _ in received.report.checks)
-    return are_online or bool(state.members.remembered) or QUORUM_AT_RISK.name in fired
+    others = state.reports.latest().values()
+    has_fired = any(name in _OUTAGES for received in others for name, _ in received.report.checks)
+    return are_online or bool(state.members.remembered) or has_fired

@@ -167,6 +167,7 @@ class HealthChecks:
             voters_of(state, self.log, troubles, now),
             troubles,
             commits_nothing=(COMMIT_STALLED.name, "") in self.findings.firing,
+            outage_is_named=any(problem.check.affects_writes for problem in self.ledger.fired.values()),
         )
 
     def _troubles(self, state: ClusterState, now: float) -> Troubles:

@@ -157,8 +157,9 @@ class Vote:
         ``own`` are the problems of this sidecar, which have more details than a report.
         """
         pending = self._reporters(lambda received: received.assessment.confirming)
-        for key in self.failing.keys() | pending.keys():
-            sidecars = self.failing.get(key, set())
+        failing = self.failing | self._without_leader(voters)
+        for key in failing.keys() | pending.keys():
+            sidecars = failing.get(key, set())
             problem = own.get(key) or self._reported(key, sidecars, voters)
             awaits_proof = key[0] in NO_MAJORITY and pending[key] and not self.proves(sidecars)
             if self._is_agreed(problem, sidecars) and not awaits_proof:
@@ -170,6 +171,19 @@ class Vote:
         """Return whether a sidecar that can detect a problem reports that it does not exist."""
         able = problem.sidecars & self.fresh.keys() if problem.check.needs_one_sidecar else self.credible
         return any(ballot(self.fresh[reporter], problem) is Ballot.PASSING for reporter in able)
+
+    def _without_leader(self, voters: Mapping[str, Voter]) -> dict[Key, set[str]]:
+        """Count votes for a lost quorum as votes for a missing leader, if the sidecars blame each other.
+
+        Otherwise, neither problem would get a majority.
+        """
+        lost = self.failing.get((QUORUM_LOST.name, ""), ())
+        sidecars = {reporter for reporter in lost if self.recent[reporter].assessment.leaderless}
+        possible = sum(voter.standing is not Standing.LOST for voter in voters.values())
+        if not sidecars or self.leader or possible < majority(len(self._voters)):
+            return {}
+        key = NO_LEADER.name, ""
+        return {key: sidecars | self.failing.get(key, set())}
 
     def _is_agreed(self, problem: Problem, sidecars: set[str]) -> bool:
         name = problem.check.name

@@ -475,6 +475,11 @@ def test_a_member_that_answers_with_another_id_is_a_problem():
     assert (story.names(), story.verdict().unknown) == (set(), "")
 
 
+def starting(sent):
+    """Return a report whose problems are still pending."""
+    return replace(sent, checks=(), assessment=replace(sent.assessment, confirming=sent.checks))
+
+
 def test_members_that_are_not_probed_on_purpose_are_no_problem():
     story = Story()
     assert story.run(200.0, status()) == []
@@ -484,7 +489,7 @@ def test_members_that_are_not_probed_on_purpose_are_no_problem():
 @pytest.mark.parametrize(
     ("until", "evidence", "text"),
     [
-        (50.0, [refused("n2"), refused("n3"), gone("n2", ("quorum_lost", ""))], "quorum is lost"),
+        (50.0, [refused("n2"), refused("n3"), starting(gone("n2", ("quorum_lost", "")))], "quorum is lost"),
         (
             5.0,
             [status(leader=""), probe("n2"), probe("n3"), report("n2", checks=(("no_leader", ""),))],

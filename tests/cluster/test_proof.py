@@ -196,3 +196,11 @@ def test_the_checks_run_twice_per_t_and_when_a_problem_is_due(story):
     assert [story.health.is_due(story.table, at) for at in (5.1, 5.5)] == [False, True]
     story.run(20.5, leading(), probe("n1"), probe("n2"), refused("n3"))
     assert [story.health.is_due(story.table, at) for at in (20.6, 20.8)] == [False, True]
+
+
+def test_two_survivors_that_each_find_the_other_one_lost_still_page():
+    sidecars = Sidecars()
+    sidecars.block("n1")
+    sidecars.dead, sidecars.stopped, sidecars.leader = {"n2"}, {"n2"}, ""
+    assert "no_leader" in firing(sidecars.run(20))
+    assert {verdict.writes for verdict in sidecars.verdicts()} == {False}

@@ -72,7 +72,7 @@ def test_a_reservation_outlasts_its_sidecar_and_ends_when_the_member_is_back():
     sidecars.dead, sidecars.stopped = {"n2"}, {"n2"}
     assert all_reserved(sidecars, 20) == set()
     sidecars.dead, sidecars.stopped = set(), set()
-    assert "n3" not in all_reserved(sidecars, 25)
+    assert "n3" not in all_reserved(sidecars, 20)
     assert sidecars.run(20).reserved() == {"n3"}
 
 

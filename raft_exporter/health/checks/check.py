@@ -71,6 +71,8 @@ class Seen:
     troubles: Troubles = _NO_TROUBLES
     commits_nothing: bool = False
     """This node leads, and the check ``commit_stalled`` fires."""
+    outage_is_named: bool = False
+    """The last verdict has a problem that says that writes fail, or may fail."""
 
     @cached_property
     def status(self) -> NodeStatus | None:

@@ -361,24 +361,26 @@ def _quorum_at_risk(seen: Seen) -> Iterator[Finding]:
     planned = {peer for peer, override in state.overrides.items() if override.state != State.ONLINE}
     remaining = seen.voters.keys() - absent - planned
     if missing and len(remaining) <= quorum.quorum:
-        yield _missing_voters(seen, missing)
+        yield _missing_voters(seen, missing, beyond_tolerance=quorum.quorum - len(remaining))
     else:
         yield from _separated_voters(seen, remaining, quorum.quorum)
 
 
-def _missing_voters(seen: Seen, missing: Mapping[str, Absence]) -> Finding:
+def _missing_voters(seen: Seen, missing: Mapping[str, Absence], beyond_tolerance: int) -> Finding:
+    """The page waits for voters that are on their way back, if their return restores the tolerance."""
     thresholds, by_cause = seen.state.thresholds, causes.why_lost(seen, missing)
     holds = {
         Absence.RECOVERING: recovery_time(thresholds),
         Absence.NOT_FOLLOWING: REJOIN_TIME,
         Absence.CATCHING_UP: CATCH_UP_TIME,
     }
+    waits = sorted((holds.get(absence, 0.0) for absence in missing.values()), reverse=True)
     repeats = Absence.REPEATED in missing.values()
     return Finding(
         missing=_missing(seen, by_cause),
         since=seen.now - thresholds.join_grace if repeats else None,
         abandoned=any(seen.state.members[peer].abandoned for peer in missing),
-        hold=0.0 if repeats else max(holds.get(absence, 0.0) for absence in missing.values()),
+        hold=0.0 if repeats else waits[min(beyond_tolerance, len(waits) - 1)],
         cause=_AT_RISK.get(_common(by_cause)),
         members=tuple(missing),
     )
@@ -414,7 +416,7 @@ _ALL_SEALED: Final = Cause(
 
 
 def _writes_unknown(seen: Seen) -> Iterator[Finding]:
-    """True if this sidecar sees no leader, and too little to say that there is none."""
+    """True if this sidecar sees no leader, and no other page says so. It catches what the others miss."""
     state, reports = seen.state, seen.state.reports.credible(seen.state.thresholds, seen.now).values()
     if seen.leader.exists or any(received.leader for received in reports) or _sees_enough(seen):
         return
@@ -432,8 +434,8 @@ def _sees_enough(seen: Seen) -> bool:
     quorum, own = seen.quorum, seen.state.own
     if quorum is None:
         return False
-    if quorum.lost or seen.leader.exists is False:
-        return True
+    if seen.outage_is_named or seen.leader.exists is False:
+        return seen.outage_is_named
     has_lost_api = seen.state.is_api_down and not (own and own.detected.state in DOWN)
     return not has_lost_api and sum(voter.takes_part for voter in seen.voters.values()) >= quorum.quorum
 
