@@ -49,6 +49,8 @@ _PROBES: Final = 6.0
 """Probes per second of a sidecar with three members and a HeartbeatTimeout of 1 s."""
 _WARM_UP: Final = 15.0
 """Seconds in which a sidecar finds all members, and its memory grows most."""
+_CONFIRM: Final = 30.0
+"""Seconds after a failure until its alerts are active."""
 _SETTLE: Final = 5.0
 """Seconds until a new sidecar exports all series."""
 _SCRAPES: Final = {3: 50, 8: 50, 36: 10}
@@ -87,8 +89,8 @@ class Setup(Struct, frozen=True):
             "baseline": baseline_source(self.baseline, self.home),
         }
         return [
-            sidecar(f"{name}-{version}", source, each, self.home)
-            for (version, source), each in zip(sources.items(), members, strict=True)
+            sidecar(f"{name}-{version}", source, cluster, self.home)
+            for (version, source), cluster in zip(sources.items(), members, strict=True)
         ]
 
 
@@ -120,7 +122,8 @@ async def measure_idle(setup: Setup) -> list[Figure]:
         await stack.enter_async_context(_meanwhile(_repeat(prober, session, 1 / _PROBES)))
         await asyncio.sleep(_WARM_UP)
         disks = [
-            asyncio.create_task(_disk_writes(each, setup.home, setup.n * setup.seconds)) for each in sidecars
+            asyncio.create_task(_disk_writes(program, setup.home, setup.n * setup.seconds))
+            for program in sidecars
         ]
         cpu = [await _cpu_rates([*sidecars, prober], setup.seconds) for _ in range(setup.n)]
         written = await asyncio.gather(*disks)
@@ -231,11 +234,51 @@ async def measure_members(setup: Setup) -> list[Figure]:
             programs.append(program)
         await asyncio.sleep(_WARM_UP)
         cpu = [await _cpu_rates(programs, setup.seconds) for _ in range(setup.n)]
-        large, small = (usage(each.pid).resident for each in programs)
+        large, small = (usage(program.pid).resident for program in programs)
     return [
         compare("CPU with 50 members, ms per second", [(one, other) for one, other in cpu], "3 members"),
         compare("memory with 50 members, MB", [(large, small)], "3 members"),
     ]
+
+
+async def measure_many_down(setup: Setup) -> list[Figure]:
+    """Measure the CPU time in a large cluster that barely has its quorum."""
+    async with (
+        _after_failure(setup, size=50, down=24) as (ours, baseline),
+        _meanwhile(_repeat(ours, setup.session, _SCRAPE_SECONDS)),
+        _meanwhile(_repeat(baseline, setup.session, _SCRAPE_SECONDS)),
+    ):
+        cpu = [await _cpu_rates((ours, baseline), setup.seconds) for _ in range(setup.n)]
+    pairs = [(rates[0], rates[1]) for rates in cpu]
+    return [compare("CPU with 24 of 50 members down, ms per second", pairs, f"commit {setup.baseline}")]
+
+
+async def measure_all_down(setup: Setup) -> list[Figure]:
+    """Measure the CPU time of a scrape while all three members are down."""
+    async with _after_failure(setup, size=3, down=3) as sidecars:
+        measured = await _compare_scrapes(setup, sidecars, _SCRAPES[3])
+    return [
+        compare(f"CPU per scrape with all 3 members down, {encoding}, ms", pairs, f"commit {setup.baseline}")
+        for encoding, pairs in measured.items()
+    ]
+
+
+@contextlib.asynccontextmanager
+async def _after_failure(setup: Setup, *, size: int, down: int) -> AsyncIterator[tuple[Program, Program]]:
+    """Run the current sidecar and that of the baseline. The context opens after members have failed."""
+    clusters = [Members(size), Members(size)]
+    async with contextlib.AsyncExitStack() as stack:
+        for members in clusters:
+            await stack.enter_async_context(members.serving())
+        ours, baseline = setup.sidecars(f"down-{size}", clusters)
+        for members, program in zip(clusters, (ours, baseline), strict=True):
+            await stack.enter_async_context(program.serving(setup.session))
+            await stack.enter_async_context(_meanwhile(members.ask_for_reports(program.url, setup.session)))
+        await asyncio.sleep(_SETTLE)
+        for members in clusters:
+            members.kill(members.ids[-down:])
+        await asyncio.sleep(_CONFIRM)
+        yield ours, baseline
 
 
 MEASUREMENTS: Final[dict[str, Callable[[Setup], Awaitable[list[Figure]]]]] = {
@@ -244,6 +287,8 @@ MEASUREMENTS: Final[dict[str, Callable[[Setup], Awaitable[list[Figure]]]]] = {
     "memory": measure_memory,
     "start": measure_start,
     "members": measure_members,
+    "many-down": measure_many_down,
+    "all-down": measure_all_down,
 }
 
 
@@ -254,10 +299,12 @@ def series(exposition: bytes) -> int:
 
 async def _cpu_rates(programs: Sequence[Program], seconds: float) -> list[float]:
     """Return the CPU time of each program in milliseconds per second."""
-    began, before = time.perf_counter(), [usage(each.pid).cpu for each in programs]
+    began, before = time.perf_counter(), [usage(program.pid).cpu for program in programs]
     await asyncio.sleep(seconds)
     passed = time.perf_counter() - began
-    return [(usage(each.pid).cpu - cpu) / passed * 1000 for each, cpu in zip(programs, before, strict=True)]
+    return [
+        (usage(program.pid).cpu - cpu) / passed * 1000 for program, cpu in zip(programs, before, strict=True)
+    ]
 
 
 async def _disk_writes(program: Program, home: Path, seconds: float) -> tuple[float, float]:
@@ -320,13 +367,13 @@ def lay_out(figures: Sequence[Figure]) -> str:
         ["", "sidecar", "other", "ratio", "compared with"],
         [
             [
-                each.name,
-                f"{each.sidecar:,.1f}",
-                f"{each.other:,.1f}",
-                "" if each.ratio is None else f"{each.ratio:.2f}",
-                each.compared_with,
+                figure.name,
+                f"{figure.sidecar:,.1f}",
+                f"{figure.other:,.1f}",
+                "" if figure.ratio is None else f"{figure.ratio:.2f}",
+                figure.compared_with,
             ]
-            for each in figures
+            for figure in figures
         ],
     )
 
@@ -391,5 +438,5 @@ def main(
             figures = run(measure(only or tuple(MEASUREMENTS), n, seconds, baseline, Path(home)))
         except (RaftExporterError, aiohttp.ClientError) as error:
             raise click.ClickException(str(error)) from error
-    results = [rounded(each) for each in figures]
+    results = [rounded(figure) for figure in figures]
     finish(lay_out(figures), {"n": n, "window": seconds, "baseline": baseline, "figures": results})

@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterable
 from functools import partial
 from typing import Final
 
@@ -22,6 +22,8 @@ from raft_exporter.sources.probe.wire import PROBE
 OWN: Final = "n1"
 _HOST: Final = "127.0.0.1"
 _REPORT: Final = "/api/v1/report"
+_ANSWERS: Final = {"silence_seconds": 0.2, "heartbeat_seconds": None, "raft_seconds": 0.2}
+_REFUSES: Final = {"silence_seconds": 60.0, "refusals": 60, "refused_for_seconds": 60.0}
 
 
 class Members:
@@ -36,32 +38,45 @@ class Members:
         self.sidecars: dict[str, str] = {}
         self.probes = 0
         self.reports = 0
-        self._writers: set[asyncio.StreamWriter] = set()
+        self._writers: dict[asyncio.StreamWriter, str] = {}
+        self._ports: dict[str, asyncio.Server] = {}
+        self._down: set[str] = set()
+        self._bodies: dict[str, bytes] = {}
 
     @contextlib.asynccontextmanager
     async def serving(self) -> AsyncIterator[None]:
         """Open all ports while the context is open."""
         async with contextlib.AsyncExitStack() as stack:
-            for each in self.ids:
-                server = await asyncio.start_server(partial(self._answer, each), _HOST, 0)
+            for peer in self.ids:
+                server = self._ports[peer] = await asyncio.start_server(partial(self._answer, peer), _HOST, 0)
                 stack.push_async_callback(server.wait_closed)
                 stack.callback(server.close)
-                self.raft[each] = f"{_HOST}:{server.sockets[0].getsockname()[1]}"
-                if each != OWN:
-                    self.sidecars[each] = await self._serve_report(each, stack)
-            stack.callback(self._hang_up)
+                self.raft[peer] = f"{_HOST}:{server.sockets[0].getsockname()[1]}"
+                if peer != OWN:
+                    self.sidecars[peer] = await self._serve_report(peer, stack)
+            stack.callback(self.kill, self.ids)
             yield
+
+    def kill(self, peers: Iterable[str]) -> None:
+        """Close the Raft ports of these members. Their sidecars keep running, and all report the refusals."""
+        self._down.update(peers)
+        self._bodies.clear()
+        for peer in self._down:
+            self._ports[peer].close()
+        for writer, peer in self._writers.items():
+            if peer in self._down:
+                writer.close()
 
     def config(self, listen: str, store: str) -> str:
         """Return the configuration of the real sidecar as JSON."""
-        others = [each for each in self.ids if each != OWN]
+        others = [peer for peer in self.ids if peer != OWN]
         return json.dumps(
             {
                 "node": {"id": OWN, "raft": self.raft[OWN]},
                 "web": {"listen": [listen]},
                 "observer": {"listen": []},
-                "peers": [{"id": each, "address": self.raft[each]} for each in others],
-                "reports": {"sidecars": [{"id": each, "url": self.sidecars[each]} for each in others]},
+                "peers": [{"id": peer, "address": self.raft[peer]} for peer in others],
+                "reports": {"sidecars": [{"id": peer, "url": self.sidecars[peer]} for peer in others]},
                 "store": {"path": store},
             }
         )
@@ -77,10 +92,10 @@ class Members:
             else:
                 await asyncio.sleep(0.02)
 
-    async def _answer(self, each: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def _answer(self, peer: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         answer = {
-            "Addr": self.raft[each].encode(),
-            "ID": each.encode(),
+            "Addr": self.raft[peer].encode(),
+            "ID": peer.encode(),
             "LastLog": 12345,
             "NoRetryBackoff": False,
             "ProtocolVersion": 3,
@@ -88,32 +103,30 @@ class Members:
             "Term": 2,
         }
         packed = msgpack.packb("", use_bin_type=False) + msgpack.packb(answer, use_bin_type=False)
-        self._writers.add(writer)
+        self._writers[writer] = peer
         with contextlib.suppress(ConnectionError, asyncio.IncompleteReadError):
             while await reader.readexactly(len(PROBE)):
                 self.probes += 1
                 writer.write(packed)
-        self._writers.discard(writer)
+        del self._writers[writer]
         writer.close()
 
-    def _hang_up(self) -> None:
-        for writer in list(self._writers):
-            writer.close()
+    def _report(self, peer: str) -> bytes:
+        if peer not in self._bodies:
+            report = {
+                "version": 1,
+                "node": {"id": peer, "address": self.raft[peer], "role": "follower", "term": 2},
+                "members": [
+                    {"id": member, **(_REFUSES if member in self._down else _ANSWERS)} for member in self.ids
+                ],
+            }
+            self._bodies[peer] = json.dumps(report).encode()
+        return self._bodies[peer]
 
-    async def _serve_report(self, each: str, stack: contextlib.AsyncExitStack) -> str:
-        report = {
-            "version": 1,
-            "node": {"id": each, "address": self.raft[each], "role": "follower", "term": 2},
-            "members": [
-                {"id": member, "silence_seconds": 0.2, "heartbeat_seconds": None, "raft_seconds": 0.2}
-                for member in self.ids
-            ],
-        }
-        body = json.dumps(report).encode()
-
+    async def _serve_report(self, peer: str, stack: contextlib.AsyncExitStack) -> str:
         async def answer(_: web.Request) -> web.Response:
             self.reports += 1
-            return web.Response(body=body, content_type="application/json")
+            return web.Response(body=self._report(peer), content_type="application/json")
 
         app = web.Application()
         app.router.add_get(_REPORT, answer)

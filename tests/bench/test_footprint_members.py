@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
 
 import aiohttp
+import pytest
 
 from bench.footprint.members import OWN, Members
 from raft_exporter import config
@@ -27,3 +29,14 @@ async def test_a_simulated_member_answers_like_a_real_one() -> None:
             message = decode(await answer.read(), time.time())
         assert message.report.reporter == "n3"
         assert (members.probes, members.reports) == (1, 1)
+
+
+async def test_a_killed_member_refuses_connections_and_its_sidecar_reports_that() -> None:
+    members = Members(3)
+    async with members.serving(), aiohttp.ClientSession() as session:
+        members.kill(["n3"])
+        with pytest.raises(ConnectionRefusedError):
+            await asyncio.open_connection(*parse_address(members.raft["n3"]))
+        async with session.get(f"{members.sidecars['n3']}/api/v1/report") as answer:
+            rows = decode(await answer.read(), time.time()).report.members
+    assert [row.peer for row in rows if row.refusals and row.refused_for] == ["n3"]
