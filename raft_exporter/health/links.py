@@ -12,17 +12,21 @@ Ends: TypeAlias = frozenset[str]
 """The ids of the members at both ends of a link."""
 
 
-def broken_links(state: ClusterState, voters: Set[str], now: float) -> set[Ends]:
-    """Return the links between followers that fail at one end, and are not seen to work at the other."""
+def broken_links(state: ClusterState, voters: Set[str], now: float) -> dict[Ends, float]:
+    """Return the seconds for which each link between these followers has been broken.
+
+    It is broken if the last report of one end says so, and no recent report of the other end contradicts.
+    """
     followers, unconnected = voters - {leader_of_any(state, now)}, _unconnected(state, now)
-    return {
-        frozenset((source, target))
-        for source in followers & unconnected.keys()
-        for target, seconds in unconnected[source].items()
-        if (seconds or 0.0) >= state.thresholds.gone_after
-        and target in followers
-        and unconnected.get(target, {}).get(source, 0.0) is not None
-    }
+    recent = {state.node.id, *state.reports.credible(state.thresholds, now)}
+    broken: dict[Ends, float] = {}
+    for source in followers & unconnected.keys():
+        for target, seconds in unconnected[source].items():
+            works_back = target in recent and unconnected.get(target, {}).get(source, 0.0) is None
+            if seconds and seconds >= state.thresholds.gone_after and target in followers and not works_back:
+                ends = frozenset((source, target))
+                broken[ends] = max(seconds, broken.get(ends, 0.0))
+    return broken
 
 
 def survives_any_failure(voters: Set[str], broken: Collection[Ends], quorum: int) -> bool:
@@ -47,7 +51,7 @@ def _unconnected(state: ClusterState, now: float) -> dict[str, dict[str, float |
         reporter: {
             peer: contact.unconnected for peer, contact in received.members.items() if peer != reporter
         }
-        for reporter, received in state.reports.credible(state.thresholds, now).items()
+        for reporter, received in state.reports.latest().items()
     }
     found[own] = {
         peer: member.unconnected_for(state.thresholds, now)

@@ -388,9 +388,11 @@ def _missing_voters(seen: Seen, missing: Mapping[str, Absence], beyond_tolerance
 
 def _separated_voters(seen: Seen, voters: set[str], quorum: int) -> Iterator[Finding]:
     """Yield the ends of the broken links, if the next election can depend on them."""
-    broken = links.broken_links(seen.state, voters, seen.now) if seen.troubles.partitioned else ()
+    broken = links.broken_links(seen.state, voters, seen.now) if seen.troubles.partitioned else {}
     if broken and not links.survives_any_failure(voters, broken, quorum):
-        yield Finding(hold=REJOIN_TIME, cause=_BROKEN_LINK, members=sorted(set().union(*broken)))
+        # With more voters, the link can be older than the failure that makes it matter.
+        since = seen.now - min(broken.values()) if voters == seen.voters.keys() else None
+        yield Finding(since=since, hold=REJOIN_TIME, cause=_BROKEN_LINK, members=sorted(set().union(*broken)))
 
 
 QUORUM_AT_RISK: Final = HealthCheck(
