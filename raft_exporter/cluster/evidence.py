@@ -162,7 +162,7 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     snapshot_threshold: int | None = None
     trailing_logs: int | None = None
     seal_fails: bool = False
-    """It is the active server, and its last use of the seal for auto-unseal has failed."""
+    """Its last test of the seal for auto-unseal has failed. Only the active server tests it."""
     cannot_forward: bool = False
     """It follows a leader in Raft, but can't forward the requests of its clients to it."""
 

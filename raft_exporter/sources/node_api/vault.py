@@ -90,7 +90,7 @@ from raft_exporter.sources.node_api.vault_answers import (
     servers_in,
 )
 from raft_exporter.sources.node_api.vault_forwarding import FailedForwarding
-from raft_exporter.sources.node_api.vault_seal import Seal
+from raft_exporter.sources.node_api.vault_seal import GAUGE_PAUSE, Seal
 from raft_exporter.sources.node_api.vault_token import NO_FORWARDING
 
 _SERVED_PAUSE: Final = 5
@@ -282,6 +282,8 @@ class VaultAdapter(Adapter):
             if error.reason != "timeout":
                 self._failed_forwarding = None
                 self._active_term, self._terms = 0, Terms()
+            if error.reason in {"sealed", "refused"}:
+                self._seal.forget_failure()
             if error.reason in {"sealed", "not_initialized"}:
                 await self._update_seal(api, is_active=False)
             raise
@@ -475,7 +477,7 @@ class VaultAdapter(Adapter):
         """Request the metrics if that is due. A disabled endpoint stays disabled until a restart."""
         if self._pace.is_due(
             METRICS,
-            _LOGS_PAUSE if self._seal.fails else _PAUSE,
+            GAUGE_PAUSE if self._seal.needs_gauge else _PAUSE,
             hurries=self._failed.get(METRICS) != "disabled",
         ):
             self._metrics = await self._optional(METRICS, ask_metrics, api)

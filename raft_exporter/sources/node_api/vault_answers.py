@@ -115,8 +115,8 @@ class SealStatus(Struct, frozen=True):
 
     @property
     def auto_unseal(self) -> bool | None:
-        """Whether the server unseals itself."""
-        return self.type != "shamir" if self.type else self.recovery_seal
+        """Whether the server unseals itself. Older versions report the type of the recovery keys instead."""
+        return self.recovery_seal or (self.type != "shamir" if self.type else self.recovery_seal)
 
 
 class RaftServer(Struct, frozen=True):
@@ -239,7 +239,8 @@ class Metrics(Struct, frozen=True):
     term: int | None = None
     fsm_pending: int | None = None
     entered: Mapping[Role, int] = {}
-    seal_fails: bool = False
+    seal_fails: bool | None = None
+    """None if the gauge is missing. It expires between two tests if the retention time is short."""
 
 
 async def ask_health(api: Api) -> Health:
@@ -347,11 +348,11 @@ def read_metrics(body: bytes) -> Metrics:
     pending: list[int] = []
     entered: dict[Role, int] = {}
     ids: set[str] = set()
-    seal_fails = False
+    seal_fails = None
     for name, labels, value in samples(body, _METRICS, Counter()):
         try:
             if name.endswith(b"seal_unreachable_time"):
-                seal_fails |= float(value) > 0
+                seal_fails = seal_fails or float(value) > 0
                 continue
             number = integer(value)
             if role := state(name):

@@ -18,6 +18,10 @@ _BACKEND_PAUSE: Final = 3
 """Turns between two requests for the state of the seal."""
 _KIND_PAUSE: Final = 30 * EVERY
 """Turns between two requests for the seal type, which changes only with a migration."""
+GAUGE_PAUSE: Final = 7
+"""Turns between two requests for the gauge. The server sets it every 60 s, which is no multiple of this."""
+_FAILURE_VALID: Final = 660
+"""Turns for which a failure counts without a newer result. A new active server tests after ten minutes."""
 
 
 class _Backends(Struct, frozen=True):
@@ -32,23 +36,36 @@ class Seal:
 
     def __init__(self) -> None:
         self.auto_unseal: bool | None = None
-        self._is_active = self._backend_fails = self._gauge_fails = False
+        self._is_active = False
+        self._fails_for = 0
+        """The turns for which the last failure still counts."""
         self._wait = 0
         self._has_backend_status = True
         """Vault has this endpoint since version 1.15. OpenBao has a gauge instead."""
 
     @property
     def fails(self) -> bool:
-        """Whether the seal is known to fail. The endpoint is more recent than the gauge."""
-        return self._is_active and (self._backend_fails if self._has_backend_status else self._gauge_fails)
+        """Whether the last known test has failed. Losing the gauge or the leadership repairs nothing."""
+        return self._fails_for > 0
 
-    def take_gauge(self, *, fails: bool) -> None:
-        """Add what the metrics of the server say."""
-        self._gauge_fails = fails
+    @property
+    def needs_gauge(self) -> bool:
+        """Whether the server tests its seal, and only its metrics have the result."""
+        return self._is_active and bool(self.auto_unseal) and not self._has_backend_status
+
+    def take_gauge(self, *, fails: bool | None) -> None:
+        """Add what the metrics of the server say. None: they lack the gauge."""
+        if self.needs_gauge and fails is not None:
+            self._fails_for = _FAILURE_VALID if fails else 0
+
+    def forget_failure(self) -> None:
+        """The server is down or sealed. If it reports its state again, it has used the seal."""
+        self._fails_for = 0
 
     async def update(self, api: Api, *, is_active: bool) -> None:
         """Send the requests that are due. A failure changes nothing."""
         self._wait -= 1
+        self._fails_for -= 1
         self._is_active = is_active
         try:
             async with asyncio.timeout(OPTIONAL_SHARE * api.timeout):
@@ -67,7 +84,7 @@ class Seal:
 
     async def _ask_backends(self, api: Api) -> None:
         try:
-            self._backend_fails = not (await read(api, BACKEND_STATUS, _BACKENDS)).healthy
+            self._fails_for = 0 if (await read(api, BACKEND_STATUS, _BACKENDS)).healthy else _FAILURE_VALID
         except NodeError as error:
             self._has_backend_status = error.reason not in {"not_found", "permission"}
             raise

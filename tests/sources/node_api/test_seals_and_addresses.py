@@ -150,6 +150,32 @@ async def test_openbao_has_a_gauge_for_its_seal_and_is_asked_only_once_for_the_e
     assert node.paths().count(BACKEND_STATUS) <= 1
 
 
+def with_gauge(gauge, seal=TRANSIT):
+    line = "" if gauge is None else f"vault_seal_unreachable_time {gauge}\n"
+    return vault.active(seal=seal, metrics=returns(vault.scraped("n1") + line.encode(), kind="text/plain"))
+
+
+@pytest.mark.parametrize(
+    ("later", "fails"),
+    [
+        (lambda: with_gauge(None), True),
+        (lambda: vault.standby(seal=TRANSIT), True),
+        (lambda: with_gauge(0), False),
+    ],
+    ids=["the gauge expires", "another server leads", "a test passes"],
+)
+async def test_a_failure_of_the_seal_stays_until_a_test_passes(later, fails):
+    adapter = VaultAdapter()
+    assert (await last_opinion(with_gauge(7), adapter, 10)).seal_fails
+    await last_opinion(later(), adapter, 10)
+    assert adapter._seal.fails is fails
+
+
+async def test_an_older_server_with_recovery_keys_has_auto_unseal():
+    seal = returns({"sealed": False, "storage_type": "raft", "type": "shamir", "recovery_seal": True})
+    assert (await last_opinion(with_gauge(7, seal), VaultAdapter(), 10)).seal_fails
+
+
 def ha_status(**addresses):
     nodes = [{"hostname": host, "cluster_address": f"https://{at}"} for host, at in addresses.items()]
     return returns({"nodes": [*nodes, {"hostname": "a", "cluster_address": "https://127.0.0.1:28301"}]})
