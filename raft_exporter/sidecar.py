@@ -23,6 +23,7 @@ from raft_exporter.config.web_file import WebSettings
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.restart import RestartAdvice, restart_advice
 from raft_exporter.health.trends import SidecarStatus
+from raft_exporter.health.writes import WriteHistory
 from raft_exporter.runtime.logs import event, setup
 from raft_exporter.runtime.observed_clock import ObservedClock
 from raft_exporter.runtime.secret import Secret
@@ -88,6 +89,7 @@ class Sidecar:
         self._lag = 0.0
         self.state = ClusterState(thresholds, _static_members(config), now=self._now())
         self.health = HealthChecks()
+        self._writes = WriteHistory()
         self._observer = ObserverSource(self._take, self.state.inputs)
         self._evidence = EvidenceLog(self.state, _static_members(config), self._wall)
         self._store = Store(config.store, self._to_store, self._restore, self._wall)
@@ -255,6 +257,7 @@ class Sidecar:
         for check in sorted(self.health.errors.keys() - failed):
             error = repr(self.health.errors[check])
             event(_log, logging.ERROR, "internal error in a health check", check=check, error=error)
+        self._writes.add(self.health.writes, self._wall())
         self._events.raised(began)
         self._events.cleared(ended)
 
@@ -284,12 +287,13 @@ class Sidecar:
             expected_voters=self._config.cluster.expected_voters,
             free_disk=self._data.free,
             data_bytes=self._data.sizes,
-            certificate_end=self._node.certificate_end,
+            api_certificate_unix_end=self._node.certificate_end,
             node_error=self._node.error,
             refused_token=self._node.refused_token,
             token_ends_in=self._node.token_ends_in,
             advice=self._node.advice,
-            server_dir=self._node.server_dir,
+            server_dir=self._node.server_dir or self._data.server_dir,
+            data_owner=self._data.owner,
             profile=self._node.profile,
             auto_unseal=self._node.auto_unseal,
             host=self._host,
@@ -305,6 +309,7 @@ class Sidecar:
     def _restore(self, stored: Stored) -> None:
         """Restore the stored state. It is not evidence: members keep their state until there is some."""
         self._events.log.restore(stored.events)
+        self._writes.restore(stored.writes)
         stored_node = stored.memory.node if stored.memory is not None else None
         if None not in {stored_node, self.state.node.id} and stored_node != self.state.node.id:
             event(_log, logging.WARNING, _FOREIGN, stored=stored_node, node=self.state.node.id)
@@ -322,7 +327,7 @@ class Sidecar:
     def _to_store(self) -> Stored:
         """Return the state to save. Without members, the stored ones are kept."""
         memory = self.state.remember(self._now()) if self.state.members else None
-        return Stored(memory, self._wall(), self.overrides.entries())
+        return Stored(memory, self._wall(), self.overrides.entries(), writes=tuple(self._writes.periods))
 
     def _check_stored_node(self, node: str) -> None:
         """Remove the stored overrides if they belong to another node. The state removes stored members."""
@@ -352,6 +357,7 @@ class Sidecar:
             ready=self.ready,
             events=self._events.log,
             overrides=self.overrides,
+            writes=lambda: self._writes.periods,
             mutes=self._mutes,
             save=self._store.save,
             report=lambda: self._others.report(

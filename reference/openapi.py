@@ -25,6 +25,7 @@ from raft_exporter.views.api_responses import (
     Fault,
     OverrideCleared,
     OverrideSet,
+    WritePeriods,
 )
 from raft_exporter.views.cluster_view import ClusterView
 from raft_exporter.views.discovery import TargetGroup
@@ -48,6 +49,7 @@ _PLAIN: Final = {"text/plain": {"schema": {"type": "string"}}}
 _ANSWERS: Final = (
     ClusterView,
     Checkup,
+    WritePeriods,
     RestartAdvice,
     Events,
     ActiveOverrides,
@@ -186,6 +188,7 @@ def _paths() -> _Json:
         "/api/openapi.json": {"get": _get("This document.", _json({"type": "object"}))},
         "/api/v1/cluster": {"get": _get("The state of the cluster.", _json(_ref("ClusterView")))},
         "/api/v1/health": {"get": _get("The active health checks.", _json(_ref("HealthView")))},
+        "/api/v1/writes": {"get": _get("When writes worked or were blocked.", _json(_ref("WritePeriods")))},
         "/api/v1/checkup": {"get": _get("The diagnostics of the sidecar.", _json(_ref("Checkup")))},
         "/api/v1/configuration": {
             "get": _get(

@@ -149,8 +149,8 @@ class _Sidecar(Sidecar):
         verdict = self._health.verdict(state, observed)
         restarts = [restart_advice(state, self._health, peer, observed, verdict) for peer in state.members]
         health, plan = view.health, plan_of(view)
-        # Without survivors, the command prints an error instead of the steps.
-        recovery_steps = advice(plan, view.node)[1] if plan.survivors else []
+        # Without the members, the command prints an error instead of the steps.
+        recovery_steps = advice(plan, view.node)[1] if view.quorum.voters else []
         recent = (each for each in view.reporters if each.age_seconds < state.thresholds.gone_after)
         return Answer(
             at=now,

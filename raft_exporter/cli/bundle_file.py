@@ -23,10 +23,12 @@ _T = TypeVar("_T")
 
 CLUSTER: Final = "cluster.json"
 EVENTS: Final = "events.json"
+WRITES: Final = "writes.json"
 EVIDENCE: Final = "evidence.jsonl.gz"
 DOCUMENTS: Final = {
     CLUSTER: "/api/v1/cluster",
     EVENTS: "/api/v1/events",
+    WRITES: "/api/v1/writes",
     "checkup.json": "/api/v1/checkup",
     "configuration.json": "/api/v1/configuration",
     "metrics.txt": "/metrics",

@@ -7,7 +7,7 @@ from rich.table import Table
 
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.cli.terminal import Terminal, plain_table
-from raft_exporter.health.recovery import runs
+from raft_exporter.health.recovery import is_stopped, runs
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.cluster_view import ClusterView, MemberView
 from raft_exporter.views.member_lookup import find_members
@@ -23,9 +23,9 @@ from raft_exporter.web.client import SidecarClient
 def recovery_plan(client: SidecarClient, lost: tuple[str, ...]) -> None:
     """Show how to recover a cluster that has lost its quorum.
 
-    LOST are the ids, names or addresses of the members that are destroyed. Default: those whose own
-    sidecar reports that their process is gone. The command changes nothing. Run it on the host of a
-    remaining member.
+    LOST are the ids, names or addresses of the members that are destroyed. All others keep their data,
+    even if they are stopped. Default: the stopped members, if all others run. The command changes nothing.
+    Run it on the host of a remaining member.
     """
     view = client.cluster()
     if view.node.removed:
@@ -36,9 +36,11 @@ def recovery_plan(client: SidecarClient, lost: tuple[str, ...]) -> None:
     plan = plan_of(view, (each.id for each in destroyed))
     terminal = Terminal()
     found = list(problems(view.health))
-    if not plan.survivors:
+    if view.quorum.voters is None:
         terminal.show(*found)
-        raise ClientError("no member answers this sidecar; run this on the host of a remaining member")
+        raise ClientError(
+            "this sidecar does not know the members; start and unseal its server, or ask another sidecar"
+        )
     terminal.print(_table(plan))
     if found:
         terminal.show("", *found)
@@ -64,6 +66,8 @@ def _table(plan: Plan) -> Table:
     for members, state in ((plan.survivors, "remains"), (plan.unclear, "unknown"), (plan.lost, "lost")):
         for each in members:
             log = index(each.term), index(each.last_log_index)
-            shown = "sealed" if each.sealed else state
+            shown = (
+                "sealed" if each.sealed else "stopped" if state == "remains" and is_stopped(each) else state
+            )
             table.add_row(each.name, each.address, shown, duration(each.silence_seconds.any), *log)
     return table

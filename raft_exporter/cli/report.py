@@ -11,12 +11,13 @@ import click
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raft_exporter.cli.bundle_file import CLUSTER, ERROR, EVENTS, INDEX, Index, read
+from raft_exporter.cli.bundle_file import CLUSTER, ERROR, EVENTS, INDEX, WRITES, Index, read
 from raft_exporter.cli.duration import Duration
+from raft_exporter.health.writes import WritePeriod
 from raft_exporter.runtime.errors import StoreError
 from raft_exporter.runtime.text import one_line
 from raft_exporter.views import incident
-from raft_exporter.views.api_responses import Event, Events
+from raft_exporter.views.api_responses import Event, Events, WritePeriods
 from raft_exporter.views.cluster_view import ClusterView
 from raft_exporter.views.wording import local_time
 
@@ -28,6 +29,7 @@ class _Sidecar:
     name: str
     events: tuple[Event, ...] | None = None
     view: ClusterView | None = None
+    writes: tuple[WritePeriod, ...] = ()
 
 
 class _Bundle(Struct, frozen=True):
@@ -43,18 +45,19 @@ class _Bundle(Struct, frozen=True):
 def report(file: Path, seconds: float) -> None:
     """Write the timeline of an incident as Markdown.
 
-    FILE is a bundle. The report shows what failed when, which sidecars detected it, which problems were
-    critical, for how long writes were blocked, and what to do about the problems that are still active.
+    FILE is a bundle. The report begins with the time in which writes were blocked, the time in which that is
+    unknown, and each incident with its cause. It then lists what to do, all problems, and all events.
 
-    Limits: the files events.json and cluster.json can have 64 MiB each and 256 MiB together. The whole bundle
-    can have 10,000 files and 4 GiB after unpacking.
+    Limits: the files events.json, cluster.json and writes.json can have 64 MiB each and 256 MiB together. The
+    whole bundle can have 10,000 files and 4 GiB after unpacking.
     """
     try:
         bundle = _load(file)
         events = {each.name: each.events for each in bundle.sidecars if each.events is not None}
         health = [each.view.health for each in bundle.sidecars if each.view is not None]
         until = max([bundle.written_at, *(each[-1].at for each in events.values() if each)])
-        text = incident.report(events, health, until - seconds, until)
+        writes = [period for sidecar in bundle.sidecars for period in sidecar.writes]
+        text = incident.report(events, health, until - seconds, until, writes)
         if gaps := [f"- {incident.escaped(each)}\n" for each in _gaps(bundle, until - seconds)]:
             text += f"\n## Not in this report\n\n{''.join(gaps)}"
     except MemoryError as error:
@@ -66,7 +69,7 @@ def _load(file: Path) -> _Bundle:
     """Read a bundle, also if somebody has packed its files again."""
     found: dict[PurePosixPath, _Sidecar] = {}
     index, changed_at, fault = None, 0.0, None
-    for each in read(file, {CLUSTER, EVENTS, ERROR, INDEX}):
+    for each in read(file, {CLUSTER, EVENTS, ERROR, INDEX, WRITES}):
         try:
             if each.path.name == INDEX:
                 index = each.decoded(Index, file)
@@ -77,6 +80,8 @@ def _load(file: Path) -> _Bundle:
                 entries = each.decoded(Events, file).entries
                 sidecar.events = tuple(replace(event, evidence={}) for event in entries)
                 changed_at = max(changed_at, each.changed_at)
+            elif each.path.name == WRITES:
+                sidecar.writes = each.decoded(WritePeriods, file).periods
             elif each.path.name == CLUSTER:
                 sidecar.view = replace(each.decoded(ClusterView, file), members=(), reporters=())
                 sidecar.name = sidecar.view.node.id or sidecar.name

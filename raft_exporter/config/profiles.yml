@@ -11,6 +11,9 @@ vault: &vault
     Reduce the write load until {they} {has} caught up. Then raise trailing_logs in the Raft storage of all servers: it takes
     effect at their next restart.
   peers_file: raft/peers.json in the path of its Raft storage
+  restore: >-
+    Initialize a new cluster with empty data directories and the same seal. Restore your latest snapshot with operator raft snapshot
+    restore -force. You need the unseal keys or the seal of the old cluster.
   non_voter_setting: retry_join_as_non_voter from its configuration
   released_steps: {refused: refused_with_seal, snapshot_loop: snapshot_loop_vault}
   when:
@@ -38,6 +41,7 @@ consul:
   list_gossip: Run consul members on each server.
   peers_file: raft/peers.json in its data_dir
   id_file: the file node-id in its data_dir
+  restore: Set up a new cluster with empty data directories, and run consul snapshot restore with your latest snapshot.
   non_voter_setting: read_replica from its configuration
   released_steps: {snapshot_loop: snapshot_loop_consul}
 
@@ -47,6 +51,7 @@ nomad:
   list_gossip: Run nomad server members on each server.
   peers_file: server/raft/peers.json in its data_dir (raft/peers.json in server.data_dir, if that is set)
   id_file: the file server/node-id in its data_dir (node-id in server.data_dir, if that is set)
+  restore: Set up a new cluster with empty data directories, and run nomad operator snapshot restore with your latest snapshot.
   non_voter_setting: non_voting_server from its configuration
   released_steps: {snapshot_loop: snapshot_loop_nomad}
 

@@ -14,7 +14,7 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Need, Seen, Severity
 from raft_exporter.health.checks.members import COMMIT_STALLED, PEER_UNREACHABLE, REPLICATION_STALLED
-from raft_exporter.health.checks.needs import WORKING_CODE
+from raft_exporter.health.checks.needs import LEADERS_REPORT, WORKING_CODE
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED, NODE_REMOVED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
 from raft_exporter.health.findings import Findings
@@ -29,6 +29,7 @@ from raft_exporter.health.trends import SidecarStatus, Trends
 from raft_exporter.health.verdict import Verdict, judge
 from raft_exporter.health.vote import Vote
 from raft_exporter.health.voters import Standing, Troubles, Voter, applies_nothing, not_applying, voters_of
+from raft_exporter.health.writes import SAMPLE_INTERVAL, WriteSample, sample_of
 
 _NOTHING: Final = SidecarStatus()
 _DISSENT_AFTER: Final = 60.0
@@ -45,6 +46,8 @@ class HealthChecks:
         self.maintenance = Maintenance()
         self.sidecar = _NOTHING
         """What the sidecar last reported about itself."""
+        self.writes = WriteSample(NEVER, None)
+        """What the last verdict proved about the writes."""
         self._trends = Trends()
         self._updated_at = NEVER
         self._was_well = False
@@ -190,10 +193,11 @@ class HealthChecks:
         if silent or not is_quiet or state.has_just_woken(now):
             self.published.troubled_at = now
         is_sure = QUORUM_AT_RISK.name not in self.findings.unsure and not state.isolated
-        if is_quiet:  # the usual case costs no verdict
+        if is_quiet and state.all_answer(now) and now - self.writes.at < SAMPLE_INTERVAL:
             self._was_well = is_sure
-            return [], []
+            return [], []  # the usual case needs few verdicts
         verdict = self.verdict(state, now)
+        self.writes = sample_of(state, verdict, now, sees_leader=LEADERS_REPORT not in self.findings.blind)
         notices = self.notices(state, verdict, now)
         self.published.update(notices, self.witness(state, verdict), self._loss_by_isolation(state), now)
         published = [series.problem for series in self.published.series.values()]

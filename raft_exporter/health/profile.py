@@ -33,6 +33,8 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     """The file from which a server reads the new members after a lost quorum. Empty if it reads none."""
     other_recovery: str = ""
     """How to recover without that file."""
+    restore: str = "Set up a new cluster with empty data directories, and restore your latest backup into it."
+    """How to get the data back if no member has it."""
     id_file: str = ""
     """The file with the id of a server, if its API names servers by their addresses without a token."""
     non_voter_setting: str = "the setting that lets it join without a vote"

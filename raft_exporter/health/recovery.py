@@ -1,6 +1,6 @@
 """Whether a cluster has to be recovered with ``peers.json``, and with which members.
 
-A member is lost only if its own sidecar reports that its process is gone, or if the operator names it.
+The operator names the lost members. A stopped member that is not named still has its data.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ from typing import Final, Generic, Protocol, TypeVar
 from raft_exporter.cluster.evidence import Suffrage
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.states import Reason, State
+from raft_exporter.health.checks import ABOUT_WRITES
 
 _UNCLEAR: Final = {State.SUSPECT, State.UNKNOWN, State.OFFLINE}
 """The states of members that may be lost. An isolated sidecar reports all others as unknown."""
@@ -49,6 +50,10 @@ class Remedy(Enum):
     REPAIR = auto()
     """Enough voters run, but they accept no writes."""
     UNSEAL = auto()
+    START = auto()
+    """With the stopped members, there is a quorum."""
+    RESTORE = auto()
+    """No member has its data, so only a snapshot helps."""
     CLARIFY = auto()
     """A member may still run with newer data, so none can be removed safely."""
     REPAIR_SURVIVORS = auto()
@@ -62,7 +67,7 @@ class RecoveryPlan(Generic[_M]):
 
     remedy: Remedy
     survivors: tuple[_M, ...]
-    """The members that run, sealed or not."""
+    """The members that have their data: running, sealed or stopped."""
     lost: tuple[_M, ...]
     unclear: tuple[_M, ...]
     voters: tuple[_M, ...]
@@ -76,13 +81,13 @@ class RecoveryPlan(Generic[_M]):
 def plan_recovery(
     members: Iterable[_M], lost: Collection[str] = (), *, blocked: bool, works: bool
 ) -> RecoveryPlan[_M]:
-    """Plan the recovery without the members whose process is gone, and without those in ``lost``.
+    """Plan the recovery without the members in ``lost``.
 
     The verdict has a problem that stops the writes (``blocked``), or it says that the cluster ``works``.
     """
     present = [member for member in members if not member.removed]
-    gone = [member for member in present if member.id in lost or _is_gone(member)]
-    unclear = [member for member in present if member not in gone and not _remains(member)]
+    gone = [member for member in present if member.id in lost] or _lost_by_default(present)
+    unclear = [member for member in present if member not in gone and _is_unclear(member)]
     survivors = [member for member in present if member not in gone and member not in unclear]
     remaining = _voters(survivors)
     needed = majority(len(_voters(present)))
@@ -102,15 +107,33 @@ def plan_recovery(
     )
 
 
+def may_be_blocked(checks: Iterable[str], *, lost_or_alone: bool) -> bool:
+    """Return whether writes may fail, by the checks that are firing or pending."""
+    return lost_or_alone or not ABOUT_WRITES.isdisjoint(checks)
+
+
+def _lost_by_default(members: Sequence[_M]) -> list[_M]:
+    """Return the stopped members if all others run. Otherwise, they may be the ones that have survived."""
+    is_clear = any(map(_remains, members)) and not any(map(_is_unclear, members))
+    return list(filter(is_stopped, members)) if is_clear else []
+
+
+def _is_unclear(member: Known) -> bool:
+    return not (_remains(member) or is_stopped(member))
+
+
 def _remedy(survivors: Sequence[Known], needed: int, *, blocked: bool, any_unclear: bool) -> Remedy:
     """Return the least drastic remedy that gives the cluster the ``needed`` number of working voters."""
     voters = _voters(survivors)
-    if sum(not voter.sealed for voter in voters) >= needed:
+    running = [voter for voter in voters if not is_stopped(voter)]
+    if sum(not voter.sealed for voter in running) >= needed:
         return Remedy.REPAIR if blocked or any(map(hangs, voters)) else Remedy.NOTHING
     if len(voters) >= needed:
-        return Remedy.UNSEAL
+        return Remedy.UNSEAL if len(running) >= needed else Remedy.START
     if any_unclear:
         return Remedy.CLARIFY
+    if not survivors:
+        return Remedy.RESTORE
     return Remedy.REPAIR_SURVIVORS if any(map(hangs, voters or survivors)) else Remedy.RECOVER
 
 
@@ -128,7 +151,8 @@ def _remains(member: Known) -> bool:
     return member.judged_state not in _UNCLEAR or member.sealed or bool(member.process_runs) or hangs(member)
 
 
-def _is_gone(member: Known) -> bool:
+def is_stopped(member: Known) -> bool:
+    """Return whether the sidecar on its host reports that its process is gone."""
     return member.judged_state is State.OFFLINE and member.process_runs is False and not member.sealed
 
 

@@ -66,7 +66,7 @@ class SidecarStatus(Struct, frozen=True):
     """The free bytes of the node's data directory."""
     data_bytes: Mapping[str, int] = {}
     """The size of each part of the node's Raft data."""
-    certificate_end: float | None = None
+    api_certificate_unix_end: float | None = None
     """The Unix time at which the certificate of the node's API expires."""
     node_error: str = ""
     """Why the API of the node does not report its state, or an empty text."""
@@ -77,7 +77,9 @@ class SidecarStatus(Struct, frozen=True):
     advice: Mapping[str, str] = {}
     """How to meet a need on the system of the node, by its name, if that is not the usual way."""
     server_dir: str = ""
-    """The directory with the folder ``raft`` of the node, if its API reports it."""
+    """The directory with the folder ``raft`` of the node, if it is known."""
+    data_owner: str = ""
+    """The user who owns that folder."""
     profile: Profile = GO_SERVICE
     auto_unseal: bool | None = None
     """Whether the server unseals itself when it starts. None if that is unknown."""

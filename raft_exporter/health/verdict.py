@@ -147,7 +147,7 @@ def _suspected(vote: Vote, findings: Findings, *, alone: bool) -> tuple[Problem,
         replace(
             problem,
             sidecars=frozenset(vote.failing.get(key, ())),
-            blocks_writes=None if problem.check.name in NO_MAJORITY else problem.check.affects_writes,
+            blocks_writes=None,
         )
         for key, problem in findings.firing.items()
         if problem.check is WRITES_UNKNOWN or (alone and not problem.check.needs_one_sidecar)

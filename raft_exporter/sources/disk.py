@@ -5,9 +5,11 @@ from __future__ import annotations
 import asyncio
 import logging
 import os
+import pwd
 import stat
 from collections.abc import Callable, Mapping
 from contextlib import suppress
+from functools import lru_cache
 from typing import Final
 
 from raft_exporter.runtime.errors import system_reason
@@ -33,12 +35,14 @@ class DataDirectory:
     """The configured directory ``path``, or else the one that the node ``reported``.
 
     ``free`` is its free space in bytes, or None if it is unknown. It is 0 if no new file is possible.
-    ``sizes`` has the bytes of each part of the Raft data that the sidecar can see.
+    ``sizes`` has the bytes of each part of the Raft data that the sidecar can see. ``server_dir`` is the
+    directory with the folder ``raft``, and ``owner`` the user who owns that folder. Both can be empty.
     """
 
     def __init__(self, path: str | None, reported: Callable[[], str] = str) -> None:
         self.free: int | None = None
         self.sizes: Mapping[str, int] = {}
+        self.server_dir = self.owner = ""
         self._path = path
         self._reported = reported
         self._problem = ""
@@ -60,13 +64,15 @@ class DataDirectory:
 
     async def _measure(self, path: str) -> None:
         """Measure once. While the disk hangs, this waits, so that only one thread hangs."""
-        measuring = asyncio.get_running_loop().run_in_executor(None, lambda: (_free(path), _sizes(path)))
+        measuring = asyncio.get_running_loop().run_in_executor(
+            None, lambda: (_free(path), _sizes(path), *_raft_folder(path))
+        )
         done, _ = await asyncio.wait([measuring], timeout=_PATIENCE)
         if not done:
             self.free, self.sizes = None, {}
             self._log(path, "the disk does not respond")
         try:
-            self.free, self.sizes = await measuring
+            self.free, self.sizes, self.server_dir, self.owner = await measuring
             self._problem = ""
         except OSError as error:
             self.free, self.sizes = None, {}
@@ -78,6 +84,22 @@ class DataDirectory:
         if not self._problem:
             event(_log, logging.WARNING, "free disk space unknown", path=path, error=problem)
         self._problem = problem
+
+
+def _raft_folder(path: str) -> tuple[str, str]:
+    """Return the directory with the folder ``raft``, and the owner of that folder."""
+    for directory in (path, f"{path}/server"):
+        with suppress(OSError):
+            return os.path.abspath(directory), _user(os.stat(f"{directory}/raft").st_uid)
+    return "", ""
+
+
+@lru_cache
+def _user(uid: int) -> str:
+    try:
+        return pwd.getpwuid(uid).pw_name
+    except KeyError:  # the user of a container often has no name
+        return str(uid)
 
 
 def _free(path: str) -> int:

@@ -22,6 +22,7 @@ from msgspec.json import Decoder
 from raft_exporter.cluster.override import FORCED, Override
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.config.schema import StoreConfig
+from raft_exporter.health.writes import WritePeriod
 from raft_exporter.runtime.errors import StoreError, UnusableDatabaseError, system_reason
 from raft_exporter.storage.events import Entry
 
@@ -47,6 +48,9 @@ PRAGMA user_version = {SCHEMA_VERSION};
 COMMIT;
 """
 
+_WRITES: Final = "CREATE TABLE IF NOT EXISTS writes (value TEXT NOT NULL)"
+"""This table is optional, and needs no new version: earlier releases ignore it."""
+
 _BUSY_SECONDS: Final = 1.0
 """How long to wait for another process that has locked the database."""
 
@@ -71,6 +75,7 @@ _T = TypeVar("_T")
 _MEMBER: Final = Decoder(RememberedMember)
 _OVERRIDE: Final = Decoder(Override)
 _ENTRY: Final = Decoder(Entry)
+_PERIOD: Final = Decoder(WritePeriod)
 
 
 class Stored(Struct, frozen=True):
@@ -80,6 +85,7 @@ class Stored(Struct, frozen=True):
     memory_at: float = 0.0
     overrides: tuple[Override, ...] = ()
     events: tuple[Entry, ...] = ()
+    writes: tuple[WritePeriod, ...] = ()
 
 
 def load(path: Path, events: int) -> tuple[Stored, int]:
@@ -103,9 +109,13 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
     members, bad_members = _values(connection, _MEMBER, "members ORDER BY rowid")
     overrides, bad_overrides = _values(connection, _OVERRIDE, "overrides")
     entries, bad_entries = _values(connection, _ENTRY, f"journal ORDER BY row DESC LIMIT {events}")
+    has_writes = connection.execute("SELECT 1 FROM sqlite_master WHERE name = 'writes'").fetchone()
+    writes, bad_writes = _values(connection, _PERIOD, "writes ORDER BY rowid") if has_writes else ([], 0)
     known = tuple(each for each in overrides if each.cleared or each.state in FORCED)
-    stored = Stored(Memory(node, tuple(members)) if members else None, at, known, tuple(reversed(entries)))
-    return stored, bad_members + bad_overrides + bad_entries + len(overrides) - len(known)
+    stored = Stored(
+        Memory(node, tuple(members)) if members else None, at, known, tuple(reversed(entries)), tuple(writes)
+    )
+    return stored, bad_members + bad_overrides + bad_entries + bad_writes + len(overrides) - len(known)
 
 
 def events(path: Path, after: int, before: int, limit: int, peer: str | None) -> list[Entry]:
@@ -116,7 +126,7 @@ def events(path: Path, after: int, before: int, limit: int, peer: str | None) ->
 
 
 def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf) -> int:
-    """Replace the members and overrides, add the events, and remove events that exceed ``limits``.
+    """Replace members, overrides and writes, add the events, and remove events that exceed ``limits``.
 
     Ages count up to the latest event, but not beyond the Unix time ``now``. Return how many were too old.
     """
@@ -136,6 +146,12 @@ def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf
             "INSERT INTO overrides VALUES (?, ?, ?, ?)",
             [(each.peer, each.state, each.expires_at, _json(each)) for each in stored.overrides],
         )
+        if stored.writes:
+            connection.execute(_WRITES)
+            connection.execute("DELETE FROM writes")
+            connection.executemany(
+                "INSERT INTO writes VALUES (?)", [(_json(period),) for period in stored.writes]
+            )
         if not stored.events:
             return 0
         connection.executemany(

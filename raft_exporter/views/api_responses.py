@@ -7,6 +7,7 @@ from typing import Final
 from msgspec import Struct
 
 from raft_exporter.cluster.override import Override
+from raft_exporter.health.writes import WritePeriod
 from raft_exporter.storage.events import Entry
 from raft_exporter.views.wording import sentence
 
@@ -39,6 +40,12 @@ class Events(Struct, frozen=True):
 
     entries: tuple[Event, ...]
     latest: int
+
+
+class WritePeriods(Struct, frozen=True):
+    """When writes worked or were blocked, oldest first. For each other time, the sidecar has no evidence."""
+
+    periods: tuple[WritePeriod, ...]
 
 
 class ActiveOverride(Struct, frozen=True):

@@ -56,12 +56,14 @@ class NodeView(Struct, frozen=True):
     removed: bool = False
     """The cluster goes on without this node, so the members of this sidecar are out of date."""
     server_dir: str | None = None
-    """The directory with the folder ``raft`` of the node, if its API reports it."""
+    """The directory with the folder ``raft`` of the node, if it is known."""
     protocol_version: int | None = None
     auto_unseal: bool | None = None
     """Whether the server unseals itself when it starts. Null if that is unknown, or if it has no seal."""
     reports_members: bool = True
     """False if the sidecar has the members only from its own settings, or from its database."""
+    data_owner: str | None = None
+    """The name or number of the user who owns the folder ``raft``, if the sidecar can see it."""
 
 
 class QuorumView(Struct, frozen=True):
@@ -305,6 +307,7 @@ def cluster_view(
         node=replace(
             node_view(state, now, system),
             server_dir=checks.sidecar.server_dir or None,
+            data_owner=checks.sidecar.data_owner or None,
             auto_unseal=checks.sidecar.auto_unseal,
         ),
         quorum=QuorumView.of(verdict.quorum, state.configuration.index if state.configuration else None),

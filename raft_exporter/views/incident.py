@@ -3,29 +3,36 @@
 from __future__ import annotations
 
 import re
+from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Final, TypeAlias
+from operator import attrgetter
+from typing import Final
 
 from msgspec import Struct
 
-from raft_exporter.health.checks import ABOUT_WRITES, CHECKS, past_summary
+from raft_exporter.health.checks import CHECKS, importance, past_summary
 from raft_exporter.health.checks.check import Severity
-from raft_exporter.health.vote import is_most
+from raft_exporter.health.checks.node import TEST_ALERT
+from raft_exporter.health.parts import LOWER_TOLERANCE
+from raft_exporter.health.writes import Impact, WritePeriod, impact, union
 from raft_exporter.runtime.text import one_line
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import CheckView, HealthView
+from raft_exporter.views.earlier_events import blocked
+from raft_exporter.views.periods import Period, active
 from raft_exporter.views.problems import problem_texts
 from raft_exporter.views.wording import duration, local_time
 
 _SAME: Final = 15.0
 """Seconds within which sidecars report the same event."""
 
-_SEVERITIES: Final = {check.name: check.severity for check in CHECKS}
-_ONE_SIDECAR: Final = {check.name for check in CHECKS if check.needs_one_sidecar}
-
-Span: TypeAlias = tuple[float, float]
-"""Two Unix times."""
+_SEVERITIES: Final[dict[str, str]] = {check.name: check.severity for check in CHECKS} | {
+    TEST_ALERT.name: "test"
+}
+_SERIOUS: Final = LOWER_TOLERANCE | {
+    name for name, severity in _SEVERITIES.items() if severity == Severity.CRITICAL
+}
 
 _MARKUP: Final = re.compile(r"[\\`*~\[\]<&|]|(?<![^\W_])_|_(?![^\W_])")
 """What Markdown does not show as text. An underscore inside a word is text."""
@@ -57,12 +64,12 @@ def timeline(events: Mapping[str, Sequence[Event]], since: float) -> list[Moment
     """Return all events after the Unix time ``since``, each once. ``events`` has those of each sidecar."""
     ordered = sorted(
         ((event, reporter) for reporter, own in events.items() for event in own if event.at >= since),
-        key=lambda each: each[0].at,
+        key=lambda item: item[0].at,
     )
     moments: list[Moment] = []
     for event, reporter in ordered:
         about_itself = event.kind not in _CHECKS and event.peer is None  # such as the start of a sidecar
-        known = next((each for each in reversed(moments[-200:]) if each.same(event, reporter)), None)
+        known = next((moment for moment in reversed(moments[-200:]) if moment.same(event, reporter)), None)
         if known is None or about_itself:
             moments.append(Moment(event, {reporter: event.at}))
         else:
@@ -70,112 +77,92 @@ def timeline(events: Mapping[str, Sequence[Event]], since: float) -> list[Moment
     return moments
 
 
-class Period(Struct, frozen=True):
-    """A time in which a sidecar had a health check active."""
-
-    raised: Event
-    span: Span
-    began: float
-    """When the problem began. The check became active later, when it was confirmed."""
-
-
-def active(events: Sequence[Event], until: float, checks: Iterable[CheckView] = ()) -> Iterator[Period]:
-    """Yield when one sidecar had each health check active. ``checks`` still are, and end at ``until``."""
-    ages: dict[tuple[str | None, str | None], float] = {
-        (each.check, each.peer): each.since_seconds for each in checks
-    }
-    began: dict[tuple[str | None, str | None], Event] = {}
-    for event in events:
-        key = event.check, event.peer
-        if event.kind is EntryKind.CHECK_RAISED:
-            began.setdefault(key, event)
-        elif event.kind is EntryKind.CHECK_CLEARED and key in began:
-            raised = began.pop(key)
-            yield Period(raised, (raised.at, event.at), min(raised.at, event.at - (event.before_for or 0.0)))
-        elif event.kind is EntryKind.STARTED:  # what was active before the restart is raised again
-            yield from (Period(each, (each.at, event.at), each.at) for each in began.values())
-            began.clear()
-    for key, each in began.items():
-        yield Period(each, (each.at, until), min(each.at, until - ages.get(key, 0.0)))
-
-
-def blocked(events: Mapping[str, Sequence[Event]], periods: Mapping[str, Sequence[Period]]) -> list[Span]:
-    """Return when the cluster accepted no writes. ``events`` and ``periods`` have those of each sidecar.
-
-    One event with ``blocks_writes`` is enough. Elections and older events count if most sidecars have them.
-    """
-    certain, changes = [], []
-    for reporter, own in events.items():
-        stops = [each for each in periods[reporter] if each.raised.check in ABOUT_WRITES]
-        stops = [each for each in stops if each.raised.blocks_writes is not False]
-        elections = [(each.at - each.leaderless_for, each.at) for each in own if each.leaderless_for]
-        certain += [
-            each.span for each in stops if each.raised.blocks_writes or each.raised.check in _ONE_SIDECAR
-        ]
-        for start, end in union([each.span for each in stops] + elections):
-            changes += [(start, 1), (end, -1)]
-    count, began = 0, None
-    for at, change in sorted(changes):
-        count += change
-        if is_most(count, len(events)):
-            began = at if began is None else began
-        elif began is not None:
-            certain.append((began, at))
-            began = None
-    return union(certain)
-
-
-def union(spans: Sequence[Span]) -> list[Span]:
-    """Join time spans that overlap."""
-    joined: list[Span] = []
-    for start, end in sorted(spans):
-        if joined and start <= joined[-1][1]:
-            joined[-1] = joined[-1][0], max(joined[-1][1], end)
-        else:
-            joined.append((start, end))
-    return joined
-
-
 def report(
-    events: Mapping[str, Sequence[Event]], health: Iterable[HealthView], since: float, until: float
+    events: Mapping[str, Sequence[Event]],
+    health: Iterable[HealthView],
+    since: float,
+    until: float,
+    writes: Sequence[WritePeriod] = (),
 ) -> str:
     """Return the report as Markdown: what happened between two Unix times, and what is wrong at the end.
 
-    ``events`` has those of each sidecar, and ``health`` what it reported at the end. Times are local.
+    ``events`` and ``writes`` have those of each sidecar, and ``health`` what it reported at the end.
+    Times are local.
     """
     moments = timeline(events, since)
-    if not moments:
+    if not (moments or writes):
         return f"# Incident report\n\nThe sidecars recorded no event since {local_time(since)}.\n"
     checks = _still_active(health)
     periods = {reporter: list(active(own, until, checks)) for reporter, own in events.items()}
-    problems = _problems(periods, since, until)
+    recorded_since = min((period.start for period in writes), default=until)
+    earlier = (
+        WritePeriod(start, min(end, recorded_since), work=False) for start, end in blocked(events, periods)
+    )
+    start = max(since, min([recorded_since, *(own[0].at for own in events.values() if own)]))
+    found = impact([*earlier, *writes], start, until)
+    recent = [period for own in periods.values() for period in own if period.span[1] >= since]
     paragraphs = (
         "# Incident report",
-        f"From {local_time(moments[0].event.at)} to {local_time(until)}, as reported by the \n"
+        f"From {local_time(start)} to {local_time(until)}, as reported by the \n"
         f"sidecars of {', '.join(map(escaped, sorted(events)))}.",
         "## Impact",
-        _impact([span for span in blocked(events, periods) if span[1] >= since], until),
-        "The sidecars do not detect pauses of a few seconds under the same leader.",
+        _impact(found, has_history=bool(writes)),
+        "## Incidents",
+        _table(("since", "for", "cause"), _incidents(recent, until)),
         *_what_to_do(checks),
+        "## Interruptions",
+        _table(("since", "for", "writes"), _interruptions(found, until)),
         "## Problems",
-        _table(("since", "for", "severity", "problem", "check"), problems) if problems else "None.",
+        _table(("since", "for", "severity", "problem", "check"), _problems(recent, until)),
         "## Timeline",
         _table(("time", "event", "reported by"), map(_moment, moments)),
     )
     return "\n\n".join(paragraphs) + "\n"
 
 
-def _impact(spans: Sequence[Span], until: float) -> str:
-    if not spans:
-        return "The sidecars found no time in which writes were blocked."
-    total = sum(end - start for start, end in spans)
-    lines = (f"- {local_time(start)}, for {_lasted(start, end, until)}" for start, end in spans)
-    return f"Writes were blocked for at least {duration(total)}:\n\n" + "\n".join(lines)
+def _impact(found: Impact, *, has_history: bool) -> str:
+    blocked_for, unknown_for = (sum(end - start for start, end in spans) for spans in found)
+    lines = [f"Writes were blocked for at least {duration(blocked_for)}."] if blocked_for else []
+    if unknown_for:
+        lines.append(
+            f"For {duration(unknown_for)}, it is unknown whether writes worked. They may have been blocked."
+        )
+    if has_history:
+        when = "At all other times" if lines else "At all times"
+        lines.append(
+            f"{when}, a leader had a working majority. The sidecars can miss a pause of a few seconds."
+        )
+    return "\n".join(f"- {line}" for line in lines) or "The sidecars have no evidence about the writes."
+
+
+def _interruptions(found: Impact, until: float) -> list[str]:
+    spans = [(span, state) for state, spans in found._asdict().items() for span in spans]
+    return [
+        _row(local_time(start), _lasted(start, end, until), state) for (start, end), state in sorted(spans)
+    ]
+
+
+def _incidents(periods: Sequence[Period], until: float) -> Iterator[str]:
+    """Yield a row for the problems that overlap in time, if they affect the writes or a member."""
+    serious = deque(
+        sorted((period for period in periods if period.raised.check in _SERIOUS), key=attrgetter("began"))
+    )
+    for start, end in union((period.began, period.span[1]) for period in serious):
+        events = []
+        while serious and serious[0].began <= end:
+            events.append(serious.popleft().raised)
+        # A sidecar that is cut off suspects a lost quorum. A confirmed problem explains more.
+        confirmed = [event for event in events if event.blocks_writes is not None] or events
+        first = min(confirmed, key=attrgetter("at"))
+        worst = min(confirmed, key=lambda event: (importance((event.check or "", "")), event.at))
+        shown = (first, worst) if worst.at - first.at > _SAME else (worst,)
+        cause = " Later: ".join(event.summary or event.text for event in shown)
+        yield _row(local_time(start), _lasted(start, end, until), cause)
 
 
 def _moment(moment: Moment) -> str:
     first = moment.event.at
-    reporters = (f"{each} +{at - first:.1f} s" for each, at in moment.reported.items())
+    reporters = (f"{reporter} +{at - first:.1f} s" for reporter, at in moment.reported.items())
     return _row(local_time(first), moment.event.text, ", ".join(reporters))
 
 
@@ -196,30 +183,31 @@ def _what_to_do(checks: tuple[CheckView, ...]) -> Iterator[str]:
     if checks:
         texts = problem_texts(HealthView("", checks))
         yield "## What to do"
-        yield "\n".join(f"- {escaped(f'{each.stage}: {each.text} {each.step}')}" for each in texts)
+        yield "\n".join(f"- {escaped(f'{text.stage}: {text.text} {text.step}')}" for text in texts)
 
 
-def _problems(periods: Mapping[str, Sequence[Period]], since: float, until: float) -> list[str]:
+def _problems(periods: Sequence[Period], until: float) -> list[str]:
     """Return a row for each problem, however many sidecars detected it."""
-    found: dict[tuple[str, str], list[Period]] = {}
-    for own in periods.values():
-        for each in own:
-            found.setdefault((each.raised.check or "", each.raised.peer or ""), []).append(each)
+    found: dict[tuple[str, str], dict[float, list[Period]]] = {}
+    for period in periods:
+        key = period.raised.check or "", period.raised.peer or ""
+        found.setdefault(key, {}).setdefault(period.began, []).append(period)
     rows = []
-    for (check, peer), same in found.items():
+    for (check, peer), by_start in found.items():
         severity = _SEVERITIES.get(check, Severity.WARNING)
-        last = max(same, key=lambda each: each.span).raised
-        present = last.summary or last.text
-        past = past_summary(check, last.name or peer) or present
-        for start, end in union([(each.began, each.span[1]) for each in same]):
-            if end >= since:
-                cells = _lasted(start, end, until), severity, present if end == until else past, check
-                rows.append((start, _row(local_time(start), *cells)))
+        for start, end in union(
+            (period.began, period.span[1]) for same in by_start.values() for period in same
+        ):
+            raised = by_start[start][0].raised
+            past = "" if end == until else past_summary(check, raised.name or peer)
+            cells = _lasted(start, end, until), severity, raised.summary or past or raised.text, check
+            rows.append((start, _row(local_time(start), *cells)))
     return [row for _, row in sorted(rows)]
 
 
 def _table(titles: Sequence[str], rows: Iterable[str]) -> str:
-    return "\n".join([_row(*titles), "|---" * len(titles) + "|", *rows])
+    lines = list(rows)
+    return "\n".join([_row(*titles), "|---" * len(titles) + "|", *lines]) if lines else "None."
 
 
 def _row(*cells: str) -> str:

@@ -13,9 +13,16 @@ from raft_exporter.cluster.names import listed, readable
 from raft_exporter.cluster.states import REASONS
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.about import About
-from raft_exporter.health.checks import ABOUT_WRITES
 from raft_exporter.health.profile import Profile
-from raft_exporter.health.recovery import RecoveryPlan, Remedy, hangs, plan_recovery, runs
+from raft_exporter.health.recovery import (
+    RecoveryPlan,
+    Remedy,
+    hangs,
+    is_stopped,
+    may_be_blocked,
+    plan_recovery,
+    runs,
+)
 from raft_exporter.runtime.text import one_line
 from raft_exporter.views.cluster_view import ClusterView, MemberView, NodeView
 
@@ -27,6 +34,9 @@ _OWN_LIST: Final = (
     "The server does not report its members, so check the voters in the sidecar's settings: if some of them "
     "do not vote, as with redundancy zones, the quorum may be lost."
 )
+_KEEP_OFF: Final = (
+    "Make sure that no old server can start again. If a disk has survived, use it instead of a snapshot."
+)
 _IDS_SINCE: Final = 3
 """The version of the Raft protocol since which servers have ids. Before it, peers.json lists addresses."""
 
@@ -34,7 +44,9 @@ _IDS_SINCE: Final = 3
 def plan_of(view: ClusterView, lost: Iterable[str] = ()) -> Plan:
     """Return the plan for the cluster that a sidecar reports. ``lost`` are the ids of destroyed members."""
     problems = (*view.health.checks, *view.health.confirming)
-    blocked = view.quorum.lost or view.health.alone or any(each.check in ABOUT_WRITES for each in problems)
+    blocked = may_be_blocked(
+        (problem.check for problem in problems), lost_or_alone=view.quorum.lost or view.health.alone
+    )
     return plan_recovery(view.members, set(lost), blocked=blocked, works=bool(view.health.writes))
 
 
@@ -51,13 +63,22 @@ def advice(plan: Plan, node: NodeView) -> tuple[str, list[str]]:
             step += "" if node.reports_members else f" {_OWN_LIST}"
             return _NOT_YET, [step, f"Repair the voters that it names. {_AGAIN}"]
         case Remedy.UNSEAL:
-            sealed = About([_name(each) for each in plan.survivors if each.sealed], profile=_profile(node))
+            sealed = About(
+                [_name(member) for member in plan.survivors if member.sealed], profile=_profile(node)
+            )
             step = sealed.step(_profile(node).unseal or "Unseal {member}.")
             return _NOT_YET, [f"{step} The cluster then recovers by itself, and nothing is lost."]
+        case Remedy.START:
+            return _NOT_YET, _start_steps(plan, node)
+        case Remedy.RESTORE:
+            return "No member has its data. Only a snapshot can bring this cluster back:", [
+                _KEEP_OFF,
+                _profile(node).restore,
+            ]
         case Remedy.CLARIFY:
-            return _NOT_YET, [one_line(each) for each in _first_checks(plan)]
+            return _NOT_YET, [one_line(step) for step in _first_checks(plan)]
         case Remedy.REPAIR_SURVIVORS:
-            stalled = _names(each for each in plan.voters if hangs(each))
+            stalled = _names(member for member in plan.voters if hangs(member))
             return _NOT_YET, [
                 f"A recovered cluster would need the stalled voters {stalled}. Repair them.",
                 _AGAIN,
@@ -66,22 +87,35 @@ def advice(plan: Plan, node: NodeView) -> tuple[str, list[str]]:
             return "This cluster has lost its quorum. To recover it:", _steps(plan, node)
 
 
+def _command(*lost: MemberView) -> str:
+    ids = [member.id for member in lost]
+    arguments = ["--", *ids] if any(peer.startswith("-") for peer in ids) else ids
+    return f"raft-exporter recovery-plan {shlex.join(arguments)}"
+
+
+def _start_steps(plan: Plan, node: NodeView) -> list[str]:
+    start = (
+        f"Start {_names(filter(is_stopped, plan.survivors))} with the old data. {_profile(node).after_start}"
+    )
+    return [
+        f"{start.strip()} The cluster then recovers by itself, and nothing is lost.",
+        "Only if data is destroyed, run this command again, and name each member that has lost it.",
+    ]
+
+
 def _first_checks(plan: Plan) -> list[str]:
     """Return what to do while it is unclear whether some members are lost."""
-    why = "; ".join(f"{each.name}: {REASONS[each.reason]}" for each in plan.unclear)
-    if running := [each.name for each in plan.unclear if runs(each)]:
+    why = "; ".join(f"{member.name}: {REASONS[member.reason]}" for member in plan.unclear)
+    if running := [member.name for member in plan.unclear if runs(member)]:
         return [
             f"A process answers at the address of {', '.join(running)} ({why}). Run raft-exporter doctor: a "
             "setting of this sidecar can be wrong, and the cluster healthy."
         ]
-    ids = [each.id for each in (*plan.lost, *plan.unclear)]
-    arguments = shlex.join(["--", *ids] if any(each.startswith("-") for each in ids) else ids)
     return [
         f"This sidecar can't tell whether these members are lost ({why}). Run raft-exporter status on their "
         "hosts. If they run, repair the network or the settings of the sidecar, and change nothing else.",
         "If they are down, start them with the old data.",
-        f"Only if they are destroyed, plan the recovery without them: "
-        f"raft-exporter recovery-plan {arguments}",
+        f"Only if they are destroyed, plan the recovery without them: {_command(*plan.lost, *plan.unclear)}",
     ]
 
 
@@ -96,10 +130,12 @@ def _steps(plan: Plan, node: NodeView) -> list[str]:
         f"Try to start {lost} with the old data.{unseal}{enough} The cluster then recovers by itself, and "
         "nothing is lost. Continue only if that is impossible."
     )
+    if len(plan.lost) > 1:
+        first += " If one of them still has its data, run this command again, and name only the others."
     if not system.peers_file:
         keep = f"Keep {survivors} running, and copy all data directories to a safe place."
         return [first, f"{keep} This program does not read a peers.json.", system.other_recovery]
-    promoted = _names(each for each in plan.voters if each.suffrage is not Suffrage.VOTER)
+    promoted = _names(member for member in plan.voters if member.suffrage is not Suffrage.VOTER)
     promote = (
         f" No voter remains, so {promoted} must vote: remove {system.non_voter_setting}." if promoted else ""
     )
@@ -133,25 +169,35 @@ def _file_step(plan: Plan, node: NodeView) -> str:
     system = _profile(node)
     on_each = "On each of them" if len(plan.survivors) > 1 else f"On {_names(plan.survivors)}"
     directory = PurePosixPath(one_line(node.server_dir or ""))
-    path = str(directory / "raft/peers.json") if directory.is_absolute() else system.peers_file
-    note = "The path is that of this host. " if directory.is_absolute() and len(plan.survivors) > 1 else ""
+    is_known = directory.is_absolute() and "raft/peers.json" in system.peers_file
+    path = str(directory / "raft/peers.json") if is_known else system.peers_file
+    owner = f"the user {one_line(node.data_owner)}" if node.data_owner else "the user that runs the server"
+    note = f"The next file must belong to {owner}, or the server can't read it. "
+    note += "The path is that of this host. " if is_known and len(plan.survivors) > 1 else ""
     servers: list[object]
     if node.protocol_version is not None and node.protocol_version < _IDS_SINCE:
-        servers = [each.address for each in plan.voters]
-    elif system.id_file and any(each.id == each.address and not each.raft_id for each in plan.survivors):
+        servers = [member.address for member in plan.voters]
+    elif system.id_file and any(
+        member.id == member.address and not member.raft_id for member in plan.survivors
+    ):
         entries = (
-            f"- {each.address}, {'voter' if each in plan.voters else 'non-voter'}" for each in plan.survivors
+            f"- {member.address}, {'voter' if member in plan.voters else 'non-voter'}"
+            for member in plan.survivors
         )
         return (
             "This sidecar has no token, so it does not know the ids of the servers. Read the id of each one "
-            f"on its host, from {system.id_file}. {on_each}, write a JSON list to {path}. It has an "
-            "object for each of these servers, with the keys id, address and non_voter (false for a "
-            "voter):\n\n" + "".join(f"{one_line(each)}\n" for each in entries)
+            f"on its host, from {system.id_file}. {note}{on_each}, write a JSON list to {path}. It has "
+            "an object for each of these servers, with the keys id, address and non_voter (false for a "
+            "voter):\n\n" + "".join(f"{one_line(entry)}\n" for entry in entries)
         )
     else:
         servers = [
-            {"id": each.raft_id or each.id, "address": each.address, "non_voter": each not in plan.voters}
-            for each in plan.survivors
+            {
+                "id": member.raft_id or member.id,
+                "address": member.address,
+                "non_voter": member not in plan.voters,
+            }
+            for member in plan.survivors
         ]
     return f"{note}{on_each}, write this to {path}:\n\n{json.dumps(servers, indent=2)}\n"
 

@@ -16,6 +16,7 @@ from raft_exporter.cluster.override import DEFAULT_SECONDS, FORCED, MAX_SECONDS,
 from raft_exporter.cluster.thresholds import WITHOUT_EFFECT
 from raft_exporter.config import Config
 from raft_exporter.health.restart import RestartAdvice
+from raft_exporter.health.writes import WritePeriod
 from raft_exporter.runtime.errors import RaftExporterError, StoreError
 from raft_exporter.runtime.text import is_text, one_line, shown
 from raft_exporter.sources.sidecars.report import SEALED_WITHOUT_ID, WITHOUT_ID
@@ -31,6 +32,7 @@ from raft_exporter.views.api_responses import (
     Events,
     OverrideCleared,
     OverrideSet,
+    WritePeriods,
 )
 from raft_exporter.views.cluster_view import ClusterView, MemberView
 from raft_exporter.views.discovery import TargetGroup, with_own_address
@@ -70,6 +72,7 @@ class Parts(Struct, frozen=True, kw_only=True):
     wall: Callable[[], float]
     store_error: Callable[[], str] = str
     sealed: Callable[[], bool] = bool
+    writes: Callable[[], Sequence[WritePeriod]] = tuple
     mutes: Callable[[], Sequence[Override]] = tuple
     """Returns the overrides that only other sidecars have."""
 
@@ -107,6 +110,7 @@ class Handlers:
             web.get("/api/v1/cluster", self._cluster),
             web.get("/api/v1/health", self._health),
             web.get("/api/v1/events", self._events),
+            web.get("/api/v1/writes", self._writes),
             web.get("/api/v1/evidence", self._evidence),
             web.get("/api/v1/checkup", self._checkup),
             web.get("/api/v1/safe-to-restart", self._safe_to_restart),
@@ -183,6 +187,9 @@ class Handlers:
                 return await asyncio.to_thread(database.events, Path(path), after, before, limit, peer)
         except StoreError as error:
             raise web.HTTPServiceUnavailable(reason=one_line(str(error))) from error
+
+    async def _writes(self, _: web.Request) -> web.Response:
+        return _json(WritePeriods(tuple(self._parts.writes())))
 
     async def _evidence(self, _: web.Request) -> web.Response:
         return web.Response(body=self._parts.evidence(), content_type="application/gzip")

@@ -185,7 +185,7 @@ def test_a_bundle_has_all_events_of_memory_and_database(sidecar, path, tmp_path,
 
 def test_an_older_sidecar_gives_the_files_that_it_has(requests_mock, path):
     events = Events(tuple(Event.of(entry(number)) for number in range(501, 1501)), 1500)
-    for route in ("/sd", "/api/v1/checkup", "/api/v1/configuration", "/api/v1/evidence"):
+    for route in ("/sd", "/api/v1/writes", "/api/v1/checkup", "/api/v1/configuration", "/api/v1/evidence"):
         requests_mock.get(URL + route, status_code=404)
     requests_mock.get(f"{URL}/metrics", text="up 1")
     requests_mock.get(f"{API}/cluster", content=msgspec.json.encode(cluster(member("n1"))))

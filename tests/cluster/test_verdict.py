@@ -157,7 +157,8 @@ def test_a_silent_host_is_lost_only_if_the_operator_says_so():
     sidecars = Sidecars()
     sidecars.dead, sidecars.stopped, sidecars.leader = {"n1", "n2"}, {"n1"}, ""
     assert [each.id for each in sidecars.run(20).plan("n3").unclear] == ["n1"]
-    assert (sidecars.plan("n3").remedy, sidecars.plan("n3", "n1").remedy) == (Remedy.CLARIFY, Remedy.RECOVER)
+    remedies = [sidecars.plan("n3", *lost).remedy for lost in ((), ("n1",), ("n1", "n2"), ALL)]
+    assert remedies == [Remedy.START, Remedy.START, Remedy.RECOVER, Remedy.RESTORE]
 
 
 def test_frozen_voters_get_no_file():

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import NodeIdentity, NodeStatus, Role, Server
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.views.api_responses import Event
-from raft_exporter.views.incident import blocked
+from raft_exporter.views.earlier_events import blocked
 from tests.cluster.story import agreed
 from tests.storage.sidecar import Sidecar
 

@@ -5,10 +5,11 @@ from markdown_it import MarkdownIt
 from msgspec.structs import replace
 
 from raft_exporter.cluster.states import Reason, State
+from raft_exporter.health.writes import WritePeriod
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import HealthView
-from raft_exporter.views.incident import report, timeline, union
+from raft_exporter.views.incident import report, timeline
 from tests.web.fake_sidecar import offline_check
 
 RAISED, CLEARED = EntryKind.CHECK_RAISED, EntryKind.CHECK_CLEARED
@@ -45,26 +46,26 @@ def test_writes_were_blocked_if_most_sidecars_detected_it():
             "n3": [check(300.0, RAISED, "no_leader"), check(500.0, CLEARED, "no_leader")],
         }
     )
-    assert "Writes were blocked for at least 5.00s:" in text
+    assert "Writes were blocked for at least 5.00s." in text
     assert "| 3m20s | critical | The cluster had no leader. | no_leader |" in text
 
 
 @pytest.mark.parametrize(("name", "blocks"), [("quorum_lost", True), ("leader_unresponsive", False)])
 def test_the_verdict_in_an_event_needs_no_vote(name, blocks):
     events = [replace(check(100.0, RAISED, name), blocks_writes=blocks), check(120.0, CLEARED, name)]
-    assert ("Writes were blocked for at least 20s:" in written({"n1": events, "n2": [], "n3": []})) is blocks
+    assert ("Writes were blocked for at least 20s." in written({"n1": events, "n2": [], "n3": []})) is blocks
 
 
 def test_only_the_sidecar_of_the_leader_detects_that_it_commits_nothing():
     stalled = [check(100.0, RAISED, "commit_stalled"), check(120.0, CLEARED, "commit_stalled")]
-    assert "Writes were blocked for at least 20s:" in written({"n1": stalled, "n2": [], "n3": []})
+    assert "Writes were blocked for at least 20s." in written({"n1": stalled, "n2": [], "n3": []})
 
 
 def test_an_active_problem_has_one_row_that_ends_with_the_bundle_and_its_first_step():
     events = {node: [check(at, RAISED, "peer_offline", "n4")] for node, at in (("n1", 900.0), ("n2", 901.0))}
     health = HealthView("warning", (offline_check("n4"),))
     text = written(events, health, health)
-    (row,) = [line for line in text.splitlines() if "still active" in line]
+    (row,) = [line for line in text.partition("## Problems")[2].splitlines() if "still active" in line]
     assert "| 1m40s, still active | warning | check_raised: peer_offline | peer_offline |" in row
     assert (
         text.count("- warning: n4 is offline. Writes continue. (peer_offline, for 1m15s) Start the node.")
@@ -84,9 +85,10 @@ def test_a_restart_of_the_sidecar_ends_what_it_had_detected():
     assert "| 30s | warning | n3 was offline. |" in written({"n1": events})
 
 
-def test_an_incident_without_blocked_writes():
+def test_without_a_history_it_is_unknown_whether_writes_worked():
     text = written({"n1": [offline(100.0)]})
-    assert "The sidecars found no time in which writes were blocked." in text
+    assert "For 15m00s, it is unknown" in text
+    assert "working majority" not in text
     assert "## Problems\n\nNone." in text
 
 
@@ -121,5 +123,27 @@ def test_ordinary_texts_are_readable_without_a_viewer():
     assert f"| {text} |" in written({"n1": [event]})
 
 
-def test_spans_that_overlap_are_joined():
-    assert union([(5.0, 6.0), (1.0, 3.0), (2.0, 4.0)]) == [(1.0, 4.0), (5.0, 6.0)]
+def test_the_first_screen_has_the_blocked_and_the_unknown_time_and_each_cause():
+    def problem(name, summary, start, end, blocks=False):
+        raised = replace(check(start, RAISED, name), summary=summary, blocks_writes=blocks)
+        return [raised, check(end, CLEARED, name)]
+
+    events = {
+        "n1": problem("test_alert", "A test.", 10.0, 20.0)
+        + problem("peer_offline", "n2 is sealed.", 100.0, 300.0),
+        "n2": problem("quorum_lost", "n2 and n3 are sealed.", 200.0, 260.0, True)
+        + problem("quorum_at_risk", "n3 is unreachable.", 600.0, 650.0),
+        "n3": problem("quorum_lost", "Only suspected.", 590.0, 650.0, None),
+    }
+    writes = [
+        WritePeriod(0.0, 190.0, True),
+        WritePeriod(200.0, 250.0, False),
+        WritePeriod(270.0, 999.0, True),
+    ]
+    first, rest = report(events, [], 0.0, 1000.0, writes).split("## Interruptions")
+    assert "blocked for at least 50s" in first
+    assert "For 30s, it is unknown" in first
+    causes = [line.split(" | ")[-1] for line in first.splitlines() if line.startswith("| 19")]
+    assert causes == ["n2 is sealed. Later: n2 and n3 are sealed. |", "n3 is unreachable. |"]
+    assert "| test | A test. |" in rest
+    assert "| warning | n2 is sealed. |" in rest

@@ -129,7 +129,7 @@ def test_the_sidecar_of_a_removed_node_offers_no_recovery(requests_mock):
 
 
 def test_the_printed_command_accepts_an_id_with_a_dash(requests_mock):
-    isolated = view(member("n1"), lost("n2"), unclear("-3"))
+    isolated = view(member("n1"), unclear("n2"), unclear("-3"))
     assert "raft-exporter recovery-plan -- n2 -3" in command(requests_mock, isolated).stdout
     assert "peers.json" in command(requests_mock, isolated, "--", "n2", "-3").stdout
 
@@ -174,13 +174,13 @@ def test_a_quorum_that_accepts_no_writes_is_no_healthy_cluster(requests_mock):
 
 
 def test_an_isolated_sidecar_gives_a_plan_only_for_the_members_that_are_named_as_lost(requests_mock):
-    isolated = view(member("n1"), lost("n2"), unclear("n 3"))
+    isolated = view(member("n1"), unclear("n2"), unclear("n 3"))
     result = command(requests_mock, isolated)
     assert "Do not recover this cluster yet" in result.stdout
-    assert "(n 3: this node can't reach a majority of the voters)" in result.stdout
+    assert "n 3: this node can't reach a majority of the voters)" in " ".join(result.stdout.split())
     assert "raft-exporter recovery-plan n2 'n 3'" in result.stdout
     assert "peers.json" not in result.stdout
-    assert "peers.json" in command(requests_mock, isolated, "n 3").stdout
+    assert "peers.json" in command(requests_mock, isolated, "n2", "n 3").stdout
 
 
 def test_a_wrong_setting_of_the_sidecar_is_no_lost_member(requests_mock):
@@ -207,15 +207,38 @@ def test_a_member_that_answers_is_not_lost(requests_mock, running):
     assert result.stderr == "raft-exporter: n3 still answers, so it is not lost; stop it first\n"
 
 
+def test_an_unknown_member_is_an_error(requests_mock):
+    result = command(requests_mock, view(member("n1")), "n9")
+    assert (result.exit_code, "expected members of the cluster (n1), got n9" in result.stderr) == (1, True)
+
+
+def test_a_sidecar_that_does_not_know_the_members_has_no_plan(requests_mock):
+    found = view(lost("n1"))
+    result = command(requests_mock, replace(found, quorum=replace(found.quorum, voters=None)))
+    assert (result.exit_code, "does not know the members" in result.stderr) == (1, True)
+
+
+@pytest.mark.parametrize("own", [member("n1"), lost("n1")], ids=["running", "stopped"])
+def test_a_stopped_member_that_is_not_named_keeps_its_data(own):
+    plan = steps(view(own, lost("n2"), lost("n3"), unclear("n4"), lost("n5")), "n3", "n4", "n5")
+    assert [entry["id"] for entry in json.loads(plan[4].partition("\n\n")[2])] == ["n1", "n2"]
+    assert "n2" not in plan[1]
+
+
 @pytest.mark.parametrize(
-    ("members", "arguments", "error"),
+    ("members", "named", "text"),
     [
-        ([member("n1")], ["n9"], "expected members of the cluster (n1), got n9"),
-        ([lost("n1")], [], "no member answers this sidecar"),
-        ([unclear("n1")], [], "no member answers this sidecar"),
+        ([lost("n1"), lost("n2"), lost("n3")], [], "Start n1, n2 and n3"),
+        ([member("n1"), lost("n2"), unclear("n3")], ["n3"], "Start n2"),
+        ([lost("n1"), unclear("n2"), unclear("n3")], [], "recovery-plan n2 n3"),
+        ([lost("n1"), unclear("n2"), unclear("n3")], ["n1", "n2", "n3"], "consul snapshot restore"),
     ],
 )
-def test_errors(requests_mock, members, arguments, error):
-    result = command(requests_mock, view(*members), *arguments)
-    assert result.exit_code == 1
-    assert error in result.stderr
+def test_the_plan_with_stopped_members(requests_mock, members, named, text):
+    result = command(requests_mock, view(*members, system="consul"), *named)
+    assert (result.exit_code, text in result.stdout, "peers.json" in result.stdout) == (0, True, False)
+
+
+def test_the_step_names_the_owner_of_the_file():
+    found = view(member("n1"), lost("n2"), lost("n3"), system="vault")
+    assert "the user vault" in steps(replace(found, node=replace(found.node, data_owner="vault")))[4]

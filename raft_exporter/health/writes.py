@@ -1,0 +1,127 @@
+"""When writes worked, and when they were blocked. For each other time, that is unknown."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterable, Sequence
+from typing import Final, NamedTuple, TypeAlias
+
+from msgspec import Struct
+
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.health.verdict import Verdict
+
+Span: TypeAlias = tuple[float, float]
+"""Two Unix times."""
+
+MAX_PERIODS: Final = 1000
+SAMPLE_INTERVAL: Final = 2.0
+"""Seconds between two samples while nothing is wrong."""
+_MAX_GAP: Final = 2 * SAMPLE_INTERVAL
+"""Seconds without a sample that still count as observed."""
+
+
+class WritePeriod(Struct, frozen=True):
+    """Between these Unix times, a sidecar had evidence that writes ``work``, or that they are blocked."""
+
+    start: float
+    end: float
+    work: bool
+
+
+class WriteSample(NamedTuple):
+    """What the verdict at the observed time ``at`` proves about the writes."""
+
+    at: float
+    work: bool | None
+    age: float = 0.0
+    """Blocked writes may have worked again for so many seconds: a problem outlasts its fault."""
+    doubt: float = 0.0
+    """A problem shows that writes may have failed for so many seconds, whatever earlier samples said."""
+
+
+def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader: bool) -> WriteSample:
+    """Return the sample of a verdict. Unless the sidecar ``sees_leader``, only new commits are evidence."""
+    limits = state.thresholds
+    problems = [problem for problem in (*verdict.problems, *verdict.pending) if problem.check.affects_writes]
+    doubt = max((now - problem.since for problem in problems), default=0.0)
+    if verdict.has_leader is False:
+        return WriteSample(now, False, limits.suspect_after, doubt)
+    if verdict.writes is False:
+        return WriteSample(now, False, limits.heartbeat_timeout + limits.gone_after, doubt)
+    has_evidence = sees_leader or now - state.node.committed_at < _MAX_GAP
+    return WriteSample(
+        now, (verdict.writes and has_evidence and not state.has_just_woken(now)) or None, doubt=doubt
+    )
+
+
+class WriteHistory:
+    """The latest periods of one sidecar, oldest first."""
+
+    def __init__(self) -> None:
+        self.periods: deque[WritePeriod] = deque(maxlen=MAX_PERIODS)
+        self._last, self._last_wall = WriteSample(0.0, None), 0.0
+
+    def restore(self, stored: Iterable[WritePeriod]) -> None:
+        """Add the periods from before the start of this sidecar."""
+        self.periods = deque((*stored, *self.periods), maxlen=MAX_PERIODS)
+
+    def add(self, sample: WriteSample, wall: float) -> None:
+        """Add a sample that was taken at the Unix time ``wall``. The same sample counts once."""
+        if sample == self._last:
+            return
+        continues = sample.work == self._last.work and 0 <= wall - self._last_wall <= _MAX_GAP
+        self._last, self._last_wall = sample, wall
+        if sample.doubt and self.periods and (last := self.periods[-1]).work:
+            self.periods[-1] = WritePeriod(
+                last.start, max(last.start, min(last.end, wall - sample.doubt)), work=True
+            )
+        if sample.work is not None:
+            start, end = (self.periods[-1].start, self.periods.pop().end) if continues else (wall, wall)
+            self.periods.append(WritePeriod(start, max(end, wall - sample.age), sample.work))
+
+
+class Impact(NamedTuple):
+    """When writes were blocked, and when that is unknown."""
+
+    blocked: list[Span]
+    unknown: list[Span]
+
+
+def impact(periods: Sequence[WritePeriod], since: float, until: float) -> Impact:
+    """Combine the periods of all sidecars. Where they contradict each other, the answer is unknown."""
+    working, failing = (
+        union(
+            [(max(period.start, since), min(period.end, until)) for period in periods if period.work is work]
+        )
+        for work in (True, False)
+    )
+    blocked = without(failing, working)
+    unknown = without([(since, until)], union([*blocked, *without(working, failing)]))
+    return Impact(blocked, [(start, end) for start, end in unknown if end - start > _MAX_GAP])
+
+
+def union(spans: Iterable[Span]) -> list[Span]:
+    """Join time spans that overlap, and sort them."""
+    joined: list[Span] = []
+    for start, end in sorted(span for span in spans if span[0] <= span[1]):
+        if joined and start <= joined[-1][1]:
+            joined[-1] = joined[-1][0], max(joined[-1][1], end)
+        else:
+            joined.append((start, end))
+    return joined
+
+
+def without(spans: Sequence[Span], removed: Sequence[Span]) -> list[Span]:
+    """Return the parts of ``spans`` that are not in ``removed``. Both are results of :func:`union`."""
+    parts, cuts = [], deque(cut for cut in removed if cut[0] < cut[1])
+    for first, end in spans:
+        start = first
+        while cuts and cuts[0][0] < end:
+            parts.append((start, cuts[0][0]))
+            start = max(start, cuts[0][1])
+            if start > end:
+                break
+            cuts.popleft()
+        parts.append((start, end))
+    return [(start, end) for start, end in parts if start < end]

@@ -1,0 +1,42 @@
+"""Sidecars before version 0.4.0 keep no history of the writes. Their events show some blocked times."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+from raft_exporter.health.checks import ABOUT_WRITES, CHECKS
+from raft_exporter.health.vote import is_most
+from raft_exporter.health.writes import Span, union
+from raft_exporter.views.api_responses import Event
+from raft_exporter.views.periods import Period
+
+_ONE_SIDECAR: Final = {check.name for check in CHECKS if check.needs_one_sidecar}
+
+
+def blocked(events: Mapping[str, Sequence[Event]], periods: Mapping[str, Sequence[Period]]) -> list[Span]:
+    """Return when the cluster accepted no writes. ``events`` and ``periods`` have those of each sidecar.
+
+    One event with ``blocks_writes`` is enough. Elections and older events count if most sidecars have them.
+    """
+    certain, changes = [], []
+    for reporter, own in events.items():
+        stops = [period for period in periods[reporter] if period.raised.check in ABOUT_WRITES]
+        stops = [period for period in stops if period.raised.blocks_writes is not False]
+        elections = [(event.at - event.leaderless_for, event.at) for event in own if event.leaderless_for]
+        certain += [
+            period.span
+            for period in stops
+            if period.raised.blocks_writes or period.raised.check in _ONE_SIDECAR
+        ]
+        for start, end in union([period.span for period in stops] + elections):
+            changes += [(start, 1), (end, -1)]
+    count, began = 0, None
+    for at, change in sorted(changes):
+        count += change
+        if is_most(count, len(events)):
+            began = at if began is None else began
+        elif began is not None:
+            certain.append((began, at))
+            began = None
+    return union(certain)

@@ -1,0 +1,68 @@
+"""The history of the writes claims only what the sidecars have seen."""
+
+from hypothesis import given
+from hypothesis import strategies as st
+
+from raft_exporter.cluster.evidence import RequestServed
+from raft_exporter.health.writes import WriteHistory, WritePeriod, WriteSample, impact, union, without
+from tests.cluster.sidecars import Sidecars
+from tests.cluster.story import examples
+
+
+def recorded(fault, **settings):
+    """Return the impact of a fault from second 30 to 60. It is a dictionary of attributes of the cluster."""
+    sidecars = Sidecars(**settings)
+    histories = {node: WriteHistory() for node in sidecars.stories}
+    healthy = {name: getattr(sidecars, name) for name in fault}
+    while sidecars.now < 80:
+        vars(sidecars).update(fault if 30 <= sidecars.now < 60 else healthy)
+        for node in sidecars.run(0.5).stories.keys() - sidecars.stopped:
+            histories[node].add(sidecars[node].health.writes, sidecars.now)
+    return impact([period for history in histories.values() for period in history.periods], 5.0, 80.0)
+
+
+@examples(
+    "fault, is_proven",
+    {
+        "two processes are killed": ({"dead": {"n1", "n2"}, "leader": ""}, True),
+        "the leader serves no requests": (
+            {"evidence": {"n1": [RequestServed(served=False, waiting=10.0)], "n2": [], "n3": []}},
+            True,
+        ),
+        "two hosts lose power": ({"dead": {"n1", "n2"}, "stopped": {"n1", "n2"}, "leader": ""}, False),
+        "all sidecars stop": ({"stopped": {"n1", "n2", "n3"}}, False),
+        "the sidecar of an idle leader stops": ({"stopped": {"n1"}}, False),
+    },
+)
+def test_an_outage_is_blocked_or_unknown(fault, is_proven):
+    found = recorded(fault)
+    assert without([(36.0, 57.0)], union([*found.blocked, *found.unknown])) == []
+    assert (bool(found.blocked), without(found.blocked, [(30.0, 60.0)])) == (is_proven, [])
+
+
+@examples("fault", {"a dead follower": {"dead": {"n3"}}, "the leader's sidecar": {"stopped": {"n1"}}})
+def test_a_cluster_that_commits_has_no_interruption(fault):
+    assert recorded(fault, writes=True) == ([], [])
+
+
+def test_a_late_detection_takes_back_that_writes_worked():
+    history = WriteHistory()
+    history.restore([WritePeriod(0.0, 100.0, True)])
+    history.add(WriteSample(1.0, None, doubt=31.0), 101.0)
+    assert impact(history.periods, 0.0, 101.0).unknown == [(70.0, 101.0)]
+
+
+def test_sidecars_that_contradict_each_other_prove_nothing():
+    periods = [WritePeriod(0.0, 60.0, True), WritePeriod(50.0, 100.0, False)]
+    assert impact(periods, 0.0, 100.0) == ([(60.0, 100.0)], [(50.0, 60.0)])
+
+
+spans = st.lists(st.tuples(st.integers(0, 30), st.integers(0, 30)), max_size=6)
+
+
+@given(spans, spans)
+def test_spans_behave_like_sets_of_seconds(first, second):
+    def seconds(spans):
+        return {second for start, end in spans for second in range(start, end)}
+
+    assert seconds(without(union(first), union(second))) == seconds(first) - seconds(second)
