@@ -159,15 +159,15 @@ def _why_impossible(system):
 
 @click.command(help=__doc__)
 @click.option("--system", type=click.Choice(list(SYSTEMS)), default="openbao", show_default=True)
-@click.option("--seed", default=1, show_default=True, help="Chooses the variant, the steps and the servers.")
+@click.option("--seed", default=1, show_default=True, help="Chooses the steps and the servers.")
 @click.option("--seconds", default=900, show_default=True, help="No step begins after this time.")
-@click.option("--variant", type=click.Choice(list(VARIANTS)), help="Default: chosen by the seed.")
+@click.option("--variant", type=click.Choice(list(VARIANTS)), help="Default: the first that the system has.")
 @click.option("--steps", "names", default="", help=f"Run these, with commas: {', '.join(steps.STEPS)}.")
 @click.option("--exporter", default="", help="The raft-exporter command to examine. Default: this checkout.")
 @click.option("--logs", type=click.Path(path_type=Path), help="Always keep the logs, in this new directory.")
 def main(*, system, seed, seconds, variant, names, exporter, logs):
     variants = variants_of(system)
-    variant = variant or variants[(seed - 1) % len(variants)]
+    variant = variant or variants[0]
     if variant not in variants:
         raise click.UsageError(
             f"--variant: expected one of {', '.join(variants)} for {system}, got {variant}"

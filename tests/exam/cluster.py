@@ -16,6 +16,7 @@ from msgspec.structs import asdict, replace
 from raft_exporter.demo.cluster import Process
 from raft_exporter.runtime.errors import DemoError
 from raft_exporter.runtime.unix_socket import SOCKET
+from tests.exam import getting_started
 from tests.exam.transit import Transit
 from tests.exam.waiting import PATIENCE, require
 from tests.harness.hosts import SIDECAR_PORT
@@ -29,6 +30,7 @@ _RUN = Path(SOCKET).parent
 _CLONE_NEWNS = 0x20000
 
 VARIANTS = {
+    "getting-started": replace(EXAMPLE, telemetry=False, getting_started=True),
     "example": EXAMPLE,
     "no-token": replace(EXAMPLE, token=False),
     "no-telemetry": replace(EXAMPLE, telemetry=False),
@@ -39,7 +41,7 @@ VARIANTS = {
 _UNSUPPORTED = {
     "vault": {"no-token", "probe.tls"},
     "openbao": {"no-token", "probe.tls"},
-    "rqlite": {"no-token", "no-telemetry", "transit"},
+    "rqlite": {"getting-started", "no-token", "no-telemetry", "transit"},
     "consul": {"transit"},
     "nomad": {"transit"},
 }
@@ -47,7 +49,7 @@ _UNSUPPORTED = {
 
 
 def variants_of(system):
-    """Return the names of the variants that a system supports."""
+    """Return the names of the variants that a system supports. The first one is its default."""
     return [name for name in VARIANTS if name not in _UNSUPPORTED.get(system, ())]
 
 
@@ -101,6 +103,8 @@ class SecuredCluster(SystemCluster):
         self.network, self.exporter, self._timeline = network, exporter, timeline
         self.certificates, self.transit = Certificates(home), None
         super().__init__(system, variant, home)
+        if variant.getting_started:
+            self._token_file = home / getting_started.TOKEN_FILE
 
     def start(self):
         if self.transit:
@@ -182,7 +186,7 @@ class SecuredCluster(SystemCluster):
     def moved(self, server):
         """Run a server with its data on a new host, as a pod that gets a new address. Yield its sidecar."""
         twin = self.new_server()
-        twin.storage["node_id"], twin.hosts = server.id, server.hosts
+        twin.storage["node_id"], twin.hosts = server.raft_id, server.hosts
         twin.unseal_key, twin.headers = server.unseal_key, server.headers
         self.power_off(server)
         for disk in twin.disks:
@@ -267,7 +271,16 @@ class SecuredCluster(SystemCluster):
             server.hosts = tuple(each.host for each in servers)
 
     def _sidecar(self, server):
-        """Return a sidecar with the example configuration, and with what the docs add for TLS."""
+        server.store.mkdir()
+        path = self.home / f"{server.name}.sidecar.yml"
+        if self.variant.getting_started:
+            path.write_text(getting_started.configuration_for(server))
+        else:
+            path.write_text(self._example_for(server))
+        return Sidecar(server, self.on_host(number_of(server)), self.exporter, path)
+
+    def _example_for(self, server):
+        """Return the example configuration, with what the docs add for TLS."""
         config = yaml.safe_load(server.example("raft-exporter.yml"))
         api, client = config["node"]["api"], self.certificates.client
         api["url"] = api["url"].replace("http://", "https://")
@@ -278,7 +291,4 @@ class SecuredCluster(SystemCluster):
             del config["telemetry"]
         if self.variant.probe_tls:
             config["probe"] = {"tls": asdict(server.tls) | {"server_name": server.tls_name}}
-        server.store.mkdir()
-        path = self.home / f"{server.name}.sidecar.yml"
-        path.write_text(yaml.safe_dump(config))
-        return Sidecar(server, self.on_host(number_of(server)), self.exporter, path)
+        return yaml.safe_dump(config)

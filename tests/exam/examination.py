@@ -71,10 +71,10 @@ class Examination:
                 self.complain(f"the sidecar of {server.name} finds the quorum lost, but writes work")
 
     def expect_clean_doctor(self):
-        """With the example files, ``doctor`` finds nothing on any server of a healthy cluster."""
-        for server in (
-            self.cluster.servers if self.cluster.variant.token and self.cluster.variant.telemetry else ()
-        ):
+        """With the documented files, ``doctor`` finds nothing on any server of a healthy cluster."""
+        variant = self.cluster.variant
+        is_as_documented = variant.getting_started or (variant.token and variant.telemetry)
+        for server in self.cluster.servers if is_as_documented else ():
             if not within(
                 30, lambda server=server: self.command(server, "doctor").returncode == 0, interval=5
             ):

@@ -257,7 +257,7 @@ def same_id_twice(exam):
         exam, f"a new server joins with the id of {server.name}", "Compare the node ids", server
     ) as named:
         twin = cluster.new_server()
-        twin.storage["node_id"], twin.hosts = server.id, (*server.hosts, twin.host)
+        twin.storage["node_id"], twin.hosts = server.raft_id, (*server.hosts, twin.host)
         with cluster.running(twin):
             require("it joins", lambda: joined(twin))
             named()
@@ -301,7 +301,8 @@ def address_changes(exam):
 def member_moves(exam):
     """A follower returns with its data at a new address. It forwards writes, but gets no entries."""
     cluster, server = exam.cluster, exam.follower()
-    words = rf"{server.id} is running at a new address.*Its new address is \d.*old address back"
+    member = rf"({server.name}|{re.escape(server.host)}(:\d+)?)"
+    words = rf"{member} is running at a new address.*Its new address is \d.*old address back"
     with outage(exam, f"{server.name} moves to a new address", words, server) as named:
         with cluster.moved(server) as sidecar:
             named()
@@ -368,7 +369,7 @@ def loopback_address(exam):
     what = f"{server.name} gets a loopback address in the configuration"
     with outage(exam, what, "loopback address.*transfer leadership.*rejoin", server) as named:
         server.stop(patience=30)
-        peers = [{"id": server.id, "address": f"127.0.0.1:{server.raft_port}", "non_voter": False}]
+        peers = [{"id": server.raft_id, "address": f"127.0.0.1:{server.raft_port}", "non_voter": False}]
         (server.data / "raft" / "peers.json").write_text(json.dumps(peers))
         exam.start(server)
         require(f"{server.name} is active", lambda: server.status("GET", "/v1/sys/health") == 200)
@@ -463,7 +464,7 @@ def address_of_load_balancer(exam):
         sidecar.env = env
         _forget_state(cluster, server)
         require("it reads a server", lambda: (sidecar.view() or {}).get("node", {}).get("up"))
-        if (node := sidecar.view()["node"]["id"]) != server.id:
+        if (node := sidecar.view()["node"]["id"]) != server.raft_id:
             exam.history.bad_advice.append(Span(f"the sidecar of {server.name} watches {node}", began))
         time.sleep(75 if env else 0)
     _expect_silence(exam, began, "is about a cluster that works")

@@ -4,7 +4,11 @@ import random
 import re
 from pathlib import Path
 
-from tests.exam.cluster import VARIANTS
+import pytest
+import yaml
+
+from tests.exam import getting_started
+from tests.exam.cluster import VARIANTS, variants_of
 from tests.exam.history import History, Span
 from tests.exam.rolling_restart import script
 from tests.exam.steps import STEPS, possible, shuffled, take_next
@@ -41,6 +45,15 @@ def test_the_script_of_the_docs_gets_the_hosts():
     assert 'remaining="10.0.0.1 10.0.0.2"\n' in text
     assert "safe-to-restart --next" in text
     assert "```" not in text
+
+
+@pytest.mark.parametrize("system", ["openbao", "vault", "consul", "nomad"])
+def test_the_default_variant_has_the_configuration_of_getting_started(system):
+    assert VARIANTS[variants_of(system)[0]].getting_started
+    config = yaml.safe_load(getting_started.configuration(system))
+    assert set(config) == {"node", "reports", "store"}
+    assert config["node"]["api"]["token_file"] == getting_started.TOKEN_FILE
+    assert ("cert_file" in config["node"]["api"]["tls"]) == SYSTEMS[system].requires_client_certificate
 
 
 def test_the_docs_name_every_step():

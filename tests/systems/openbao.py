@@ -8,7 +8,6 @@ from typing import Any, ClassVar, Final, Self
 
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.openbao import OpenBaoNode, start_together
-from tests.harness.openbao import remove_peer
 from tests.systems.server import SNAPSHOT_INTERVAL, SNAPSHOT_THRESHOLD, TRAILING_LOGS, Server, host_of
 from tests.systems.variants import ACL_WITH_TOKEN, EXAMPLE, Variant
 
@@ -49,6 +48,22 @@ class OpenBaoServer(Server, OpenBaoNode):
         "health_check_interval": "5s",
         "health_check_interval_unhealthy": "5s",
     }
+
+    def __init__(self, *arguments: Any, **options: Any) -> None:
+        super().__init__(*arguments, **options)
+        self._former_ids: set[str] = set()
+        if self.variant.getting_started:
+            del self.storage["node_id"]
+
+    @property
+    def raft_id(self) -> str:
+        """Its id in the Raft configuration. By default, that is a UUID, and empty until the first start."""
+        file = self.data / "node-id"
+        return self.storage.get("node_id") or (file.read_text().strip() if file.exists() else "")
+
+    def wipe(self) -> None:
+        self._former_ids.add(self.raft_id)
+        super().wipe()
 
     @classmethod
     def start_all(cls, servers: Sequence[Self]) -> None:
@@ -100,7 +115,8 @@ class OpenBaoServer(Server, OpenBaoNode):
         return self.status("GET", "/v1/sys/health") == 530
 
     def forget(self, server: Self) -> None:
-        remove_peer(self, server)
+        for raft_id in sorted({server.raft_id, *server._former_ids} - {""}):
+            self.call("POST", "/v1/sys/storage/raft/remove-peer", {"server_id": raft_id})
 
     def command(self) -> list[str]:
         telemetry = [f"-config={file}" for file in self.telemetry()]
@@ -135,7 +151,7 @@ class OpenBaoServer(Server, OpenBaoNode):
         self.call("POST", "/v1/auth/token/revoke", {"token": token})
 
     def leave(self, leader: Self) -> None:
-        remove_peer(leader, self)
+        leader.forget(self)
         self.stop()
         self.wipe()
 

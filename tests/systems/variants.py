@@ -21,6 +21,8 @@ class Variant(Struct, frozen=True):
     * ``probe_tls``: the sidecars have the key of their server, for a Raft port with TLS.
     * ``prometheus``: with ``telemetry``, the servers also export their metrics for Prometheus.
     * ``auto_unseal``: the servers have a transit seal.
+    * ``getting_started``: the sidecars use the files of docs/getting-started.md instead of the example, and
+      the servers choose their own ids. Only the examination supports this.
     """
 
     name: str
@@ -32,6 +34,7 @@ class Variant(Struct, frozen=True):
     voters: int = 3
     prometheus: bool = False
     auto_unseal: bool = False
+    getting_started: bool = False
 
     @property
     def unseal_keys(self) -> bool:
