@@ -1,10 +1,11 @@
 """The rules of docs/development/examination.md. Each is a pure function of the history."""
 
-import re
 from dataclasses import dataclass
 from itertools import groupby
 from math import inf
 
+from raft_exporter.health.checks.check import NO_WRITES
+from raft_exporter.health.checks.quorum import APPLY_STALLED
 from tests.exam.history import Rule, Span
 
 BLOCKED = 2.0
@@ -28,7 +29,7 @@ MEMORY = 15 * 60.0
 FLAPS = 4
 
 _AT_RISK, _CHURN, _FLAPPING = "RaftQuorumAtRisk", "RaftLeaderChurn", "RaftPeerFlapping"
-_NO_WRITES = re.compile(r"No writes|Writes (hang|get no answer)|leader, no writes")
+CLAIMS_OF_NO_WRITES = (NO_WRITES, APPLY_STALLED.effect)
 
 
 @dataclass(frozen=True)
@@ -96,7 +97,7 @@ def _seconds_before(span, alert, step):
 def _false_pages(history, now):
     blocked, away = history.blocked(), _away(history, now)
     for alert in history.alerts:
-        says_blocked = _NO_WRITES.search(alert.summary)
+        says_blocked = any(claim in alert.summary for claim in CLAIMS_OF_NO_WRITES)
         if alert.notified == inf or not (says_blocked or alert.severity == "critical"):
             continue
         step = history.step_at(alert.began)

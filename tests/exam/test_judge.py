@@ -1,15 +1,16 @@
 """Each rule of the examination passes on a right history, and fails on a wrong one."""
 
 from math import inf
+from pathlib import Path
 
 import pytest
 
+from raft_exporter.health.checks.check import NO_WRITES
 from tests.exam.history import Alert, History, Promise, Readback, Rule, Span, Step, Write
-from tests.exam.judge import violations
+from tests.exam.judge import CLAIMS_OF_NO_WRITES, violations
 
 SERVERS = ("n1", "n2", "n3")
 END = 1500
-NO_WRITES = "The cluster has lost its quorum. No writes are possible."
 
 
 def history(*failures, routine=False, tolerance=1, **records):
@@ -68,6 +69,14 @@ def test_a_ticket_about_writes_needs_blocked_writes_too():
         Rule.NO_FALSE_PAGE
     ]
     assert broken(history(alerts=[ticket("RaftCommitSlow", 120)])) == []
+
+
+@pytest.mark.parametrize("claim", CLAIMS_OF_NO_WRITES)
+def test_the_judge_knows_how_the_alert_rules_report_blocked_writes(claim):
+    assert claim
+    assert claim in (Path(__file__).parents[2] / "rules" / "raft.alerts.yml").read_text()
+    alerts = [ticket("RaftCommitStalled", 120, summary=f"prod: n1 is stalled. {claim}")]
+    assert broken(history(alerts=alerts)) == [Rule.NO_FALSE_PAGE]
 
 
 def test_an_outage_of_the_previous_step_excuses_no_page():
