@@ -4,12 +4,23 @@ from __future__ import annotations
 
 import base64
 import json
+import re
+import subprocess
+from functools import cache
 from typing import Any, ClassVar
 
 from msgspec.structs import asdict
 
 from tests.systems.agent import GOSSIP_KEY, MANAGEMENT_TOKEN, SHORT_LOG, AgentServer
 from tests.systems.server import Server
+
+
+@cache
+def _has_wal(program: str) -> bool:
+    """Consul refuses the key ``raft_logstore`` before version 1.15."""
+    output = subprocess.run([program, "version"], capture_output=True, text=True, check=True).stdout
+    major, minor = re.findall(r"\d+", output)[:2]
+    return (int(major), int(minor)) >= (1, 15)
 
 
 class ConsulServer(AgentServer):
@@ -53,9 +64,10 @@ class ConsulServer(AgentServer):
         if self.tls is None:
             return {}
         defaults = asdict(self.tls) | {"verify_incoming": True, "verify_outgoing": True}
+        # With a large segment, the leader still sends entries that it has deleted.
+        small_segments = {"raft_logstore": {"wal": {"segment_size_mb": 1}}} if _has_wal(self.program) else {}
         return SHORT_LOG | {
-            # With a large segment, the leader still sends entries that it has deleted.
-            "raft_logstore": {"wal": {"segment_size_mb": 1}},
+            **small_segments,
             "encrypt": GOSSIP_KEY,
             "ports": {"http": -1, "https": self.api_port},
             "tls": {"defaults": defaults, "internal_rpc": {"verify_server_hostname": True}},
