@@ -24,23 +24,23 @@ def _firewall(exam, server, rules):
         yield
 
 
-def _rejected(exam, server, *ports):
-    """Reject the connections between a server and the other servers, on these ports."""
+def closed_ports(exam, server, *ports, action=RESET):
+    """Reject or drop the connections between a server and the other servers, on these ports."""
     others = ",".join(each.host for each in exam.cluster.servers if each is not server)
     ways = (f"INPUT -s {others}", f"OUTPUT -d {others}")
     return _firewall(
-        exam, server, [f"{way} -p tcp --dport {port} -j {RESET}" for way in ways for port in ports]
+        exam, server, [f"{way} -p tcp --dport {port} -j {action}" for way in ways for port in ports]
     )
 
 
 def reject_raft_port(exam, server):
-    fault = _rejected(exam, server, server.raft_port)
+    fault = closed_ports(exam, server, server.raft_port)
     faults.suffer(exam, f"a firewall rejects the Raft port of {server.name}", fault, [server], faults.NETWORK)
 
 
 def reject_both_ports(exam, server):
     """To its sidecar, it looks as if all other servers and their sidecars had ended."""
-    fault = _rejected(exam, server, server.raft_port, SIDECAR_PORT)
+    fault = closed_ports(exam, server, server.raft_port, SIDECAR_PORT)
     what = f"a firewall rejects the Raft port and the sidecar of {server.name}"
     faults.suffer(exam, what, fault, [server], faults.NETWORK)
 
@@ -78,6 +78,7 @@ def block_api_with_dead_voter(exam):
             server.kill()
         with _firewall(exam, leader, [f"INPUT -p tcp --dport {leader.api_port} -j DROP"]):
             time.sleep(_NOTICED)
+            exam.prolong_emergency()
             for server in cluster.servers:
                 if exam.command(server, "safe-to-restart", leader.host).returncode == 0:
                     exam.complain(f"the sidecar of {server.name} releases the leader, which the quorum needs")

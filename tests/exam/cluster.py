@@ -215,6 +215,20 @@ class SecuredCluster(SystemCluster):
             if process.running:
                 process.kill()
 
+    def power_on(self, server):
+        """Start the sidecar and the server of a host, and unseal the server."""
+        self.network.set_connected(number_of(server), connected=True)
+        self.sidecars[server.id].start()
+        server.start()
+        self.unseal([server])
+
+    def replace_sidecar(self, server):
+        """Restart the sidecar of a server with an empty store."""
+        self.sidecars[server.id].stop()
+        shutil.rmtree(server.store)
+        server.store.mkdir()
+        self.sidecars[server.id].start()
+
     def repair(self):
         """Start the members and their sidecars that do not run, and return their names."""
         stopped = [each for each in self.servers if not each.running]

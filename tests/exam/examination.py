@@ -5,7 +5,7 @@ import subprocess
 import time
 from contextlib import contextmanager
 
-from tests.exam import judge
+from tests.exam import emergencies, judge
 from tests.exam.cluster import number_of
 from tests.exam.comparison import Comparison
 from tests.exam.history import Promise, Readback, Rule, Span
@@ -104,6 +104,19 @@ class Examination:
 
         require("the writer continues", decided, interval=0.2)
         return self.history.wait_for_write(promise.began)[0]
+
+    def prolong_emergency(self):
+        """While writes fail or the failure tolerance is used up, wait until the rules about pages apply."""
+
+        def can_be_judged(emergency):
+            due = emergencies.page_needed_from(self.history, emergency) + emergencies.DELIVERY
+            decided = min(due, judge.paged_at(self.history, emergency))
+            return time.time() > max(decided, emergency.serious) + 2 * emergencies.RESOLUTION
+
+        def all_can_be_judged():
+            return all(map(can_be_judged, emergencies.ongoing(self.history, time.time())))
+
+        within(PATIENCE, all_can_be_judged, interval=2)
 
     def is_safe(self, server, seconds=judge.YES_WITHIN, asked=None):
         """Ask ``safe-to-restart`` on a host, by default on a random one that works."""

@@ -12,6 +12,7 @@ from itertools import permutations
 from raft_exporter.cluster.quorum import majority
 from tests.exam import judge
 from tests.exam.cluster import number_of
+from tests.exam.disturbances import disturb
 from tests.exam.examination import names
 from tests.exam.history import Rule, Span
 from tests.exam.routine import replace_hosts
@@ -47,6 +48,8 @@ def suffer(exam, what, fault, impaired, cure, *, visible=True):
             await_notification(exam, span, visible=visible)
             time.sleep(max(span.began + _SHORTEST - time.time(), 0))
             exam.numbers.compare(is_calm=False)
+            disturb(exam)
+            exam.prolong_emergency()
             if _is_blocked(exam):
                 _follow_first_step(exam, span, cure, stack.close)
             elif impaired:

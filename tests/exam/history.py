@@ -12,6 +12,9 @@ WRITE_TIMEOUT = 3.0
 class Rule(StrEnum):
     NO_FALSE_PAGE = "No false page"
     NO_SILENT_OUTAGE = "No silent outage"
+    PAGE_FOLLOWS = "A page follows"
+    PAGE_STAYS = "The page stays"
+    OK_IS_TRUE = "Ok is true"
     TOLERANCE_IS_TRUE = "The failure tolerance is true"
     SAFE_IS_SAFE = "Safe is safe"
     ADVICE_WORKS = "The advice works"
@@ -81,6 +84,27 @@ class Readback:
 
 
 @dataclass
+class Replication:
+    """One reading of the Raft logs of the ``members``."""
+
+    at: float
+    members: set[str]
+    missing: set[str]
+    """The members that store no entries."""
+    catching_up: set[str]
+    """The servers that have just started, or receive a snapshot."""
+
+
+@dataclass
+class Poll:
+    """The health status of each sidecar that answered, by the name of its server."""
+
+    began: float
+    ended: float
+    statuses: dict[str, str]
+
+
+@dataclass
 class History:
     writes: list[Write] = field(default_factory=list)
     """In the order of their ends."""
@@ -104,6 +128,10 @@ class History:
     """The times in which the cluster was healthy, and the examination waited for the end of the alerts."""
     opinions: list[tuple[float, frozenset[str]]] = field(default_factory=list)
     """The servers that most sidecars reported as online, every few seconds."""
+    polls: list[Poll] = field(default_factory=list)
+    replication: list[Replication] = field(default_factory=list)
+    uninitialized: list[Span] = field(default_factory=list)
+    """The times in which no server had the data of a cluster."""
 
     def step_at(self, time):
         """Return the last step that began before this time. It includes the wait after it."""

@@ -6,6 +6,7 @@ from math import inf
 
 from raft_exporter.health.checks.check import NO_WRITES
 from raft_exporter.health.checks.quorum import APPLY_STALLED
+from tests.exam.emergencies import DELIVERY, OUTAGE, RESOLUTION, emergencies, page_needed_from
 from tests.exam.history import Rule, Span
 
 BLOCKED = 2.0
@@ -16,7 +17,6 @@ ALERT_DELAY = 45.0
 """Seconds from the end of a problem to the start of its alert, at most."""
 _IN_FLIGHT = 15.0
 """The same for a problem of the previous step, which has waited for its alerts."""
-OUTAGE = 30.0
 NOTIFIED_WITHIN = 60.0
 """Seconds after the first 30 s of an outage."""
 YES_WITHIN = 15.0
@@ -45,6 +45,7 @@ def violations(history, now):
     return [
         *_false_pages(history, now),
         *_silent_outages(history, now),
+        *_missed_emergencies(history, now),
         *_broken_promises(history),
         *_refusals(history),
         *(Violation(Rule.ADVICE_WORKS, each.began, each.name) for each in history.bad_advice),
@@ -136,6 +137,58 @@ def _silent_outages(history, now):
             if not new_notifications(history, history.step_at(failure.began).began, due):
                 text = f"writes through {failure.name} failed for {OUTAGE:g} s while it was online"
                 yield Violation(Rule.NO_SILENT_OUTAGE, failure.began, f"{text}, and no notification followed")
+
+
+def paged_at(history, emergency):
+    """Return when the first page for an emergency was delivered, infinity without one."""
+    pages = [page for page in _pages(history) if page.ended > emergency.serious]
+    return min((page.notified for page in pages), default=inf)
+
+
+def _pages(history):
+    return [alert for alert in history.alerts if alert.severity == "critical"]
+
+
+def _missed_emergencies(history, now):
+    for emergency in emergencies(history):
+        if emergency.ended < emergency.serious:
+            continue
+        step = history.step_at(emergency.serious)
+        for rule, texts in (
+            (Rule.PAGE_FOLLOWS, _missing_page(history, emergency, now)),
+            (Rule.PAGE_STAYS, _gap_between_pages(history, emergency)),
+            (Rule.OK_IS_TRUE, _false_oks(history, emergency)),
+        ):
+            for text in texts:
+                yield Violation(rule, emergency.serious, f"{emergency.name} in {step.name}, but {text}")
+
+
+def _missing_page(history, emergency, now):
+    needed_from = page_needed_from(history, emergency)
+    due = needed_from + DELIVERY
+    if emergency.ended >= needed_from and due < min(now, paged_at(history, emergency)):
+        yield f"no page followed within {due - emergency.began:.0f} s"
+
+
+def _gap_between_pages(history, emergency):
+    """One page can take over from another one. It also counts while that one inhibits it."""
+    firing_until = paged_at(history, emergency)
+    for page in sorted(_pages(history), key=lambda page: page.began):
+        if page.began <= firing_until:
+            firing_until = max(firing_until, page.ended)
+    if firing_until < emergency.ended - RESOLUTION:
+        yield f"the page ended after {firing_until - emergency.began:.0f} s"
+
+
+def _false_oks(history, emergency):
+    first_ok = {}
+    for poll in history.polls:
+        if emergency.serious <= poll.began and poll.ended <= emergency.ended - RESOLUTION:
+            for name, status in poll.statuses.items():
+                if status == "ok":
+                    first_ok.setdefault(name, poll.began)
+    for name, time in first_ok.items():
+        yield f"the sidecar of {name} reported ok after {time - emergency.began:.0f} s"
 
 
 def _broken_promises(history):

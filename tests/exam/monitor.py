@@ -17,7 +17,8 @@ from raft_exporter.demo.monitoring import Watch, alertmanager_example
 from raft_exporter.demo.receiver import Receiver
 from raft_exporter.runtime.errors import DemoError
 from tests.exam.cluster import ENDS_WITH_PARENT
-from tests.exam.history import Alert
+from tests.exam.history import Alert, Poll
+from tests.exam.raft_logs import RaftLogs
 from tests.exam.waiting import require
 from tests.harness.monitoring import Monitoring
 from tests.systems.variants import EXAMPLES
@@ -26,7 +27,7 @@ _INTERVAL = 2.0
 
 
 class Monitor:
-    """Adds alerts and opinions to the history while the context is open."""
+    """Adds alerts, opinions and the readings of the Raft logs to the history while the context is open."""
 
     def __init__(self, cluster, history, timeline):
         self._cluster, self._history, self._timeline = cluster, history, timeline
@@ -34,6 +35,7 @@ class Monitor:
         self._active, self._checks, self._seeds = {}, {}, []
         self._open, self._read = set(), 0
         """The alerts that the receiver knows as firing, after so many notifications."""
+        self._logs = RaftLogs()
         self.names = {}
         """The server for each id of a member."""
 
@@ -49,12 +51,13 @@ class Monitor:
             stack.enter_context(self._programs)
             self._session = stack.enter_context(requests.Session())
             self._session.trust_env = False
-            for read in (self._read_alerts, self._read_sidecars):
+            for read in (self._read_alerts, self._read_sidecars, self._read_logs):
                 thread = threading.Thread(target=self._repeat, args=(read,), daemon=True)
                 thread.start()
                 stack.callback(thread.join)
             stack.callback(self._stopped.set)
             self.until_scraped()
+            require("the Raft log of each server grows", lambda: self._logs.has_seen(self._cluster.servers))
             self._stack = stack.pop_all()
         return self
 
@@ -158,21 +161,32 @@ class Monitor:
         self._timeline.note(f"alert begins: {alert.name} {alert.peer}")
         return alert
 
+    def _read_logs(self):
+        readings, reading = self._history.replication, self._logs.read(self._cluster.servers)
+        if readings and reading.missing != readings[-1].missing:
+            missing = ", ".join(sorted(reading.missing)) or "none"
+            self._timeline.note(f"members that store no entries: {missing}")
+        readings.append(reading)
+
     def _read_sidecars(self):
-        online, answers = Counter(), 0
+        began, online, statuses = time.time(), Counter(), {}
         for server in self._cluster.servers:
             sidecar = self._cluster.sidecars.get(server.id)
             view = sidecar and sidecar.view()
             if not view or "members" not in view:
                 continue
-            answers += 1
+            statuses[server.name] = view["health"]["status"]
             for member in view["members"]:
                 with suppress(DemoError):
                     self.names[member["id"]] = self._cluster.by_address(member["address"])
                     online[self.names[member["id"]].name] += member["state"] == "online"
             self._note_checks(server.name, view["health"])
-        healthy = frozenset(name for name, count in online.items() if count > answers / 2)
+        healthy = frozenset(name for name, count in online.items() if count > len(statuses) / 2)
         self._history.opinions.append((time.time(), healthy))
+        polls = self._history.polls
+        if not polls or statuses != polls[-1].statuses:
+            self._timeline.note(f"health: {statuses}")
+        polls.append(Poll(began, time.time(), statuses))
 
     def _note_checks(self, name, health):
         checks = {(each["check"], each["peer"], "reports"): each for each in health["checks"]}

@@ -2,7 +2,6 @@
 
 import json
 import re
-import shutil
 import sys
 import time
 from contextlib import ExitStack, contextmanager
@@ -55,7 +54,12 @@ def outage(exam, what, words, *impaired):
     exam.say(what)
     with exam.away(*impaired):
         began = time.time()
-        yield lambda: _expect_cause(exam, words, began, lambda: judge.new_notifications(exam.history, began))
+
+        def named():
+            _expect_cause(exam, words, began, lambda: judge.new_notifications(exam.history, began))
+            exam.prolong_emergency()
+
+        yield named
         exam.cluster.until_healthy()
 
 
@@ -73,14 +77,6 @@ def _rejoin(exam, server):
     )
     leader.forget(server)
     cluster.join(server, leader)
-
-
-def _forget_state(cluster, server):
-    """Restart the sidecar of a server with an empty store."""
-    cluster.sidecars[server.id].stop()
-    shutil.rmtree(server.store)
-    server.store.mkdir()
-    cluster.sidecars[server.id].start()
 
 
 def _expect_silence(exam, since, why):
@@ -135,7 +131,7 @@ def proxy_answers(exam):
         try:
             for other in cluster.servers:
                 if other is not server:
-                    _forget_state(cluster, other)
+                    cluster.replace_sidecar(other)
             named()
         finally:
             proxy.kill()
@@ -392,6 +388,8 @@ def never_forms(exam):
     """All servers are new, and wait for more servers than exist. Their old data ends the step."""
     cluster = exam.cluster
     what = "all servers start without data, and expect two more"
+    uninitialized = Span(what, time.time())
+    exam.history.uninitialized.append(uninitialized)
     with outage(exam, what, "has not formed.*bootstrap_expect", *cluster.servers) as named:
         for server in cluster.servers:
             cluster.sidecars[server.id].stop()
@@ -401,13 +399,14 @@ def never_forms(exam):
             server.data.rename(server.data.with_name("aside"))
             server.changed = server.expecting(len(cluster.servers) + 2)
             server.start()
-            _forget_state(cluster, server)
+            cluster.replace_sidecar(server)
         named()
         for server in cluster.servers:
             server.kill()
             server.wipe()
             server.data.with_name("aside").rename(server.data)
             server.changed = {}
+        uninitialized.ended = time.time()
         exam.start(*cluster.servers)
 
 
@@ -462,7 +461,7 @@ def address_of_load_balancer(exam):
     for text, env in ((yaml.safe_dump(config), {"VAULT_ADDR": leader.url}), (usual, {})):
         sidecar.config.write_text(text)
         sidecar.env = env
-        _forget_state(cluster, server)
+        cluster.replace_sidecar(server)
         require("it reads a server", lambda: (sidecar.view() or {}).get("node", {}).get("up"))
         if (node := sidecar.view()["node"]["id"]) != server.raft_id:
             exam.history.bad_advice.append(Span(f"the sidecar of {server.name} watches {node}", began))

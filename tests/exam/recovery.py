@@ -48,6 +48,7 @@ def majority_sealed(exam):
             server.start()
         faults.await_notification(exam, fault)
         time.sleep(15)
+        exam.prolong_emergency()
         result = exam.command(asked, "recovery-plan")
         if read_plan(result.stdout).has_file or "unseal" not in result.stdout.lower():
             text = "for sealed servers, recovery-plan must say to unseal them, and print no file"
@@ -80,6 +81,7 @@ def _lose_quorum(exam, destroy, *, forgetful=False):
             exam.drop(server)
         exam.monitor.keep_a_seed(survivors)
         faults.await_notification(exam, fault)
+        exam.prolong_emergency()
         plan = _execute_plan(exam, survivors)
         if plan.stops_sidecars and not forgetful:
             exam.say(f"stop the sidecars of {names(lost)}")

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import zip_longest
 
-from tests.exam import advice, auto_unseal, faults, judge, outages, recovery, routine
+from tests.exam import advice, auto_unseal, disturbances, faults, incidents, judge, outages, recovery, routine
 from tests.exam.rolling_restart import rolling_restart
 
 
@@ -92,6 +92,15 @@ STEPS = {
     "bootstrap-server-leaves": Kind(
         advice.bootstrap_server_leaves, stops=3, shrinks=True, needs="token gossip_port"
     ),
+    "all-new-and-sealed": Kind(incidents.all_new_and_sealed, needs="has_seal unseal_keys"),
+    "certificate-lacks-name": Kind(incidents.certificate_lacks_name, stops=2, needs="gossip_port"),
+    "raft-port-dropped": Kind(_follower(incidents.drop_raft_port)),
+    "only-witness-stops": Kind(_leader(incidents.only_witness_stops), needs="has_audit_log"),
+    "host-dead-sidecar-dies": Kind(incidents.host_dead_and(disturbances.sidecar_dies)),
+    "host-dead-sidecar-pauses": Kind(incidents.host_dead_and(disturbances.sidecar_pauses)),
+    "host-dead-sidecar-restarts": Kind(incidents.host_dead_and(disturbances.sidecar_restarts)),
+    "host-dead-store-lost": Kind(incidents.host_dead_and(disturbances.sidecar_loses_store)),
+    "host-dead-host-reboots": Kind(incidents.host_dead_and(disturbances.host_reboots)),
     "second-cluster": Kind(outages.second_cluster, splits=True, needs="token"),
     "bootstrap-twice": Kind(
         outages.bootstrap_twice, splits=True, stops=2, shrinks=True, needs="token gossip_port"

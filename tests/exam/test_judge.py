@@ -51,7 +51,7 @@ def test_a_quiet_history_breaks_no_rule():
         pytest.param([(SERVERS, 100, 105)], False, True, id="writes were blocked just before"),
         pytest.param([], False, False, id="writes work"),
         pytest.param([(("n1", "n2"), 100, 130)], False, False, id="one server accepts writes"),
-        pytest.param([(SERVERS, 10, 40)], False, False, id="writes were blocked long before"),
+        pytest.param([(SERVERS, 15, 40)], False, False, id="writes were blocked long before"),
         pytest.param([(SERVERS, 125, 160)], False, False, id="writes are blocked only later"),
         pytest.param([(SERVERS, 100, 105)], True, False, id="an election in routine work"),
         pytest.param([(SERVERS, 100, 130)], True, True, id="an outage in routine work"),
@@ -151,7 +151,7 @@ def test_failing_writes_through_a_healthy_server_need_a_notification(ended, onli
 def test_writes_must_resume_after_a_promise(rule):
     promises = [Promise("stop n2", 100, rule=rule, limit=20)]
     assert broken(history((SERVERS, 100, 110), promises=promises)) == []
-    assert broken(history((SERVERS, 100, 130), promises=promises)) == [rule]
+    assert broken(history((SERVERS, 100, 125), promises=promises)) == [rule]
 
 
 def test_a_pause_of_the_machine_breaks_no_promise():

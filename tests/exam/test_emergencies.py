@@ -1,0 +1,129 @@
+"""The rules that demand a page, and the evidence that they use."""
+
+import os
+from types import SimpleNamespace
+
+import pytest
+
+from tests.exam.history import Alert, Poll, Replication, Rule, Span
+from tests.exam.judge import violations
+from tests.exam.raft_logs import RaftLogs
+from tests.exam.test_judge import END, SERVERS, broken, history, page, ticket
+
+FIVE = (*SERVERS, "n4", "n5")
+NO_PAGE, GAP = [Rule.PAGE_FOLLOWS], [Rule.PAGE_STAYS]
+LOST, NO_LEADER = "RaftQuorumLost", "RaftNoLeader"
+
+
+def outage(ended=300, **records):
+    return history((SERVERS, 100, ended), **records)
+
+
+def readings(ended=300, missing=("n2",), members=SERVERS, starts=()):
+    """The ``missing`` members store nothing from the time 100 on, and start at the times ``starts``."""
+    return [
+        Replication(
+            time,
+            set(members),
+            missing=set(missing if 100 <= time <= ended else ()),
+            catching_up=set(missing if time in starts else ()),
+        )
+        for time in range(0, END, 2)
+    ]
+
+
+@pytest.mark.parametrize(
+    ("ended", "alerts", "rules"),
+    [
+        pytest.param(125, [], [], id="short"),
+        pytest.param(135, [], NO_PAGE, id="no page"),
+        pytest.param(300, [page(LOST, 150)], [], id="a page"),
+        pytest.param(300, [page(LOST, 165)], NO_PAGE, id="too late"),
+        pytest.param(300, [ticket("RaftSourceDown", 110)], NO_PAGE, id="only a ticket"),
+        pytest.param(300, [Alert(LOST, 110, severity="critical")], NO_PAGE, id="not delivered"),
+        pytest.param(300, [page(LOST, 60, 105)], NO_PAGE, id="of an earlier fault"),
+        pytest.param(300, [page(LOST, 110, 200)], GAP, id="it resolves"),
+        pytest.param(300, [page(LOST, 110, 200), page(LOST, 205)], GAP, id="it pages again"),
+        pytest.param(300, [page(LOST, 110, 200), page(NO_LEADER, 195)], [], id="another takes over"),
+    ],
+)
+def test_failing_writes_need_a_page_without_a_gap(ended, alerts, rules):
+    assert broken(outage(ended, alerts=alerts)) == rules
+
+
+def test_a_page_is_missing_only_when_it_is_due_and_then_stays_the_same_violation():
+    assert broken(outage(140), now=150) == []
+    assert violations(outage(170), 170) == violations(outage(300), END)
+
+
+@pytest.mark.parametrize(
+    ("statuses", "paged", "rules"),
+    [
+        ({}, 190, []),
+        ({"n1": "unknown"}, 190, []),
+        ({"n1": "unknown"}, 210, NO_PAGE),
+        ({"n1": "unknown", "n2": "warning"}, 190, NO_PAGE),
+    ],
+)
+def test_the_page_may_take_a_minute_if_no_sidecar_can_tell(statuses, paged, rules):
+    polls = [Poll(time, time, statuses) for time in range(104, 300, 2)]
+    assert broken(outage(polls=polls, alerts=[page("RaftWritesUnknown", paged)])) == rules
+
+
+@pytest.mark.parametrize(
+    ("time", "status", "right"),
+    [(200, "ok", False), (200, "unknown", True), (105, "ok", True), (298, "ok", True)],
+)
+def test_no_sidecar_reports_ok_in_a_serious_emergency(time, status, right):
+    records = {"polls": [Poll(time, time, {"n1": "critical", "n3": status})], "alerts": [page(LOST, 110)]}
+    for emergency in (outage(**records), history(replication=readings(), **records)):
+        assert broken(emergency) == ([] if right else [Rule.OK_IS_TRUE])
+
+
+@pytest.mark.parametrize(
+    ("replication", "rules"),
+    [
+        pytest.param(readings(150), [], id="short"),
+        pytest.param(readings(170), NO_PAGE, id="a minute"),
+        pytest.param(readings(members=FIVE), [], id="one of five"),
+        pytest.param(readings(members=FIVE, missing=("n2", "n3")), NO_PAGE, id="two of five"),
+        pytest.param(readings(members=("n1",), missing=()), [], id="a single voter"),
+        pytest.param(readings(190, starts=[110]), [], id="it catches up"),
+        pytest.param(readings(220, starts=[110, 150, 190]), NO_PAGE, id="it keeps restarting"),
+        pytest.param(readings(190, starts=[170]), NO_PAGE, id="it starts late"),
+    ],
+)
+def test_a_cluster_without_failure_tolerance_needs_a_page(replication, rules):
+    assert broken(history(replication=replication)) == rules
+
+
+@pytest.mark.parametrize(
+    ("name", "ended", "rules"), [("n2", 300, []), ("n2", 200, NO_PAGE), ("n3", 300, NO_PAGE)]
+)
+def test_a_maintenance_covers_only_its_member_and_its_time(name, ended, rules):
+    assert broken(history(replication=readings(), maintenances=[Span(name, 90, ended)])) == rules
+
+
+def test_an_outage_is_one_emergency_even_in_a_maintenance():
+    assert broken(outage(replication=readings(missing=SERVERS), maintenances=[Span("n2", 90)])) == NO_PAGE
+
+
+@pytest.mark.parametrize(("initialized", "rules"), [(290, []), (200, NO_PAGE)])
+def test_a_cluster_needs_no_page_until_it_is_initialized(initialized, rules):
+    assert broken(outage(uninitialized=[Span("new", 100, initialized)])) == rules
+
+
+def test_a_member_is_missing_unless_its_log_keeps_changing(tmp_path):
+    logs, server, log = RaftLogs(), SimpleNamespace(name="n1", data=tmp_path, pid=7), tmp_path / "raft.db"
+    log.touch()
+
+    def read(modified):
+        os.utime(log, (modified, modified))
+        return logs.read([server])
+
+    assert [bool(read(time).members) for time in (1, 2, 3)] == [False, False, True]
+    assert [bool(read(time).missing) for time in (4, 4, 5, 5, 6, 7)] == [False, True, True, True, True, False]
+    server.pid = 8
+    assert [bool(read(7).catching_up) for _ in range(3)] == [True, True, False]
+    (tmp_path / "snapshots" / "2-9-1.tmp").mkdir(parents=True)
+    assert read(7).catching_up == {"n1"}
