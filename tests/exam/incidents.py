@@ -64,6 +64,9 @@ def certificate_lacks_name(exam):
             server.start()
 
     with incident(exam, f"the new certificate of {names(servers)} lacks the server name", *servers):
+        if exam.cluster.variant.token:
+            # Until it has a leader, a restarted server refuses a token that is newer than its snapshot.
+            exam.cluster.write_token()
         try:
             restart_as("other.example")
             await_page(exam)
