@@ -1,7 +1,8 @@
 """The times in which the cluster needs a page. They are pure functions of the history, and name no fault."""
 
 from dataclasses import dataclass
-from itertools import groupby
+from itertools import groupby, pairwise
+from math import inf
 
 from raft_exporter.cluster.quorum import majority
 from tests.exam.history import WRITE_TIMEOUT, Span
@@ -33,6 +34,7 @@ def emergencies(history):
     outages = [
         Emergency("writes failed", span.began, span.ended, serious=_outage_is_serious_at(history, span))
         for span in _while_initialized(history, history.blocked())
+        if span.ended - span.began >= RESOLUTION
     ]
     risks = [
         Emergency(span.name, span.began, span.ended, serious=_risk_is_serious_at(history, span))
@@ -48,11 +50,13 @@ def ongoing(history, now):
 
 
 def page_needed_from(history, emergency):
-    """Return the time from which it needs a page. That is later if no sidecar could tell for a while."""
-    for poll in history.polls:
-        if emergency.began <= poll.began <= emergency.serious and set(poll.statuses.values()) <= {"unknown"}:
-            return max(emergency.serious, poll.ended + UNKNOWN_FOR + RESOLUTION)
-    return emergency.serious
+    """Return from when it needs a page. For a minute, time in which no sidecar can tell is added."""
+    needed_from, latest = emergency.serious, inf
+    for previous, poll in pairwise(history.polls):
+        if emergency.began <= poll.began <= needed_from and set(poll.statuses.values()) <= {"unknown"}:
+            latest = min(latest, poll.ended + UNKNOWN_FOR + RESOLUTION)
+            needed_from += poll.ended - previous.ended
+    return max(emergency.serious, min(needed_from, latest))
 
 
 def _without_tolerance(history):

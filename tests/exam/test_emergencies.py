@@ -5,6 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from tests.exam.emergencies import ongoing
 from tests.exam.history import Alert, Poll, Replication, Rule, Span
 from tests.exam.judge import violations
 from tests.exam.raft_logs import RaftLogs
@@ -102,6 +103,18 @@ def test_a_cluster_without_failure_tolerance_needs_a_page(replication, rules):
 )
 def test_a_maintenance_covers_only_its_member_and_its_time(name, ended, rules):
     assert broken(history(replication=readings(), maintenances=[Span(name, 90, ended)])) == rules
+
+
+def test_a_moment_in_which_no_sidecar_can_tell_delays_the_page_only_by_that_moment():
+    polls = [Poll(time, time, {"n1": "unknown" if time < 108 else "warning"}) for time in range(100, 300, 2)]
+    assert broken(outage(polls=polls, alerts=[page(LOST, 163)])) == []
+    assert broken(outage(polls=polls, alerts=[page(LOST, 170)])) == NO_PAGE
+
+
+def test_failing_writes_through_one_server_are_no_ongoing_emergency():
+    assert not ongoing(history((("n3",), 100, END)), END)
+    assert not ongoing(outage(300), END)
+    assert ongoing(outage(END), END)
 
 
 def test_an_outage_is_one_emergency_even_in_a_maintenance():
