@@ -67,13 +67,14 @@ class Tee(socketserver.ThreadingUnixStreamServer):
 class Version:
     """The sidecars and the commands of the version in the directory ``package``."""
 
-    def __init__(self, package, home):
+    def __init__(self, package, home, *, reports=True):
         home.mkdir()
         self.package, self.home = package, home
         ports = dict(zip(WATCHED, free_ports(len(WATCHED)), strict=True))
         others = [f"--sidecars={node}=http://127.0.0.1:{port}" for node, port in ports.items()]
         others.append(f"--sidecars=n3=http://127.0.0.1:{free_ports(1)[0]}")
-        (home / "c.yml").write_text("{}" if package.name == "d4fa789" else 'web: {socket: ""}')
+        web = {} if package.name == "d4fa789" else {"web": {"socket": ""}}
+        (home / "c.yml").write_text(json.dumps(web | {"reports": {"enabled": reports}}))
         self.sidecars = {}
         for node, port in ports.items():
             flags = [f"--config={home}/c.yml", f"--observer=unix:{home / node}", f"--store={home / node}.db"]

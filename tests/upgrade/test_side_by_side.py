@@ -1,5 +1,6 @@
 """Each release runs beside the same real nodes as this version. A program must miss nothing."""
 
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 import pytest
@@ -62,9 +63,10 @@ def until_all(versions, *series):
         until(f"{version.package.name} exports {series}", lambda v=version: exported(v), PATIENCE)
 
 
-def test_a_program_for_a_release_works_with_this_version(released, home):
-    releases = {name: Version(released(name), home.path / name) for name in RELEASES}
-    present = Version(ROOT, home.path / "present")
+def started(released, home, *, reports):
+    """Return the releases, the present version and the cluster, when all members are online."""
+    releases = {name: Version(released(name), home.path / name, reports=reports) for name in RELEASES}
+    present = Version(ROOT, home.path / "present", reports=reports)
     versions = [*releases.values(), present]
     for version in versions:
         home.run(version)
@@ -77,6 +79,12 @@ def test_a_program_for_a_release_works_with_this_version(released, home):
         versions,
         *(f"{at} raft_peer_state{{peer={peer},state=online}} 1" for at in WATCHED for peer in cluster.nodes),
     )
+    return releases, present, cluster
+
+
+def test_a_program_for_a_release_works_with_this_version(released, home):
+    releases, present, cluster = started(released, home, reports=True)
+    versions = [*releases.values(), present]
     differences = compare("healthy", releases, present)
 
     cluster.nodes["n3"].kill()
@@ -91,3 +99,44 @@ def test_a_program_for_a_release_works_with_this_version(released, home):
     differences += compare("no quorum, and an override", releases, present)
 
     assert not differences, "\n".join(differences)
+
+
+REFUSED_BY_MISTAKE = {
+    "20d5cbbe": {("safe-to-restart n1", 0), ("maintenance start n2 --wait 1s", 0), ("health", 2)}
+}
+"""The exit codes of 0.2.0 that a later release did not keep without reports."""
+
+
+def test_without_reports_the_commands_keep_their_exit_codes(released, home):
+    releases, present, cluster = started(released, home, reports=False)
+
+    def all_exit_with(command, code):
+        def ask(version):
+            words = [*command.split(), "--url", version.url]
+            if version.run(words[0], "--help")[0] == 0:
+                until(
+                    f"{version.package.name}: {command} exits with {code}",
+                    lambda: version.run(*words)[0] == code,
+                    PATIENCE,
+                )
+
+        kept = [
+            version
+            for name, version in releases.items()
+            if (command, code) not in REFUSED_BY_MISTAKE.get(name, ())
+        ]
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(ask, [*kept, present]))
+
+    for command in (
+        "status",
+        "health",
+        "safe-to-restart n1",
+        "safe-to-restart n2",
+        "maintenance start n2 --wait 1s",
+    ):
+        all_exit_with(command, 0)
+    cluster.nodes["n2"].kill()
+    cluster.nodes["n3"].kill()
+    all_exit_with("health", 2)
+    all_exit_with("safe-to-restart n1", 1)
