@@ -19,6 +19,7 @@ _START: Final = 60.0
 _OUTAGES: Final = {QUORUM_AT_RISK.name, PEER_OFFLINE.name, *ABOUT_WRITES}
 """If one of these fires at another sidecar, that sidecar has already waited for the cluster to start."""
 
+_SLOW_CHECKS: Final = [check for check in CHECKS if check.warm_up]
 _NEEDED_BY: Final = {
     need: [other for other in CHECKS if need in other.needs] for check in CHECKS for need in check.needs
 } | {LEADERS_REPORT: [check for check in CHECKS if check.of_leader and check.needs_one_sidecar]}
@@ -43,9 +44,10 @@ class Findings:
         """Whether the cluster has had time to start. Until then, problems stay pending."""
         self._true: dict[Key, tuple[Finding, float, float]] = {}
         """Each condition that was true lately, with the first and the last time."""
-        self._warming_up_at = NEVER
-        """The last time at which a fault from before a start, pause or isolation could still be unnoticed."""
-        self._warmed_up_at = NEVER
+        self._cold_at = dict.fromkeys(BY_NAME, NEVER)
+        """When each check was last warming up."""
+        self._whole_at = NEVER
+        """When all members were last online."""
         self._stalled_at: dict[str, float] = {}
         """When the main loop of a member last hung, until there is a sign that it works."""
 
@@ -115,23 +117,28 @@ class Findings:
                 self.pending[key] = _problem(key, finding, Phase.PENDING, since, wait + finding.hold)
 
     def _update_unsure(self, seen: Seen) -> None:
-        state, now = seen.state, seen.now
-        if state.has_just_woken(now):
-            self._warming_up_at = now
-        elif self._warmed_up_at < state.woke_at:
-            slowest_detection = state.thresholds.alone_after + 2 * state.thresholds.suspect_after
-            if seen.is_whole or now - state.woke_at >= slowest_detection:
-                self._warmed_up_at = now
-            else:
-                self._warming_up_at = now
-        warm_at = {check.name: max(self._warming_up_at, state.started_at + check.warm_up) for check in CHECKS}
+        if self._is_warming_up(seen):
+            self._cold_at = dict.fromkeys(BY_NAME, seen.now)
+        for check in _SLOW_CHECKS:
+            if seen.now - seen.state.started_at <= check.warm_up and not (
+                check.is_warm and check.is_warm(seen)
+            ):
+                self._cold_at[check.name] = seen.now
         # A condition that was true during the warm-up can be much older than this sidecar knows.
         maybe_older = {
             name
             for (name, peer), (_, since, _) in self._true.items()
-            if (name, peer) not in self.firing and (since <= warm_at[name] or not self.has_started)
+            if (name, peer) not in self.firing and (since <= self._cold_at[name] or not self.has_started)
         }
-        self.unsure = {name for name, at in warm_at.items() if now <= at} | maybe_older
+        self.unsure = {name for name, at in self._cold_at.items() if at == seen.now} | maybe_older
+
+    def _is_warming_up(self, seen: Seen) -> bool:
+        """Return whether a fault from before the last start, pause or isolation could still be unnoticed."""
+        state, limits = seen.state, seen.state.thresholds
+        if seen.is_whole and not state.has_just_woken(seen.now):
+            self._whole_at = seen.now
+        slowest_detection = limits.alone_after + 2 * limits.suspect_after
+        return self._whole_at <= state.woke_at and seen.now - state.woke_at < slowest_detection
 
     def _update_unseen(self, seen: Seen) -> None:
         members, healthy = seen.state.members, dict(seen.state.recent_opinion(seen.now).autopilot)

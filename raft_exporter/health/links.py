@@ -17,7 +17,7 @@ def broken_links(state: ClusterState, voters: Set[str], now: float) -> dict[Ends
 
     It is broken if the last report of one end says so, and no recent report of the other end contradicts.
     """
-    followers, unconnected = voters - {leader_of_any(state, now)}, _unconnected(state, now)
+    followers, unconnected = voters - {leader_of_any(state, now)}, failed_connections(state, now)
     recent = {state.node.id, *state.reports.credible(state.thresholds, now)}
     broken: dict[Ends, float] = {}
     for source in followers & unconnected.keys():
@@ -41,21 +41,20 @@ def survives_any_failure(voters: Set[str], broken: Collection[Ends], quorum: int
     )
 
 
-def _unconnected(state: ClusterState, now: float) -> dict[str, dict[str, float | None]]:
+def failed_connections(state: ClusterState, now: float) -> dict[str, dict[str, float | None]]:
     """Return the seconds for which each sidecar can't connect to each other member. None if it can.
 
-    A sidecar that connects to no other member is left out: a firewall may stop only the sidecar.
+    The last report counts, even if it is old. A sidecar that has never connected to another member is left
+    out: a firewall may stop only the sidecar.
     """
-    own = state.node.id or ""
-    found = {
-        reporter: {
-            peer: contact.unconnected for peer, contact in received.members.items() if peer != reporter
+    found = {}
+    for reporter, received in state.reports.latest().items():
+        contacts = {peer: contact for peer, contact in received.members.items() if peer != reporter}
+        if not all(contact.never_connected for contact in contacts.values()):
+            found[reporter] = {peer: contact.unconnected for peer, contact in contacts.items()}
+    others = {peer: member for peer, member in state.members.items() if member is not state.own}
+    if not all(member.never_connected for member in others.values()):
+        found[state.node.id or ""] = {
+            peer: member.unconnected_for(state.thresholds, now) for peer, member in others.items()
         }
-        for reporter, received in state.reports.latest().items()
-    }
-    found[own] = {
-        peer: member.unconnected_for(state.thresholds, now)
-        for peer, member in state.members.items()
-        if peer != own
-    }
-    return {sidecar: seconds for sidecar, seconds in found.items() if None in seconds.values()}
+    return found

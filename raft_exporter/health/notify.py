@@ -32,7 +32,7 @@ from raft_exporter.health.verdict import Verdict
 from raft_exporter.health.vote import NO_MAJORITY, is_most
 from raft_exporter.health.voters import Absence
 
-_WRITES_WORK: Final = "Writes still work"
+WRITES_WORK: Final = "Writes still work"
 _MAY_BE_BLOCKED: Final = "Writes may be blocked."
 _UNCONFIRMED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
 _ISOLATED: Final = "No sidecar that Prometheus scrapes can reach a majority of the voters."
@@ -134,11 +134,9 @@ def with_writes(problem: Problem, verdict: Verdict) -> Problem:
     if verdict.writes and (quorum := verdict.quorum):
         behind = sum(voter.absence is Absence.NOT_FOLLOWING for voter in verdict.voters.values())
         working = min(quorum.voters_online, quorum.voters - behind)
-        effect = f"{_WRITES_WORK}."
+        effect = f"{WRITES_WORK}."
         sentence = (
-            f"{_WRITES_WORK}, with {working} of {quorum.voters} voters."
-            if working < quorum.voters
-            else effect
+            f"{WRITES_WORK}, with {working} of {quorum.voters} voters." if working < quorum.voters else effect
         )
     text = problem.text if problem.phase is Phase.PENDING else f"{problem.text} {sentence}".strip()
     return replace(problem, text=text, effect=effect)

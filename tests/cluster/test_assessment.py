@@ -16,6 +16,7 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.override import FORCED
 from raft_exporter.cluster.states import Reason, State
+from raft_exporter.health.notify import WRITES_WORK
 from raft_exporter.health.recovery import Remedy, runs
 from raft_exporter.health.restart import restart_advice
 from raft_exporter.health.trends import SidecarStatus
@@ -75,7 +76,7 @@ def check_conclusions(story):
         assert not needs_nothing
         assert all(not each.if_it_fails for each in found.members)
     if health.writes is not True:
-        assert all(each.effect != "Writes still work." for each in (*health.checks, *health.confirming))
+        assert all(each.effect != f"{WRITES_WORK}." for each in (*health.checks, *health.confirming))
     if quorum.failure_tolerance is not None:
         assert (quorum.failure_tolerance < 0) == quorum.lost
         assert quorum.failure_tolerance <= max(len(counting) - quorum.quorum, 0)

@@ -30,6 +30,7 @@ from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.health_checks import HealthChecks
+from raft_exporter.health.notify import WRITES_WORK
 from raft_exporter.health.published import keep_firing
 from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.health.voters import Quorum
@@ -773,7 +774,7 @@ def test_a_solved_problem_is_shown_until_its_alert_ends(story, repaired):
     story.run(repaired + 10, *alive, probe("n3"))
     view = cluster_view(story.table, story.now, 0.0, story.health).health
     assert [each.check for each in view.ending] == ["quorum_at_risk", "peer_offline"]
-    assert view.ending[0].effect == "Writes still work."
+    assert view.ending[0].effect == f"{WRITES_WORK}."
     last_sample = round(story.now + view.ending[0].ends_in_seconds) - keep_firing(QUORUM_AT_RISK)
     for at, published in ((last_sample - 2, True), (last_sample + 2, False)):
         story.run(at, *alive, probe("n3"))

@@ -14,7 +14,7 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.sources.sidecars.earlier_reports import converted
 from tests.cluster.sidecars import Sidecars
-from tests.cluster.story import N1, N2, greeted, probe, unanswered
+from tests.cluster.story import N1, N2, greeted, probe, unanswered, unreachable
 from tests.cluster.test_published import firing
 
 UNRESPONSIVE = "leader_unresponsive n1"
@@ -68,6 +68,20 @@ def test_its_sidecar_resolves_it_only_after_it_has_watched_for_a_while(unverifie
 def test_a_sidecar_that_misses_the_evidence_learns_the_end_from_another_one(unverified):
     unverified.deaf = {("n3", "n1")}
     assert statuses_during(unverified.restart("n1").run(25), 5) == {"ok"}
+
+
+def test_a_served_request_resolves_it_at_once(unverified):
+    unverified.evidence["n1"] = [RequestServed(served=True)]
+    assert unverified.restart("n1").run(4).statuses() == {"ok"}
+
+
+def test_a_closed_port_of_the_leader_stays_a_page_while_a_followers_sidecar_stops_and_restarts():
+    sidecars = Sidecars()
+    sidecars.block("n1", unreachable, ways=["in"])
+    sidecars.run(25).stopped = {"n2"}
+    assert statuses_during(sidecars, 15) == {"critical"}
+    assert "ok" not in statuses_during(sidecars.restart("n2"), 25)
+    assert sidecars.statuses() == {"critical"}
 
 
 def test_a_new_leader_resolves_it(unverified):

@@ -222,6 +222,8 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     """It describes the sidecar, or what the sidecar reaches. Other problems outlast their sidecar."""
     warm_up: float = 0.0
     """Seconds that a sidecar needs after its start until the condition can be true."""
+    is_warm: Callable[[Seen], bool] | None = None
+    """Returns whether there is evidence that ends this time early."""
     evident: bool = False
     """It is shown while it is pending. Others are true for moments in a healthy cluster, too."""
     abandoned_step: str = ""

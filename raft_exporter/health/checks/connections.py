@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from raft_exporter.cluster.states import NEVER, State
-from raft_exporter.health import progress
+from raft_exporter.health import links, progress
 from raft_exporter.health.checks.check import Cause, Finding, Seen
 
 _LOOPBACK: Final = Cause(
@@ -98,14 +98,19 @@ def unreachable_leader(seen: Seen) -> Iterator[Finding]:
     leader = progress.leader_of_any(state, seen.now) or ""
     if leader not in seen.voters or not seen.voters[leader].takes_part:
         return
-    member = state.members[leader]
-    own = None if member.never_connected else member.unconnected_for(thresholds, seen.now)
-    seconds = {state.node.id or "": own}
-    for reporter, received in state.reports.credible(thresholds, seen.now).items():
-        if (contact := received.members.get(leader)) and not contact.never_connected:
-            seconds[reporter] = contact.unconnected
-    followers = (voter.server.id for voter in state.members.voters if voter is not member)
-    failing = [duration for peer in followers if (duration := seconds.get(peer)) is not None]
+    reports = state.reports.credible(thresholds, seen.now)
+    contacts = (received.members.get(leader) for received in reports.values())
+    own = state.members[leader].unconnected_for(thresholds, seen.now)
+    if own is None and not any(contact and contact.unconnected is not None for contact in contacts):
+        return  # old reports alone prove nothing
+    recent = {state.node.id, *reports}
+    failing = [
+        seconds
+        for follower, targets in links.failed_connections(state, seen.now).items()
+        if follower in seen.voters
+        and (follower in recent or not seen.voters[follower].absence)
+        and (seconds := targets.get(leader)) is not None
+    ]
     if seen.quorum is not None and len(failing) >= seen.quorum.quorum:
         # A leader that can't send either is replaced within this time.
         wait = max(_UNREACHABLE_AFTER, 4 * thresholds.heartbeat_timeout)

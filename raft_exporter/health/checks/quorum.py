@@ -282,6 +282,12 @@ def _unserved(seen: Seen) -> Iterator[Finding]:
         yield Finding(peer=own.server.id, since=since, progress=since, cause=cause)
 
 
+def _serves_or_follows(seen: Seen) -> bool:
+    """Return whether this node is a follower, or a leader that has served its last request."""
+    node = seen.state.node
+    return node.role is Role.FOLLOWER or (node.requested_at > NEVER and node.unserved_since is None)
+
+
 LEADER_UNRESPONSIVE: Final = HealthCheck(
     name="leader_unresponsive",
     alert="RaftLeaderUnresponsive",
@@ -301,6 +307,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     causes=(_AUDIT, _API_DOWN, connections.GOSSIP_OF_LEADER, connections.PORT_OF_LEADER, _NO_COMMITS),
     of_leader=True,
     warm_up=20.0,
+    is_warm=_serves_or_follows,
 )
 
 
