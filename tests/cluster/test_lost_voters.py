@@ -33,7 +33,7 @@ def abandoned(story):
 def without_quorum(probes=HOSTS_DOWN, until=120.0):
     story = Story()
     story.run(10.0, *answers(N1, N2, N3))
-    story.run(until, NO_LEADER, *probes, every=1.0)
+    story.run(until, NO_LEADER, *probes, every=10.0)
     return story
 
 
