@@ -199,7 +199,7 @@ class Sidecar:
             silent_sidecars=self._others.hints(),
             blind=self.health.blind,
             store=config.store.path,
-            store_errors=self._store.errors,
+            store_errors=self.health.recent_store_errors,
             lag=self._lag,
         )
         return checkup(self.state, around, self._now())

@@ -125,7 +125,7 @@ class Member:
         """The last report of the member's own sidecar."""
         self.answered_id = ""
         """The id in the answer to a probe, if the member is only known by its address."""
-        self.witnessed_log_at = NEVER
+        self.own_log_at = NEVER
         """When its own sidecar last knew ``last_log_index``."""
         self.answered_at = NEVER
         """The last answer to a probe of its Raft port."""
@@ -220,7 +220,7 @@ class Member:
         if status.term is not None:
             self.term, self.term_at = status.term, at
         if status.log_index is not None:
-            self.add_witnessed_log(status.log_index, None, at)
+            self.add_own_log(status.log_index, None, at)
 
     def add_main_loop(self, at: float) -> None:
         """Record that its main loop worked at the time ``at``, according to telemetry or a new commit."""
@@ -235,19 +235,19 @@ class Member:
                 self.log_grew_after = self.log_at
             self.last_log_index, self.log_at = last_log_index, at
 
-    def add_witness(self, row: ReportedMember, at: float) -> None:
+    def add_own_report(self, row: ReportedMember, at: float) -> None:
         """Add what its own sidecar reported about it at the time ``at``, isolated or not."""
         if row.heartbeat is not None:
             self._own_sidecar_contact_at = max(self._own_sidecar_contact_at, at - row.heartbeat)
 
-    def add_witnessed_log(self, last_log_index: int, term: int | None, at: float) -> None:
+    def add_own_log(self, last_log_index: int, term: int | None, at: float) -> None:
         """Add the last index of its log and its term, as the node itself reports them."""
         if term is not None and at >= self.log_at:
             self.term, self.term_at = term, at
         # Some nodes report only what is committed.
         if last_log_index >= (self.last_log_index or 0) or at - self._probed_log_at >= _PROBED_LOG:
             self.add_log(last_log_index, at)
-        self.witnessed_log_at = max(self.witnessed_log_at, at)
+        self.own_log_at = max(self.own_log_at, at)
 
     def add_probe(self, result: ProbeResult, now: float, thresholds: Thresholds) -> None:
         """Count a probe and use its outcome as evidence."""

@@ -429,9 +429,9 @@ class ClusterState:
             self.reports.take(report, self.thresholds, now)
             self.mutes.take(report, self.members, now)
             if row := next((entry for entry in report.members if entry.peer == report.reporter), None):
-                reporter.add_witness(row, now - report.age)
+                reporter.add_own_report(row, now - report.age)
             if log := report.log:
-                reporter.add_witnessed_log(log.index, log.term, now - report.age - log.age)
+                reporter.add_own_log(log.index, log.term, now - report.age - log.age)
             self._take_name(reporter, report)
             self._update_remaining_members(now)
 
@@ -566,7 +566,7 @@ class ClusterState:
     def _take_log(self, log: MemberLog, now: float) -> None:
         member = self.members.get(log.peer)
         # What the leader knows is older than what the member itself reports, and can be the applied index.
-        if member is not None and now - member.witnessed_log_at >= self.thresholds.gone_after:
+        if member is not None and now - member.own_log_at >= self.thresholds.gone_after:
             # A member that sends no reports to the leader keeps its last index.
             member.add_log(log.last_log_index or member.last_log_index or 0, now - log.age)
 

@@ -59,6 +59,11 @@ class HealthChecks:
         return self.findings.errors
 
     @property
+    def recent_store_errors(self) -> int:
+        """The errors of the database that still count as a problem."""
+        return self._trends.store_errors
+
+    @property
     def log(self) -> LogHistory:
         """The logs of the members in the last minute."""
         return self._trends.log

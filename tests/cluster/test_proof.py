@@ -204,3 +204,10 @@ def test_two_survivors_that_each_find_the_other_one_lost_still_page():
     sidecars.dead, sidecars.stopped, sidecars.leader = {"n2"}, {"n2"}, ""
     assert "no_leader" in firing(sidecars.run(20))
     assert {verdict.writes for verdict in sidecars.verdicts()} == {False}
+
+
+def test_doctor_and_health_forget_an_error_of_the_database_together(story):
+    story.sidecar = SidecarStatus(store_errors=1)
+    for now, errors in ((0.0, 1), (601.0, 0)):
+        story.health.update(story.table, now, story.sidecar)
+        assert story.health.recent_store_errors == errors

@@ -78,7 +78,7 @@ class Situation(Struct, frozen=True):
         return cls(
             summary=(states, reports),
             is_well=len(online) == len(states) and len(leaders) == 1,
-            sees_logs=all(now - member.witnessed_log_at < state.thresholds.gone_after for member in online),
+            sees_logs=all(now - member.own_log_at < state.thresholds.gone_after for member in online),
             sees_main_loop=now - max(state.node.main_loop_seen_at, awaited_since) < _RECENT,
             own_id=state.node.id,
             reporting_leader=ReportingLeader.of(state, now),

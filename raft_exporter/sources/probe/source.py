@@ -118,8 +118,7 @@ class ProbeSource:
         """Return whether the API of a member has just answered its own sidecar, so that its process runs."""
         member = self._state.members.get(peer)
         return (
-            member is not None
-            and now - member.witnessed_log_at < _SELF_REPORT_VALID * self._state.thresholds.unit
+            member is not None and now - member.own_log_at < _SELF_REPORT_VALID * self._state.thresholds.unit
         )
 
     def _prober(self, peer: str, target: _Target) -> RaftProber | TlsProber:

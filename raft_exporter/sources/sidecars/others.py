@@ -142,7 +142,9 @@ class OtherSidecars:
     def _places(self) -> dict[str, SidecarPlace]:
         members = {peer: member.server.address for peer, member in self._state.members.items()}
         node = self._state.node
-        if node.id in members and node.left_address:  # otherwise, Prometheus would lose the only witness
+        if (
+            node.id in members and node.left_address
+        ):  # otherwise, Prometheus would lose the only sidecar that knows
             members[node.id] = node.left_address
         return sidecar_places(self._config, members)
 
