@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Assessment, Report, ReportedVoter
 from raft_exporter.cluster.leadership import leadership
+from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.checks import BY_NAME, CHECKS
@@ -49,6 +50,7 @@ class HealthChecks:
         self.writes = WriteSample(NEVER, None)
         """What the last verdict proved about the writes."""
         self._trends = Trends()
+        self._last: tuple[Verdict | None, dict[str, Override]] = None, {}
         self._updated_at = NEVER
         self._was_well = False
         """Whether the cluster had no critical problem, before those that are pending now."""
@@ -127,6 +129,12 @@ class HealthChecks:
         vote = Vote(state, self._report(state, voters, now), now)
         return judge(state, vote, voters, self.findings, self.ledger)
 
+    def recent_verdict(self, state: ClusterState, now: float) -> Verdict:
+        """Return the verdict of the last update if that is recent. A scrape needs no newer one."""
+        last, overrides = self._last
+        is_recent = last and 0 < now - last.vote.now <= state.thresholds.unit and overrides == state.overrides
+        return last if last and is_recent else self.verdict(state, now)
+
     def notices(self, state: ClusterState, verdict: Verdict, now: float) -> Notices:
         """Return the problems of a verdict with their mutes and texts."""
         return notices_of(state, self.sidecar, verdict, now)
@@ -202,6 +210,7 @@ class HealthChecks:
             self._was_well = is_sure
             return [], []  # the usual case needs few verdicts
         verdict = self.verdict(state, now)
+        self._last = verdict, dict(state.overrides)
         self.writes = sample_of(state, verdict, now, sees_leader=LEADERS_REPORT not in self.findings.blind)
         notices = self.notices(state, verdict, now)
         self.published.update(notices, self.witness(state, verdict), self._loss_by_isolation(state), now)

@@ -108,7 +108,7 @@ class Exposition:
         node = node_view(self._state, now)
         yield from self._node(node, now)
         sparse = _WHILE_ACTIVE_IF_SMALL if small else _WHILE_ACTIVE
-        verdict = self._health.verdict(self._state, now)
+        verdict = self._health.recent_verdict(self._state, now)
         yield from self._verdict_metrics.collect(verdict, node.term, url, now)
         members = self._member_metrics.collect(now, self._wall(), small=small)
         for metric, samples in chain(self._cluster(verdict, now, small), members):

@@ -31,6 +31,8 @@ class SteadyTexts:
     def __init__(self, state: ClusterState) -> None:
         self._state = state
         self._shown: dict[tuple[Key, str], tuple[str, float]] = {}
+        self._causes: dict[tuple[object, ...], str] = {}
+        """The causes of the last scrape in words. Wording them again would be a fifth of its cost."""
 
     def of(self, texts: dict[Key, str], now: float) -> dict[Key, str]:
         """Return the texts to export at the observed time ``now``."""
@@ -45,9 +47,13 @@ class SteadyTexts:
     def causes(self, problems: Iterable[Problem], sidecar: SidecarStatus, now: float) -> list[Sample]:
         """Return a sample for each problem with a known cause, or with details."""
         details, steps = {}, {}
+        worded, self._causes = self._causes, {}
         for problem in problems:
-            about = About.of(self._state, sidecar, problem.members)
-            cause = what_is_wrong(problem, about).removesuffix(about.text(problem.check.summary))
+            form = problem.key, problem.cause, problem.missing, *map(self._state.name_of, problem.members)
+            if form not in worded:
+                about = About.of(self._state, sidecar, problem.members)
+                worded[form] = what_is_wrong(problem, about).removesuffix(about.text(problem.check.summary))
+            cause = self._causes[form] = worded[form]
             if (text := " ".join(f"{cause} {problem.detail}".split())) or problem.cause:
                 step = problem.cause.name if problem.cause else ""
                 details[problem.key], steps[problem.key] = (
