@@ -207,7 +207,7 @@ class HealthChecks:
             self.published.troubled_at = now
         is_sure = QUORUM_AT_RISK.name not in self.findings.unsure and not state.isolated
         if is_quiet and state.all_answer(now) and now - self.writes.at < SAMPLE_INTERVAL:
-            self._was_well = is_sure
+            self._was_well, self._last = is_sure, (None, {})
             return [], []  # the usual case needs few verdicts
         verdict = self.verdict(state, now)
         self._last = verdict, dict(state.overrides)

@@ -94,7 +94,7 @@ class Maintenance:
     def update(self, seen: Seen) -> None:
         """Follow each maintenance, and choose the member for the next restart."""
         state, now = seen.state, seen.now
-        overrides = {(override.peer, override.set_at): override for override in all_overrides(state, now)}
+        overrides = {(override.peer, override.set_at): override for override in _requests(state, now)}
         self._starts = {
             key: self._starts.get(key) or _Start(now, _timeouts(state.members[key[0]])) for key in overrides
         }
@@ -110,7 +110,7 @@ class Maintenance:
 
     def waiting(self, state: ClusterState, now: float) -> list[str]:
         """Return the members with an override at any sidecar, the oldest one first."""
-        ordered = sorted(all_overrides(state, now), key=lambda override: (override.set_at, override.peer))
+        ordered = sorted(_requests(state, now), key=lambda override: (override.set_at, override.peer))
         return list(dict.fromkeys(override.peer for override in ordered))
 
     def supporters(self, state: ClusterState, peer: str, now: float) -> set[str]:
@@ -146,6 +146,20 @@ class Maintenance:
             for peer, member in state.members.items()
             if member.is_voter and peer in choices
         }
+
+
+def _requests(state: ClusterState, now: float) -> list[ReportedOverride]:
+    """Return the overrides that ask for the reservation.
+
+    A shared one from a clock that is behind expires early here. It still counts while a report has it.
+    """
+    sharing = (
+        received
+        for received in state.reports.credible(state.thresholds, now).values()
+        if not received.report.muted
+    )
+    shared = (override for received in sharing for override in received.assessment.overrides)
+    return [*all_overrides(state, now), *(override for override in shared if override.peer in state.members)]
 
 
 def _has_restarted(seen: Seen, override: ReportedOverride, start: _Start) -> bool:

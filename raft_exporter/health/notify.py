@@ -47,15 +47,6 @@ class Notices(Struct, frozen=True):
     pending: tuple[Problem, ...]
     suspected: tuple[Problem, ...]
 
-    def shown(self, sidecar: SidecarStatus) -> tuple[Problem, ...]:
-        """Return the problems for the API. If reports are turned off, nothing can confirm a suspicion."""
-        if sidecar.uses_reports:
-            return self.problems
-        return (
-            *(problem for problem in self.suspected if problem.check is not WRITES_UNKNOWN),
-            *self.problems,
-        )
-
     def for_alertmanager(self, state: ClusterState) -> list[Problem]:
         """Return what this sidecar sends by itself. No Prometheus confirms its suspicions on that way."""
         is_only_sidecar = all(member.sidecar_at == NEVER for member in state.members.values())

@@ -59,10 +59,7 @@ def status_of(
     was_well: bool,
 ) -> HealthStatus:
     """Return the status. ``was_well``: the sidecar saw no critical problem before those that are pending."""
-    counted = (
-        problem for problem in notices.shown(sidecar) if not problem.muted and problem.check is not TEST_ALERT
-    )
-    severities = {problem.check.severity for problem in counted}
+    severities = _severities(sidecar, notices)
     about_writes = next(_doubts_about_writes(state, sidecar, verdict, notices, now), None)
     doubt = about_writes or next(
         _other_doubts(state, verdict, notices, now, failed_checks, was_well=was_well), None
@@ -74,6 +71,17 @@ def status_of(
     else:
         word = UNKNOWN if doubt else OK
     return HealthStatus(word, doubt or Doubt())
+
+
+def _severities(sidecar: SidecarStatus, notices: Notices) -> set[Severity]:
+    """If reports are turned off, nothing can confirm that writes fail. The suspicion then counts."""
+    suspected = () if sidecar.uses_reports else notices.suspected
+    problems = (*notices.problems, *(problem for problem in suspected if problem.check.affects_writes))
+    return {
+        problem.check.severity
+        for problem in problems
+        if not problem.muted and problem.check is not TEST_ALERT
+    }
 
 
 def headline(word: str, problems: Sequence[_Listed], pending: Sequence[_Listed]) -> str:

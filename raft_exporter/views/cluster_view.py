@@ -340,8 +340,7 @@ def _health_view(
 ) -> HealthView:
     notices = health.notices(state, verdict, now)
     status = health.status(state, verdict, notices, now)
-    shown = notices.shown(health.sidecar)
-    current = [problem.key for problem in (*shown, *notices.pending)]
+    current = [problem.key for problem in (*notices.problems, *notices.pending)]
     missing = {peer for peer, voter in verdict.voters.items() if voter.standing is not Standing.COUNTS}
 
     def view(problem: Problem) -> CheckView:
@@ -389,8 +388,8 @@ def _health_view(
     )
     return HealthView(
         status=status.word,
-        headline=headline(status.word, shown, notices.pending),
-        checks=tuple(map(view, shown)),
+        headline=headline(status.word, notices.problems, notices.pending),
+        checks=tuple(map(view, notices.problems)),
         unknown=status.doubt.text,
         confirming=tuple(map(view, notices.pending)),
         ending=tuple(ending),

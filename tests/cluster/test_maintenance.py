@@ -205,4 +205,5 @@ def test_without_reports_a_lost_quorum_is_critical_but_not_proven():
     sidecars = without_reports()
     sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
     health = sidecars.run(10).view("n1").health
-    assert (health.status, health.checks[0].check, health.writes) == ("critical", "quorum_lost", None)
+    assert (health.status, health.checks, health.writes) == ("critical", (), None)
+    assert "may be lost" in health.unknown

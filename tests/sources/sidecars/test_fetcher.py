@@ -111,7 +111,7 @@ async def test_a_report_is_evidence_and_its_age_is_the_duration_of_the_request()
     assert probe.host_age == 0.0
     assert 0 < probe.round_trip < 5
     assert heard.reports[0] == replace(converted(MESSAGE.report), age=probe.round_trip)
-    assert heard.messages[0] == MESSAGE
+    assert heard.messages[0] == replace(MESSAGE, report=converted(MESSAGE.report))
     assert not heard.rejected
 
 
