@@ -105,6 +105,7 @@ class SecuredCluster(SystemCluster):
         super().__init__(system, variant, home)
         if variant.getting_started:
             self._token_file = home / getting_started.TOKEN_FILE
+            getting_started.write_secrets(home)
 
     def start(self):
         if self.transit:

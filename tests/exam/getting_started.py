@@ -1,6 +1,7 @@
 """The sidecar configuration that the commands of docs/getting-started.md write."""
 
 import re
+import secrets
 from pathlib import Path
 
 from raft_exporter.runtime.errors import DemoError
@@ -20,6 +21,13 @@ def configuration_for(server):
     text = re.sub(r"127\.0\.0\.1:\d+", f"127.0.0.1:{server.api_port}", configuration(server.system))
     text = text.replace("/opt/vault/data", str(server.data))
     return text.replace("/var/lib/raft-exporter", str(server.store))
+
+
+def write_secrets(directory):
+    """Create the files that the page fills with random text."""
+    for name in re.findall(r"openssl rand -hex 32 > (\S+)", _PAGE.read_text()):
+        (directory / name).touch(mode=0o600)
+        (directory / name).write_text(secrets.token_hex(32))
 
 
 def _written_after(heading):
