@@ -15,6 +15,8 @@ _LOG_FILES = ("**/raft.db", "**/wal/*.wal")
 _PARTIAL_SNAPSHOTS = "**/*snapshots/*.tmp"
 _READINGS = 3
 """The log must differ in so many consecutive readings. A start or a new term changes it only once."""
+_READINGS_AFTER_START = 2 * _READINGS
+"""A stop and a start both change the log, so a server can be found missing only some readings later."""
 
 
 class RaftLogs:
@@ -22,7 +24,7 @@ class RaftLogs:
 
     def __init__(self):
         self._modified = defaultdict(lambda: deque(maxlen=_READINGS))
-        self._pids = defaultdict(lambda: deque(maxlen=_READINGS))
+        self._pids = defaultdict(lambda: deque(maxlen=_READINGS_AFTER_START))
         self._joined = set()
 
     def read(self, servers):

@@ -137,6 +137,6 @@ def test_a_member_is_missing_unless_its_log_keeps_changing(tmp_path):
     assert [bool(read(time).members) for time in (1, 2, 3)] == [False, False, True]
     assert [bool(read(time).missing) for time in (4, 4, 5, 5, 6, 7)] == [False, True, True, True, True, False]
     server.pid = 8
-    assert [bool(read(7).catching_up) for _ in range(3)] == [True, True, False]
+    assert [bool(read(7).catching_up) for _ in range(6)] == [True] * 5 + [False]
     (tmp_path / "snapshots" / "2-9-1.tmp").mkdir(parents=True)
     assert read(7).catching_up == {"n1"}
