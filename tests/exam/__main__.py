@@ -24,6 +24,7 @@ from tests.exam.cluster import VARIANTS, SecuredCluster, own_mounts, variants_of
 from tests.exam.examination import Examination
 from tests.exam.history import History, Step
 from tests.exam.monitor import Monitor
+from tests.exam.post_mortem import compare_report
 from tests.exam.recovery import UnrecoveredError
 from tests.exam.timeline import Timeline
 from tests.exam.writer import Writer
@@ -132,6 +133,7 @@ def _examine(run, home, chosen, seconds):
         exam.expect_clean_doctor()
         for name in chosen or _schedule(exam, options["SEED"], seconds):
             run.step(exam, name)
+        compare_report(exam)
         exam.rest()
 
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from itertools import zip_longest
 
 from tests.exam import advice, auto_unseal, disturbances, faults, incidents, judge, outages, recovery, routine
+from tests.exam.patch_day import patch_day
 from tests.exam.rolling_restart import rolling_restart
 
 
@@ -53,6 +54,7 @@ STEPS = {
     "slow-import": Kind(routine.slow_import, routine=True, stops=0),
     # Writes are blocked, so a page is right.
     "cold-start": Kind(routine.cold_start),
+    "patch-day": Kind(patch_day, stops=2, needs="token"),
     "tolerance": Kind(lambda exam: exam.use_tolerance()),
     "follower-killed": Kind(_follower(faults.kill)),
     "leader-killed": Kind(_leader(faults.kill)),

@@ -1,0 +1,63 @@
+"""Compares the output of ``report`` with the history of the writer."""
+
+import re
+from datetime import datetime
+from math import inf
+
+from raft_exporter.health.writes import union, without
+from tests.exam.emergencies import RESOLUTION
+
+_LONG_PAUSE = 10.0
+_ROUNDING = 2.0
+"""Seconds. The report has whole seconds for the start and for the duration."""
+_UNITS = {"h": 3600, "m": 60, "s": 1}
+
+
+def compare_report(exam):
+    """Write a bundle and its report, and complain about each mistake in it."""
+    server, file = exam.working()[0], str(exam.cluster.home / "incident.tar.gz")
+    exam.command(server, "bundle", "--to", file)
+    for mistake in mistakes(exam.command(server, "report", file).stdout, exam.history):
+        exam.complain(mistake)
+
+
+def mistakes(report, history):
+    """Yield each long pause that the report lacks, and each blocked time in which writes worked."""
+    listed = _interruptions(report)
+    # If all hosts were replaced, the report begins later, and claims nothing about the time before.
+    start = _unix_time(re.search(r"(?m)^From (.*?) to ", report)[1])
+    covered = union(
+        [(-inf, start), *((began - RESOLUTION, ended + RESOLUTION) for began, ended, _ in listed)]
+    )
+    for pause in history.blocked():
+        if pause.ended - pause.began > _LONG_PAUSE and (
+            missing := without([(pause.began, pause.ended)], covered)
+        ):
+            seconds = sum(ended - began for began, ended in missing)
+            yield f"the report lacks {seconds:.0f} s of the pause at {_clock(pause.began)}"
+    for began, ended, state in listed:
+        writes = [
+            write
+            for write in history.writes
+            if began + _ROUNDING < write.began and write.ended < ended - _ROUNDING
+        ]
+        working = {write.name for write in writes if write.acknowledged}
+        # Writes count as blocked if they fail through most servers.
+        if state == "blocked" and 2 * len(working) > len({write.name for write in writes}):
+            yield f"the report lists the time from {_clock(began)} as blocked, but writes worked"
+
+
+def _interruptions(report):
+    found = []
+    for since, lasted, state in re.findall(r"(?m)^\| ([^|]+) \| ([^|]+) \| (blocked|unknown) \|$", report):
+        seconds = sum(float(number) * _UNITS[unit] for number, unit in re.findall(r"([\d.]+)([hms])", lasted))
+        found.append((_unix_time(since), _unix_time(since) + seconds, state))
+    return found
+
+
+def _unix_time(text):
+    return datetime.fromisoformat(text).timestamp()
+
+
+def _clock(at):
+    return f"{datetime.fromtimestamp(at).astimezone():%H:%M:%S}"

@@ -1,0 +1,25 @@
+"""The comparison of the report with the writer can fail."""
+
+import pytest
+
+from raft_exporter.health.writes import WritePeriod
+from raft_exporter.views.incident import report
+from tests.exam.history import History, Write
+from tests.exam.post_mortem import mistakes
+
+
+@pytest.mark.parametrize(
+    ("periods", "mistake"),
+    [
+        ([(0, 100, True), (105, 165, False), (170, 300, True)], ""),
+        ([(0, 100, True), (170, 300, True)], ""),
+        ([(0, 300, True)], "lacks"),
+        ([(0, 130, True), (130, 170, False), (170, 300, True)], "lacks"),
+        ([(0, 100, True), (100, 180, False), (180, 300, True)], "lists"),
+    ],
+    ids=["blocked", "unknown", "missed", "too late", "too long"],
+)
+def test_a_pause_must_be_listed_and_nothing_else_as_blocked(periods, mistake):
+    writes = [Write("n1", at, at + 0.1, acknowledged=not 100 < at < 170) for at in range(300)]
+    text = report({"n1": []}, [], 0.0, 300.0, [WritePeriod(*period) for period in periods])
+    assert "".join(found.split()[2] for found in mistakes(text, History(writes))) == mistake
