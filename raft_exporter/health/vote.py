@@ -17,7 +17,7 @@ from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.reports import MAX_REPORTERS, ReceivedReport
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.ballot import Ballot, ballot
+from raft_exporter.health.ballot import Ballot, ballot, missed_removal
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Key, Subject
 from raft_exporter.health.checks.quorum import NO_LEADER, QUORUM_AT_RISK, QUORUM_LOST
@@ -193,6 +193,7 @@ class Vote:
             reporter not in sidecars
             and ballot(received, problem) is Ballot.PASSING
             and (name in NO_MAJORITY or name not in received.assessment.blind)
+            and not any(missed_removal(received, self.recent[other], problem) for other in sidecars)
             for reporter, received in self.credible.items()
         )
         return len(sidecars) > against

@@ -152,6 +152,18 @@ def test_a_sidecar_that_starts_or_was_paused_outvotes_no_other_one(how):
     assert (statuses_during(sidecars, 40), ended_at(sidecars, "n1")) == ({"critical"}, [])
 
 
+@pytest.mark.parametrize("is_new", [True, False], ids=["a new sidecar", "one that saw it leave in order"])
+def test_only_a_sidecar_that_was_running_can_deny_that_a_removed_voter_had_died(is_new):
+    sidecars, smaller = Sidecars(), Configuration((N1, N2), 9)
+    sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
+    sidecars["n2"].take(smaller)
+    sidecars.run(10)["n1"].take(smaller)
+    if is_new:
+        sidecars.run(15).restart("n2")["n2"].take(smaller)
+    sidecars.run(30)
+    assert {"quorum_at_risk" in sidecars[node].agreed() for node in ("n1", "n2")} == {is_new}
+
+
 def test_a_pending_problem_of_version_0_3_0_is_no_vote_against_it():
     def starting(report):
         sent = replace(report, checks=(), assessment=replace(report.assessment, confirming=report.checks))

@@ -60,6 +60,7 @@ class Comparison:
             Condition.TELEMETRY: variant.telemetry,
             Condition.BOTH: variant.token and variant.telemetry,
             Condition.PROBE_TLS: variant.probe_tls,
+            Condition.OPERATOR_READ: False,
             Condition.NEVER: False,
         }
         found = {}
