@@ -13,10 +13,10 @@ route:
       group_wait: 1s
       group_interval: 10s
       repeat_interval: 4h
-    # The same for tickets. A new alert of a group waits for group_interval, so keep it short.
+    # One ticket per member. In a shared group, the resolved alerts of other members would make it repeat.
     - matchers: [alertname =~ "Raft.+", severity = warning]
       receiver: ticket
-      group_by: [cluster, namespace, external_cluster, alertname]
+      group_by: [cluster, namespace, external_cluster, alertname, peer, instance]
       group_wait: 30s
       group_interval: 30s
       repeat_interval: 24h

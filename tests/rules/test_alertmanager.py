@@ -118,6 +118,12 @@ def test_offline_member_inhibits_consequences_for_the_same_member():
     )
 
 
+def test_each_member_has_its_own_ticket():
+    """Prometheus repeats resolved alerts, and Alertmanager then sends their whole group again."""
+    (route,) = (each for each in SETTINGS["route"]["routes"] if each["receiver"] == "ticket")
+    assert {"alertname", "peer", "instance"} <= set(route["group_by"])
+
+
 def test_sidecar_down_inhibits_nothing():
     assert inhibited_by("RaftExporterDown") == set()
 

@@ -1,4 +1,4 @@
-"""The receivers for Slack and e-mail of the example configuration, in a real Alertmanager."""
+"""The receivers of the example configuration, in a real Alertmanager."""
 
 import email
 import email.policy
@@ -35,6 +35,19 @@ class Slack(BaseHTTPRequestHandler):
         pass
 
 
+class Pager(Slack):
+    """PagerDuty or Opsgenie."""
+
+    def do_POST(self):
+        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        if payload := body.get("payload"):
+            self.server.messages.append((payload["summary"], payload["custom_details"]["firing"]))
+        else:
+            self.server.messages.append((body["message"], body["description"]))
+        self.send_response(202)
+        self.end_headers()
+
+
 class Mail(socketserver.StreamRequestHandler):
     def handle(self):
         self.wfile.write(b"220 ready\r\n")
@@ -66,15 +79,9 @@ def offline(name, **links):
     }
 
 
-@pytest.mark.parametrize(
-    ("receiver", "handler", "links"),
-    [
-        ("slack", Slack, [f"<{RUNBOOK}|Runbook>", f"<{DASHBOARD}|Dashboard>"]),
-        ("email", Mail, [f'<a href="{RUNBOOK}">', f'<a href="{DASHBOARD}">']),
-    ],
-    ids=["slack", "email"],
-)
-def test_a_message_has_the_texts_and_links_of_each_alert(receiver, handler, links, need, tmp_path):
+@contextmanager
+def alertmanager(receiver, handler, need, tmp_path):
+    """Yield a function that sends alerts, and returns the text of the message with a title."""
     need("alertmanager", lambda: shutil.which("prometheus-alertmanager") or shutil.which("alertmanager"))
     with serving(handler) as (address, messages):
         text = alertmanager_text().replace("127.0.0.1:9099", address).replace("127.0.0.1:25", address)
@@ -90,16 +97,36 @@ def test_a_message_has_the_texts_and_links_of_each_alert(receiver, handler, link
 
         with monitoring:
             until("Alertmanager answers", lambda: monitoring.alerts() is not None, PATIENCE)
-            first = offline("n2", runbook_url=RUNBOOK, dashboard_url=DASHBOARD)
-            body = sent([first], "[warning] a/vault: n2 is offline.")
-            assert [each for each in ("Start n2.", *links) if each not in body] == []
-            assert "is offline" not in body
-            body = sent([first, offline("n3")], "[warning] a/vault: n2 is offline. (2 alerts)")
-            assert (body.count("n2 is offline"), body.count("n3 is offline")) == (0, 1)
-            ended = [each | {"endsAt": "2020-01-01T00:01:00Z"} for each in (first, offline("n3"))]
-            body = sent(ended, "[resolved] a/vault: RaftPeerOffline")
-            assert "n2 has ended" in body
-            assert "is offline" not in body
-            body = sent([offline("<!channel>")], "[warning] a/vault: !channel is offline.")
-            assert "Start &lt;!channel&gt;." in body
-            assert "Runbook" not in body
+            yield sent
+
+
+@pytest.mark.parametrize(
+    ("receiver", "handler", "links"),
+    [
+        ("slack", Slack, [f"<{RUNBOOK}|Runbook>", f"<{DASHBOARD}|Dashboard>"]),
+        ("email", Mail, [f'<a href="{RUNBOOK}">', f'<a href="{DASHBOARD}">']),
+    ],
+    ids=["slack", "email"],
+)
+def test_a_message_has_the_texts_and_links_of_each_alert(receiver, handler, links, need, tmp_path):
+    with alertmanager(receiver, handler, need, tmp_path) as sent:
+        first = offline("n2", runbook_url=RUNBOOK, dashboard_url=DASHBOARD)
+        body = sent([first], "[warning] a/vault: n2 is offline.")
+        assert [each for each in ("Start n2.", *links) if each not in body] == []
+        assert "is offline" not in body
+        body = sent([first, offline("n3")], "[warning] a/vault: n2 is offline. (2 alerts)")
+        assert (body.count("n2 is offline"), body.count("n3 is offline")) == (0, 1)
+        ended = [each | {"endsAt": "2020-01-01T00:01:00Z"} for each in (first, offline("n3"))]
+        body = sent(ended, "[resolved] a/vault: RaftPeerOffline")
+        assert "n2 has ended" in body
+        assert "is offline" not in body
+        body = sent([offline("<!channel>")], "[warning] a/vault: !channel is offline.")
+        assert "Start &lt;!channel&gt;." in body
+        assert "Runbook" not in body
+
+
+@pytest.mark.parametrize("receiver", ["pagerduty", "opsgenie"])
+def test_the_title_of_an_incident_is_the_summary(receiver, need, tmp_path):
+    with alertmanager(receiver, Pager, need, tmp_path) as sent:
+        body = sent([offline("n2", runbook_url=RUNBOOK, dashboard_url=DASHBOARD)], "a/vault: n2 is offline.")
+    assert body.splitlines() == ["Start n2.", f"Runbook: {RUNBOOK}", f"Dashboard: {DASHBOARD}"]
