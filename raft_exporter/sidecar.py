@@ -369,6 +369,7 @@ class Sidecar:
             restart_advice=self._restart_advice,
             configuration=lambda: self._config,
             targets=self.targets,
+            own_url=self._own_url,
             test_alert=self._set_test_alert,
             reload=self.reload,
             store_error=lambda: self._store.error,

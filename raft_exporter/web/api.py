@@ -75,6 +75,7 @@ class Parts(Struct, frozen=True, kw_only=True):
     writes: Callable[[], Sequence[WritePeriod]] = tuple
     mutes: Callable[[], Sequence[Override]] = tuple
     """Returns the overrides that only other sidecars have."""
+    own_url: Callable[[], str] = str
 
 
 LAST_NUMBER: Final = 2**63 - 1

@@ -5,7 +5,9 @@ from __future__ import annotations
 import gzip
 import logging
 from contextlib import suppress
+from ipaddress import ip_address
 from typing import Final
+from urllib.parse import urlsplit
 
 import msgspec
 from aiohttp import web
@@ -39,7 +41,23 @@ _HEADERS: Final = {
 }
 
 
-def _own_url(request: web.Request) -> str:
+def _url_for_links(request: web.Request, parts: Parts) -> str:
+    """Return the address for the links of alerts. An agent on this host uses one that works only here."""
+    requested = _requested_url(request)
+    if not _is_loopback(requested):
+        return requested
+    public = parts.own_url()
+    return public if 0 < len(public) <= LENGTH and not _is_loopback(public) else requested
+
+
+def _is_loopback(url: str) -> bool:
+    with suppress(ValueError):
+        host = urlsplit(url).hostname or ""
+        return host == "localhost" or ip_address(host).is_loopback
+    return False
+
+
+def _requested_url(request: web.Request) -> str:
     """Return the address that a client has used. Only the answer to this request contains it."""
     with suppress(ConfigError):
         url = parse_sidecar_url(f"{request.scheme}://{request.headers.get('Host', '')}")
@@ -67,7 +85,7 @@ def make_app(parts: Parts, access: Access) -> web.Application:
             raise web.HTTPBadRequest(
                 reason=f"series: expected {' or '.join(SERIES)}, got {one_line(shown(series))}"
             )
-        url = _own_url(request)
+        url = _url_for_links(request, parts)
         body = parts.metrics(openmetrics=openmetrics, names=names, small=series == "small", url=url).encode()
         headers = {"Content-Type": OPENMETRICS_CONTENT_TYPE if openmetrics else CONTENT_TYPE}
         if "gzip" in request.headers.get("Accept-Encoding", ""):

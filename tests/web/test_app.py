@@ -43,6 +43,7 @@ class Application:
         self.state = ClusterState(Thresholds.of(1.0), (), 0.0)
         self.ready = True
         self.broken = False
+        self.own_url = ""
         exposition = Exposition(
             self.state,
             now=lambda: 1.0,
@@ -53,7 +54,11 @@ class Application:
         )
         access = Access(lambda _: None)
         self.app = FakeSidecar().app(
-            access, metrics=exposition.text, view=self.view, ready=lambda: self.ready
+            access,
+            metrics=exposition.text,
+            view=self.view,
+            ready=lambda: self.ready,
+            own_url=lambda: self.own_url,
         )
 
     def view(self) -> ClusterView:
@@ -103,6 +108,23 @@ async def test_a_scrape_shows_whether_it_used_tls(https: int) -> None:
 )
 async def test_the_links_of_alerts_lead_to_the_address_of_the_scrape(host, url) -> None:
     async with served(Application()) as (session, own):
+        answer = await session.get(f"{own}/metrics", headers={"Host": host})
+        assert f'raft_url="{url}"' in await answer.text()
+
+
+@pytest.mark.parametrize(
+    ("host", "own_url", "url"),
+    [
+        ("localhost:19641", "http://db-1:19641", "http://db-1:19641"),
+        ("[::1]:19641", "http://db-1:19641", "http://db-1:19641"),
+        ("127.0.0.1:19641", "http://127.0.0.2:1", "http://127.0.0.1:19641"),
+        ("proxy:80", "http://db-1:19641", "http://proxy:80"),
+    ],
+)
+async def test_an_agent_on_the_same_host_gets_links_that_work_elsewhere(host, own_url, url) -> None:
+    application = Application()
+    application.own_url = own_url
+    async with served(application) as (session, own):
         answer = await session.get(f"{own}/metrics", headers={"Host": host})
         assert f'raft_url="{url}"' in await answer.text()
 
