@@ -32,6 +32,12 @@ _FLAPPING: Final = 4
 It ends when the member has not failed for a third of that time.
 """
 
+_FLAPPING_SLOWLY: Final = 5
+"""The same within three times as long. Three rolling restarts and a reboot are only four.
+
+It ends when the member has not failed for one and a half times its average interval.
+"""
+
 FLAPPING_SECONDS = 900.0
 
 _PROBED_LOG: Final = 2.0
@@ -97,7 +103,7 @@ class Member:
         """When it came back at a different IP address. A pod can do that before it is detected as down."""
         self._left_at = NEVER
         """When it last stopped being online."""
-        self._failures: deque[float] = deque(maxlen=_FLAPPING)
+        self._failures: deque[float] = deque(maxlen=_FLAPPING_SLOWLY)
         """When it went offline."""
         self.restored_contact_at = NEVER
         """The last contact before this sidecar restarted. It is shown, but not used as evidence."""
@@ -144,11 +150,21 @@ class Member:
             self.detected = Detected.unknown(now)
 
     def is_flapping(self, now: float) -> bool:
-        """Return whether it has gone offline repeatedly in the last 15 minutes."""
+        """Return whether it keeps going offline."""
+        return self._flaps_quickly(now) or self._flaps_slowly(now)
+
+    def _flaps_quickly(self, now: float) -> bool:
         if len(self._failures) < _FLAPPING:
             return False
-        first, last = self._failures[0], self._failures[-1]
+        first, last = self._failures[-_FLAPPING], self._failures[-1]
         return last - first < FLAPPING_SECONDS and now - last < FLAPPING_SECONDS / 3
+
+    def _flaps_slowly(self, now: float) -> bool:
+        if len(self._failures) < _FLAPPING_SLOWLY:
+            return False
+        first, last = self._failures[0], self._failures[-1]
+        interval = (last - first) / (_FLAPPING_SLOWLY - 1)
+        return last - first < 3 * FLAPPING_SECONDS and now - last < 1.5 * interval
 
     def failed_since(self, at: float) -> bool:
         """Return whether it went offline, closed its port, moved, or was new after the time ``at``."""
@@ -157,7 +173,7 @@ class Member:
     @property
     def first_failure_at(self) -> float:
         """When the oldest of its last four failures began."""
-        return self._failures[0] if self._failures else NEVER
+        return min(list(self._failures)[-_FLAPPING:], default=NEVER)
 
     def remember(self, now: float) -> RememberedMember:
         """Return what is stored for the next start of the sidecar."""

@@ -74,6 +74,19 @@ def test_four_failures_in_fifteen_minutes_are_flapping(story):
     assert not story.flapping("n3")
 
 
+@pytest.mark.parametrize(("pause", "flapping"), [(360.0, True), (700.0, False)])
+def test_a_slow_crash_loop_is_flapping_without_a_break_from_its_fifth_failure(story, pause, flapping):
+    before_each_crash = []
+    for _ in range(7):
+        story.repeat(story.now + pause, probe("n3"))
+        before_each_crash.append(story.flapping("n3"))
+        crash(story)
+        come_back(story)
+    assert before_each_crash == [False] * 5 + [flapping] * 2
+    story.take(probe("n3"), at=story.now + 600)
+    assert not story.flapping("n3")
+
+
 @pytest.mark.parametrize(("pause", "flapping"), [(280.0, True), (300.0, False)])
 def test_rare_failures_are_not_flapping(story, pause, flapping):
     for _ in range(4):
