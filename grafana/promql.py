@@ -53,7 +53,8 @@ def verdict(expression: str) -> str:
 
 def problems(*matchers: str) -> str:
     """Select the problems of the verdict. Several sidecars export each, and the highest has the best text."""
-    return f"{of('raft_cluster_alert', *matchers)} > on (cluster) group_left () {_HIGHEST}"
+    # As in the alerts, a sidecar with few reports (3) is not overruled.
+    return f"{of('raft_cluster_alert', *matchers)} > on (cluster) group_left () clamp_max({_HIGHEST}, 3)"
 
 
 def informed(expression: str) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from raft_exporter.sources.node_api.adapter import Adapter, Condition
@@ -63,12 +63,61 @@ _ON_ALL_SYSTEMS: Final = {
     "raft_peer_transitions_total",
     "raft_peer_flapping",
 }
+_MOST_NEEDED: Final = {
+    "raft_cluster_writes_possible": "Can clients write?",
+    "raft_cluster_failure_tolerance": "How many more voters can fail?",
+    "raft_health_check": "Which problems does this sidecar find?",
+    "raft_up": "Is this server up?",
+    "raft_peer_state": "Is each member online?",
+    "raft_node_role": "Is this server the leader?",
+    "raft_node_leader_changes_total": "How often does the leader change?",
+    "raft_node_commit_index": "Are entries being committed?",
+    "raft_node_disk_free_bytes": "How much space is left on the data disk?",
+    "raft_node_certificate_expiry_timestamp_seconds": "When does the server's certificate expire?",
+}
+QUERIES: Final = {
+    "Writes are blocked.": "max by (cluster) (raft_cluster_writes_possible) == 0",
+    "No further voter may fail.": "max by (cluster) (raft_cluster_failure_tolerance) < 1",
+    "Most sidecars report a member as offline.": (
+        'avg by (cluster, peer) (raft_peer_state{state="offline"}) > 0.5'
+    ),
+    "The leader changed more than three times in an hour.": (
+        "max by (cluster) (increase(raft_node_leader_changes_total[1h])) > 3"
+    ),
+    "A disk will be full within a day.": "predict_linear(raft_node_disk_free_bytes[6h], 86400) < 0",
+}
+_FOR_RULES: Final = (metrics.ALERT, metrics.WITNESS, metrics.PEER, metrics.LEADER_TERM, metrics.SHARE)
+_FOR_EARLIER_RULES: Final = (
+    metrics.VETO,
+    metrics.HEALTH_CHECK_ACTIVE,
+    metrics.HEALTH_CHECK_CAUSE,
+    metrics.PEER_NAME,
+    metrics.PEER_OVERRIDE_END,
+    metrics.HTTPS,
+)
 
 
 def markdown() -> str:
     """Return the content of docs/metrics.md."""
     lines = [
         "# Metrics",
+        "",
+        "Most alerts and dashboards need only these ten metrics:",
+        "",
+        "| question | metric |",
+        "|---|---|",
+        *(f"| {question} | `{name}` |" for name, question in _MOST_NEEDED.items()),
+        "",
+        "## Five queries",
+        "",
+        "Each sidecar exports its own view, so aggregate by `cluster`. In an alert, add `for: 1m` to ignore",
+        "restarts and elections.",
+        "",
+        "```promql",
+        "\n\n".join(f"# {meaning}\n{query}" for meaning, query in QUERIES.items()),
+        "```",
+        "",
+        "## Reference",
         "",
         "`make docs` generates this page from `raft_exporter/views/metrics.py`.",
         "",
@@ -83,11 +132,7 @@ def markdown() -> str:
         "- On other systems, or without the requirement, a gauge is NaN or has no series. **A counter or",
         "  histogram stays 0**, because earlier releases promise its series.",
         "",
-        *_HEAD_WITH_SYSTEMS,
-        *(
-            f"{_row(metric.name, metric.kind, metric.labels, metric.help)} {systems_of(metric.name)} |"
-            for metric in metrics.METRICS
-        ),
+        *_table(metric for metric in metrics.METRICS if metric not in (*_FOR_RULES, *_FOR_EARLIER_RULES)),
         "",
         "## Process metrics",
         "",
@@ -95,6 +140,18 @@ def markdown() -> str:
         "",
         *_HEAD,
         *(_row(metric.name, metric.kind, metric.labels, metric.help) for metric, _ in process_metrics()),
+        "",
+        "## For the shipped rules",
+        "",
+        "The [alert rules](development/rules.md) and dashboards read these. Yours do not need them.",
+        "",
+        *_table(_FOR_RULES),
+        "",
+        "## For earlier releases",
+        "",
+        "The rules and recorded series of earlier releases read these.",
+        "",
+        *_table(_FOR_EARLIER_RULES),
     ]
     return "\n".join(lines) + "\n"
 
@@ -117,6 +174,12 @@ def systems_of(metric: str) -> str:
         for condition, systems in names.items()
         if condition is not Condition.NEVER
     )
+
+
+def _table(listed: Iterable[metrics.Metric]) -> Iterator[str]:
+    yield from _HEAD_WITH_SYSTEMS
+    for metric in listed:
+        yield f"{_row(metric.name, metric.kind, metric.labels, metric.help)} {systems_of(metric.name)} |"
 
 
 def _row(name: str, kind: str, labels: Iterable[str], meaning: str) -> str:

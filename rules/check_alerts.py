@@ -2,86 +2,157 @@
 
 from __future__ import annotations
 
+import textwrap
 from typing import Final
 
-from raft_exporter.cli.site_rules import EXTERNAL, PLACE
+from raft_exporter.cli.site_rules import EXTERNAL, PLACE, TEXT_LABELS
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
-from raft_exporter.health.checks.members import PEER_OFFLINE
-from raft_exporter.health.checks.node import SOURCE_DOWN, STATE_UNKNOWN, TOKEN_REFUSED
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS, WRITES_UNKNOWN
-from raft_exporter.health.published import Witness, keep_firing
-from raft_exporter.views import metrics
+from raft_exporter.health.checks.node import SOURCE_DOWN, STATE_UNKNOWN, TEST_ALERT, TOKEN_REFUSED
+from raft_exporter.health.checks.quorum import NO_LEADER, QUORUM_LOST, WRITES_UNKNOWN
+from raft_exporter.health.published import keep_firing
 from raft_exporter.views.discovery import RUNBOOK_PATH
 
+_GROUP_SIZE: Final = 20
+"""Mimir and Azure allow no more rules in a group."""
 _WITHOUT_ID: Final = {SOURCE_DOWN, STATE_UNKNOWN, TOKEN_REFUSED}
-_NEXT_LINE: Final = "\n      "
-_ON: Final = "on (cluster, namespace)"
-_TEXTS: Final = "raft_title, raft_text, raft_step, raft_more, raft_url"
+
+_TICKET: Final = """\
+# 2 or more: the sidecar is neither alone nor outvoted.
+{problem} >= 2"""
+
+_PAGE: Final = """\
+# 2 or more: the sidecar is neither alone nor outvoted.
+# The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
+last_over_time({problem}[150s]) >= 2"""
+
+_QUORUM_LOST: Final = """\
+# 2 or more: the loss is proven.
+{problem} >= 2
+or
+(
+  # Above 1: a sidecar that is alone suspects it. After 75 s, a sample is too old.
+  ({problem} > 1 and time() - timestamp({problem}) < 75)
+  or
+  # The alert stays while a target is down, and for an hour after the last report.
+  (
+    {firing}
+    and on (cluster, namespace)
+    (up == 0 or last_over_time({problem}[1h]))
+  )
+)
+# 3 or more: a sidecar that is not alone overrules both, until its sample is 90 s old.
+unless on (cluster, namespace)
+(raft_cluster_witness >= 3 and time() - timestamp(raft_cluster_witness) < 90)"""
+
+_NO_LEADER: Final = (
+    _PAGE
+    + """
+or
+(
+  # Above 1: a sidecar that is alone suspects it. After 75 s, a sample is too old.
+  ({problem} > 1 and time() - timestamp({problem}) < 75)
+  # 3 or more: a sidecar that is not alone overrules it, until its sample is 90 s old.
+  unless on (cluster, namespace)
+  (raft_cluster_witness >= 3 and time() - timestamp(raft_cluster_witness) < 90)
+)"""
+)
+
+_WRITES_UNKNOWN: Final = """\
+(
+  # A sidecar sees no leader. After 75 s, a sample is too old.
+  ({problem} and time() - timestamp({problem}) < 75)
+  # A sidecar that knows more overrules it, until its sample is 90 s old.
+  > on (cluster, namespace) group_left ()
+  max by (cluster, namespace) (raft_cluster_witness and time() - timestamp(raft_cluster_witness) < 90)
+)
+or
+(
+  # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires. 0 means solved.
+  (last_over_time({problem}[150s]) > 0 unless time() - timestamp({problem}) < 75)
+  and on (cluster, namespace)
+  {firing}
+)"""
+
+_WITH_SUSPICION: Final = {QUORUM_LOST: _QUORUM_LOST, NO_LEADER: _NO_LEADER, WRITES_UNKNOWN: _WRITES_UNKNOWN}
+"""A sidecar can't distinguish "I am cut off" from "the others are dead". Prometheus can."""
+
 _ALERT: Final = """
   - alert: {check.alert}
-    expr: {expression}
+    expr: |
+      topk by ({identity}) (1,
+        max by (cluster, namespace, {text_labels}) (
+{condition}
+        )
+      )
     keep_firing_for: {keep}s
-    labels: {{<<: {labels}, check: {check.name}}}
+    labels:
+      severity: {check.severity}
+      check: {check.name}
+{labels}
     annotations:
-      <<: *texts
-      summary: "{summary}"
-      runbook_url: "{runbook}"
+{annotations}
 """
-
-
-_SHARED: Final = {
-    "*critical": "&critical {<<: *member, severity: critical}",
-    "*warning": "&warning {<<: *member, severity: warning}",
-    "*member": (
-        '&member {<<: *cluster, peer: "{{or $labels.raft_peer ``}}", name: "{{or $labels.raft_member ``}}"}'
-    ),
-    "*texts": (
-        "&texts\n        dashboard_url: *page\n        description: >-\n"
-        "          {{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health\n"
-        "          on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
-    ),
-}
-"""The first alert that uses an alias defines it."""
+_EXTERNAL_CLUSTER: Final = (
+    "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+)
+_DESCRIPTION: Final = (
+    "{{with $labels.raft_text}}{{.}} {{end}}"
+    "{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}"
+    "{{with $labels.raft_more}} {{.}}{{end}}"
+)
 
 
 def groups() -> str:
-    """Return three groups. Mimir and Azure allow 20 rules in each."""
+    """Return the groups of the pages, of the tickets about the cluster, and of those about a node."""
     pages = [check for check in CHECKS if check.severity is Severity.CRITICAL]
     of_nodes = [check for check in CHECKS if check not in pages and check.subject is Subject.NODE]
     others = [check for check in CHECKS if check not in (*pages, *of_nodes)]
-    text = "".join(
-        f"- name: raft.{name}\n  interval: 5s\n  rules:{''.join(map(_alert, checks))}\n"
-        for name, checks in (("pager", pages), ("health", others), ("nodes", of_nodes))
-    )
-    for alias, definition in _SHARED.items():
-        text = text.replace(alias, definition, 1)
+    text = ""
+    for name, checks in (("pager", pages), ("health", others), ("nodes", of_nodes)):
+        for number, start in enumerate(range(0, len(checks), _GROUP_SIZE), 1):
+            alerts = "".join(map(_alert, checks[start : start + _GROUP_SIZE]))
+            text += f"- name: raft.{name}{number if start else ''}\n  interval: 5s\n  rules:{alerts}\n"
     return text
 
 
-def _stays(check: HealthCheck) -> bool:
-    """Return whether an alert stays while no sidecar can tell."""
-    return check.affects_writes or check in {TWO_CLUSTERS, QUORUM_AT_RISK, PEER_OFFLINE}
-
-
 def _alert(check: HealthCheck) -> str:
-    path = f"{RUNBOOK_PATH}#{check.alert.lower()}"
+    identity, text_labels = "cluster, namespace", list(TEXT_LABELS)
+    labels = {"external_cluster": _EXTERNAL_CLUSTER}
+    if check.subject is not Subject.CLUSTER:
+        identity, text_labels = f"{identity}, raft_peer", ["raft_peer", "raft_member", *text_labels]
+        labels = {"peer": "{{or $labels.raft_peer ``}}", "name": "{{or $labels.raft_member ``}}"} | labels
+    annotations = {
+        "summary": f"{EXTERNAL}{PLACE}: {{{{or $labels.raft_title {_usual_title(check)}}}}}",
+        "description": _DESCRIPTION,
+        "runbook_url": _link(f"{RUNBOOK_PATH}#{check.alert.lower()}"),
+        "dashboard_url": _link("/"),
+    }
     return _ALERT.format(
         check=check,
-        expression=_expression(check),
+        identity=identity,
+        text_labels=", ".join(text_labels),
+        condition=textwrap.indent(_condition(check), " " * 10),
         keep=keep_firing(check),
-        labels=_labels(check),
-        summary=f"{EXTERNAL}{PLACE}: {{{{or $labels.raft_title {_usual_title(check)}}}}}",
-        runbook=f"{{{{with $labels.raft_url}}}}{{{{.}}}}{path}{{{{end}}}}"
-        if _stays(check)
-        else f"{{{{$labels.raft_url}}}}{path}",
+        labels=_mapping(labels | dict.fromkeys(text_labels, "")),
+        annotations=_mapping(annotations),
     )
 
 
-def _labels(check: HealthCheck) -> str:
-    if check.subject is Subject.CLUSTER:
-        return f"*cluster, severity: {check.severity}"
-    return f"*{check.severity}"
+def _condition(check: HealthCheck) -> str:
+    is_page = check.severity is Severity.CRITICAL and check is not TEST_ALERT
+    return _WITH_SUSPICION.get(check, _PAGE if is_page else _TICKET).format(
+        problem=f'raft_cluster_alert{{raft_check="{check.name}"}}',
+        firing=f'ALERTS{{alertname="{check.alert}", alertstate="firing"}}',
+    )
+
+
+def _mapping(values: dict[str, str]) -> str:
+    return "\n".join(f'      {name}: "{value}"' for name, value in values.items())
+
+
+def _link(path: str) -> str:
+    return "{{with $labels.raft_url}}{{.}}" + path + "{{end}}"
 
 
 def _usual_title(check: HealthCheck) -> str:
@@ -94,30 +165,3 @@ def _usual_title(check: HealthCheck) -> str:
 def _name(check: HealthCheck) -> str:
     """Return the name of the member. Without its source, a sidecar may not know its node."""
     return "(or $labels.raft_member `a node`)" if check in _WITHOUT_ID else "$labels.raft_member"
-
-
-def _expression(check: HealthCheck) -> str:
-    key = named = "cluster, namespace"
-    if check.subject is not Subject.CLUSTER:
-        key, named = f"{key}, raft_peer", f"{key}, raft_peer, raft_member"
-    problem = f'raft_cluster_alert{{raft_check="{check.name}"}}'
-    best = f"topk by ({key}) (1, max by ({named}, {_TEXTS}) ({problem}))"
-    if check.needs_one_sidecar:
-        lines = [f"{best} > 0"]
-    else:
-        # A sidecar that sees nothing may not be a member yet. The members then export no veto.
-        veto = metrics.WITNESS if check is WRITES_UNKNOWN else metrics.VETO
-        lines = [best, f"> {_ON} group_left max by (cluster, namespace) ({veto.name})"]
-    if _stays(check):
-        lines += [
-            f"or on ({key}) last_over_time(max by ({named}) (max_over_time({problem}[15s]))[1h:15s]) > 1",
-            f"unless {_ON} {metrics.VETO.name} >= {Witness.FEW_REPORTS:d}",
-        ]
-    usual = _NEXT_LINE.join(lines)
-    if check is not QUORUM_LOST:
-        return usual
-    # A sidecar that is cut off reports a lost quorum, possibly before the others export their veto.
-    # So a sidecar that is not cut off overrules it, unless such a sidecar reports the loss too.
-    not_cut_off = f"{metrics.WITNESS.name} >= {Witness.FEW_REPORTS:d}"
-    confirmed = f"{problem} > {Witness.FEW_REPORTS:d}"
-    return f"({usual}){_NEXT_LINE}unless {_ON} ({not_cut_off} unless {_ON} {confirmed})"

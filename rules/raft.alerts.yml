@@ -1,543 +1,1368 @@
-# The alerts of raft-exporter. They need no other rules, and also work at 60s.
-# `cluster` and `namespace` identify a cluster. Requires Prometheus 2.42.
+# The alerts of raft-exporter. Each rule works alone, at any interval up to 60s. Requires Prometheus 2.42.
+#
+# - `cluster` and `namespace` identify a cluster.
+# - Each sidecar exports raft_cluster_witness, which says how much it knows.
+# - Several sidecars report the same problem. `topk (1, ...)` takes the one with the best text.
+# - Texts and links arrive in labels. An empty value in `labels` removes them, so a new text is not a new alert.
+# - `keep_firing_for` bridges failed scrapes.
+#
 # See docs/development/rules.md.
 groups:
 - name: raft.targets
   interval: 1m
   rules:
-  # A sidecar with other labels has only moved.
   - alert: RaftNoReporters
-    expr: group by (cluster, namespace) (last_over_time(raft_cluster_witness[1d]) > 0 unless on (instance, raft_url) raft_cluster_witness)
-      unless on (cluster, namespace) raft_cluster_witness > 0
+    expr: |
+      group by (cluster, namespace) (
+        # The cluster had a sidecar in the last hour. 0 means that its node is not a member.
+        last_over_time(raft_cluster_witness[1h]) > 0
+        or
+        # After that, the alert stays while a target is down. 15 minutes bridge a restart of Prometheus.
+        (
+          last_over_time(ALERTS{alertname="RaftNoReporters", alertstate="firing"}[15m])
+          and on (cluster, namespace) up == 0
+        )
+      )
+      # One of its sidecars answers, possibly under a new cluster name. After 75 s, a sample is too old.
+      unless on (cluster, namespace) (
+        last_over_time(raft_cluster_witness[1h])
+        and on (instance, raft_peer, raft_url)
+        (raft_cluster_witness > 0 and time() - timestamp(raft_cluster_witness) < 75)
+      )
     for: 1m
-    keep_firing_for: 45s
+    keep_firing_for: 75s  # a new sidecar needs a minute to find the problems again
     labels:
       severity: critical
-      # An empty value removes a label, so a new text is not a new alert.
-      <<: &cluster {raft_check: "", raft_peer: "", raft_member: "", raft_override: "", raft_title: "", raft_text: "", raft_step: "", raft_more: "", raft_url: "",
-        external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"}
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
     annotations:
-      dashboard_url: &page "{{with $labels.raft_url}}{{.}}/{{end}}"
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Prometheus can't scrape any sidecar."
-      description: "The cluster's state is unknown. Check that its hosts or pods are up, and that Prometheus can reach them. If it was removed or renamed on purpose, silence its alerts for 25 hours."
+      description: "The cluster's state is unknown. If its other alerts resolve now, that is not a repair. Check that its hosts or pods are up, and that Prometheus can reach them. If it was removed on purpose, remove its targets, and silence its alerts for two hours."
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnoreporters{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
-  # A target is down, and a member without an override has no sidecar.
   - alert: RaftExporterDown
-    expr: group by (cluster, namespace, job, instance, raft_peer) (last_over_time(raft_cluster_witness[1d]) and on(instance) up == 0)
-      * on(cluster, namespace, raft_peer) group_left(raft_member, raft_url) topk by (cluster, namespace, raft_peer) (1, raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness)
-      or on(instance) group by (cluster, namespace, job, instance) (up == 0) and on (cluster, namespace, job)
-      (raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness or max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:5m]) > 1.5)
+    expr: |
+      (
+        # A target is down. Its member is known from the last hour, and after that from this alert.
+        group by (cluster, namespace, job, instance, raft_peer) (
+          (
+            last_over_time(raft_cluster_witness[1h])
+            or
+            label_replace(ALERTS{alertname="RaftExporterDown"}, "raft_peer", "$1", "peer", "(.+)")
+          )
+          and on (cluster, namespace, job, instance) up == 0
+        )
+        # That member has no other sidecar. 0 means that an override mutes it. This adds its name.
+        * on (cluster, namespace, raft_peer) group_left (raft_member, raft_url)
+        topk by (cluster, namespace, raft_peer) (1,
+          raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness
+        )
+      )
+      or on (cluster, namespace, job, instance)
+      (
+        # A target with an unknown member is down, and some member has no sidecar.
+        group by (cluster, namespace, job, instance, raft_member) (
+          label_replace(up == 0, "raft_member", "$1", "pod", "(.+)")
+        )
+        and on (cluster, namespace, job)
+        (raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness)
+      )
     for: 1m
     keep_firing_for: 15s
-    labels: {<<: *cluster, severity: warning, peer: "{{or $labels.raft_peer ``}}"}
+    labels:
+      severity: warning
+      peer: "{{or $labels.raft_peer ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_url: ""
     annotations:
-      dashboard_url: *page
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Prometheus can't scrape the sidecar on {{or $labels.raft_member $labels.instance}}."
       description: "Check that it is running at {{$labels.instance}}."
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterdown{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
-  # With a shared label, one cluster hides the other.
   - alert: RaftQuorumUnknown
-    expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_url) (raft_cluster_witness)) >= 3
-      and on (cluster, namespace) (max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:5m]) > 1.5
-      and on (cluster, namespace, job) (raft_cluster_alert{raft_check=~"quorum_lost|node_isolated"} > 1 or count by (cluster, namespace, job) (up == 0) > 1))
-      unless on (cluster, namespace) raft_cluster_alert{raft_check="quorum_lost"} > 4
+    expr: |
+      # 3 or more: a sidecar that is not alone. It would overrule the last sidecar of another cluster.
+      topk by (cluster, namespace) (1, max by (cluster, namespace, raft_url) (raft_cluster_witness >= 3))
+      and on (cluster, namespace) (
+        # The shares of one cluster total 1. Above 1.5, several clusters had this label in the last hour.
+        max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:5m]) > 1.5
+        and on (cluster, namespace, job) (
+          # A sidecar suspects a lost quorum (above 1), or more than one target is down.
+          raft_cluster_alert{raft_check=~"quorum_lost|node_isolated"} > 1
+          or
+          count by (cluster, namespace, job) (up == 0) > 1
+        )
+      )
+      # 2 or more: the loss is proven, so RaftQuorumLost fires.
+      unless on (cluster, namespace) raft_cluster_alert{raft_check="quorum_lost"} >= 2
     for: 5s
     keep_firing_for: 45s
-    labels: {<<: *cluster, severity: critical}
+    labels:
+      severity: critical
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_url: ""
     annotations:
-      dashboard_url: *page
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: One of the clusters that share this label may have lost its quorum."
       description: "Run raft-exporter health on a host of each cluster. Later, give each cluster its own label."
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftquorumunknown"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumunknown{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftStaleLeader
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_url) (raft_cluster_leader_term > 0))
-      < on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_leader_term)
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_url) (
+          # 0 means that the node has stopped leading. With 60 s, a dead leader's last sample does not outlast `for`.
+          raft_cluster_leader_term > 0 and time() - timestamp(raft_cluster_leader_term) < 60
+        )
+      )
+      < on (cluster, namespace) group_left ()
+      max by (cluster, namespace) (raft_cluster_leader_term)
+      # The shares of one cluster total 1. Above 1.01, which allows for rounding, these can be two clusters.
       unless on (cluster, namespace) sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
     for: 1m
     keep_firing_for: 45s
-    labels: {<<: *cluster, severity: warning, peer: "{{$labels.raft_peer}}"}
+    labels:
+      severity: warning
+      peer: "{{$labels.raft_peer}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_url: ""
     annotations:
-      dashboard_url: *page
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_member $labels.raft_peer}} is still leader of an older term."
       description: "It may serve stale data. Restart it if raft-exporter safe-to-restart allows it."
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftstaleleader"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftstaleleader{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
 - name: raft.prometheus
   interval: 30s
   rules:
   - alert: RaftReportersDisagree
-    expr: topk by (cluster, namespace, raft_check, raft_peer) (1, max by (cluster, namespace, raft_check, raft_peer, raft_url)
-      (raft_cluster_alert{raft_check!~"quorum_.+|leader_unstable|peer_flapping"} > 0))
-      < on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
+    expr: |
+      # Between 0 and 2: each sidecar that reports the problem is alone or outvoted.
+      topk by (cluster, namespace, raft_check, raft_peer) (1,
+        max by (cluster, namespace, raft_check, raft_peer, raft_url) (
+          raft_cluster_alert{raft_check!~"quorum_.+|writes_unknown|leader_unstable|peer_flapping"} > 0
+        )
+      ) < 2
+      # 3 or more: a sidecar that is not alone.
+      and on (cluster, namespace) raft_cluster_witness >= 3
     for: 4m
-    labels: {<<: *cluster, severity: info, check: "{{$labels.raft_check}}", peer: "{{or $labels.raft_peer ``}}"}
+    labels:
+      severity: info
+      check: "{{$labels.raft_check}}"
+      peer: "{{or $labels.raft_peer ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_check: ""
+      raft_peer: ""
+      raft_url: ""
     annotations:
-      dashboard_url: *page
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Only some sidecars report the problem {{$labels.raft_check}}."
       description: "Compare raft-exporter status --details on two hosts."
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftreportersdisagree"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftreportersdisagree{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftOverrideActive
-    expr: topk by (cluster, namespace, raft_peer, raft_override) (1, group by (cluster, namespace, raft_peer, raft_override, raft_member, raft_url)
-      (raft_cluster_peer{raft_override!=""}))
-    labels: {<<: *cluster, severity: info, peer: "{{$labels.raft_peer}}", state: "{{$labels.raft_override}}"}
+    expr: |
+      topk by (cluster, namespace, raft_peer, raft_override) (1,
+        group by (cluster, namespace, raft_peer, raft_override, raft_member, raft_url) (
+          raft_cluster_peer{raft_override!=""}
+        )
+      )
+    labels:
+      severity: info
+      peer: "{{$labels.raft_peer}}"
+      state: "{{$labels.raft_override}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_override: ""
+      raft_member: ""
+      raft_url: ""
     annotations:
-      dashboard_url: *page
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{$labels.raft_member}} has an override."
       description: "The override {{$labels.raft_override}} mutes its alerts."
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftoverrideactive"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftoverrideactive{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
-  # A shared label shows after a minute.
   - alert: RaftSplitBrain
-    expr: (count_values by (cluster, namespace) ("term", max by (cluster, namespace, raft_peer) (raft_cluster_leader_term > 0)) > 1)
-      * on (cluster, namespace) group_left (raft_url) topk by (cluster, namespace) (1, raft_cluster_leader_term) ^ 0
+    expr: |
+      (
+        # More than one node leads in the same term. 0 means that a node has stopped leading.
+        count_values by (cluster, namespace) ("term",
+          max by (cluster, namespace, raft_peer) (raft_cluster_leader_term > 0)
+        ) > 1
+      )
+      # This adds the link to one sidecar.
+      * on (cluster, namespace) group_left (raft_url)
+      topk by (cluster, namespace) (1, group by (cluster, namespace, raft_url) (raft_cluster_leader_term))
+      # The shares of one cluster total 1. Above 1.01, which allows for rounding, these can be two clusters.
       unless on (cluster, namespace) sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
+      # The shares are complete a minute after the first scrape.
       and on (cluster, namespace) raft_cluster_leader_term offset 1m
+      # Above 0: the sidecars have found the cause, and raise RaftTwoClusters.
       unless on (cluster, namespace) raft_cluster_alert{raft_check="two_clusters"} > 0
     for: 10s
     keep_firing_for: 45s
-    labels: {<<: *cluster, severity: critical}
+    labels:
+      severity: critical
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_url: ""
     annotations:
-      dashboard_url: *page
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Two nodes are leader in the same term."
       description: "Check whether two clusters share this label. If not, stop all writes."
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftsplitbrain"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftsplitbrain{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
 - name: raft.setup
   interval: 2m
   rules:
   - alert: RaftReporterMissing
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_url) (raft_cluster_peer))
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_url) (raft_cluster_peer)
+      )
+      # A sidecar that answered in the last hour is down, not missing.
       unless on (cluster, namespace, raft_peer) last_over_time(raft_cluster_witness[1h])
     for: 10m
-    labels: {<<: *cluster, severity: info, peer: "{{$labels.raft_peer}}"}
+    labels:
+      severity: info
+      peer: "{{$labels.raft_peer}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_url: ""
     annotations:
-      dashboard_url: *page
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{$labels.raft_member}} has no sidecar in Prometheus."
       description: "Add its sidecar to the scrape targets."
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftreportermissing"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftreportermissing{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftExporterOutdated
-    expr: group by (cluster, namespace, job, instance) (
-      raft_exporter_build_info unless on (cluster, namespace, job, instance) raft_cluster_witness
-      or raft_exporter_build_info{version="0.1.0", exported_version=""} or raft_exporter_build_info{exported_version="0.1.0"})
+    expr: |
+      group by (cluster, namespace, job, instance) (
+        # A sidecar before version 0.3.0 raises no alerts without the recording rules.
+        (raft_exporter_build_info unless on (cluster, namespace, job, instance) raft_cluster_witness)
+        # Version 0.1.0 raises them late. If the target has a label `version`, ours is `exported_version`.
+        or raft_exporter_build_info{version="0.1.0", exported_version=""}
+        or raft_exporter_build_info{exported_version="0.1.0"}
+      )
     for: 4m
-    labels: {<<: *cluster, severity: warning}
+    labels:
+      severity: warning
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
     annotations:
-      dashboard_url: *page
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The sidecar {{$labels.instance}} is outdated. Its alerts come late, or not at all."
       description: "Upgrade it. Until then, also load raft.rules.yml."
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporteroutdated{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
-  # The shares of one cluster add up to 1.
   - alert: RaftTooManyReporters
-    expr: group by (cluster, namespace) (sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
-      or max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:5m]) > 1.5 and on (cluster, namespace, job) up == 0)
-      * on (cluster, namespace) group_left (raft_url) topk by (cluster, namespace) (1, raft_cluster_witness) ^ 0
+    expr: |
+      group by (cluster, namespace) (
+        # The shares of one cluster total 1. 1.01 allows for rounding.
+        sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
+        or
+        # Above 1.5, several clusters had this label in the last hour. A target that is down does not change that.
+        (
+          max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:5m]) > 1.5
+          and on (cluster, namespace, job) up == 0
+        )
+      )
+      # This adds the link to one sidecar.
+      * on (cluster, namespace) group_left (raft_url)
+      topk by (cluster, namespace) (1, group by (cluster, namespace, raft_url) (raft_cluster_witness))
     for: 5m
     keep_firing_for: 45s
-    labels: {<<: *cluster, severity: warning}
+    labels:
+      severity: warning
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_url: ""
     annotations:
-      dashboard_url: *page
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: There are more sidecars than members. Alerts are unreliable."
       description: "If several clusters share this label, give each its own. Stop the sidecars of replaced hosts."
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#rafttoomanyreporters"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttoomanyreporters{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
-  # A restart of a sidecar must not reset the 24 hours.
   - alert: RaftOverrideTooOld
-    expr: topk by (cluster, namespace, raft_peer) (1, group by (cluster, namespace, raft_peer, raft_member, raft_url)
-      (last_over_time(raft_cluster_peer{raft_override!=""}[5m])))
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        group by (cluster, namespace, raft_peer, raft_member, raft_url) (
+          # 5 minutes bridge a restart of the sidecar, which would reset `for`.
+          last_over_time(raft_cluster_peer{raft_override!=""}[5m])
+        )
+      )
     for: 24h
-    labels: {<<: *cluster, severity: warning, peer: "{{$labels.raft_peer}}"}
+    labels:
+      severity: warning
+      peer: "{{$labels.raft_peer}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_url: ""
     annotations:
-      dashboard_url: *page
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{$labels.raft_member}} has had an override for more than a day."
       description: "It mutes its alerts. Clear it if the work is done."
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftoverridetooold"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftoverridetooold{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
-# The sidecars' verdict has its own timeouts; add `for` to wait longer.
-# A problem counts if it outweighs each veto. topk picks the best text.
-# After `or`, an alert stays for an hour while no sidecar can tell.
+# One alert for each health check. The sidecars have already waited for the problem to last. Add `for` to wait longer.
 # Generated by `make rules`.
 - name: raft.pager
   interval: 5s
   rules:
   - alert: RaftQuorumLost
-    expr: (topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="quorum_lost"}))
-      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
-      or on (cluster, namespace) last_over_time(max by (cluster, namespace) (max_over_time(raft_cluster_alert{raft_check="quorum_lost"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_veto >= 3)
-      unless on (cluster, namespace) (raft_cluster_witness >= 3 unless on (cluster, namespace) raft_cluster_alert{raft_check="quorum_lost"} > 3)
+    expr: |
+      topk by (cluster, namespace) (1,
+        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the loss is proven.
+          raft_cluster_alert{raft_check="quorum_lost"} >= 2
+          or
+          (
+            # Above 1: a sidecar that is alone suspects it. After 75 s, a sample is too old.
+            (raft_cluster_alert{raft_check="quorum_lost"} > 1 and time() - timestamp(raft_cluster_alert{raft_check="quorum_lost"}) < 75)
+            or
+            # The alert stays while a target is down, and for an hour after the last report.
+            (
+              ALERTS{alertname="RaftQuorumLost", alertstate="firing"}
+              and on (cluster, namespace)
+              (up == 0 or last_over_time(raft_cluster_alert{raft_check="quorum_lost"}[1h]))
+            )
+          )
+          # 3 or more: a sidecar that is not alone overrules both, until its sample is 90 s old.
+          unless on (cluster, namespace)
+          (raft_cluster_witness >= 3 and time() - timestamp(raft_cluster_witness) < 90)
+        )
+      )
     keep_firing_for: 60s
-    labels: {<<: *cluster, severity: critical, check: quorum_lost}
+    labels:
+      severity: critical
+      check: quorum_lost
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: &texts
-        dashboard_url: *page
-        description: >-
-          {{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health
-          on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The quorum is lost. No writes are possible.`}}"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumlost{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftTwoClusters
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="two_clusters"})) > 0
-      or on (cluster, namespace, raft_peer) last_over_time(max by (cluster, namespace, raft_peer, raft_member) (max_over_time(raft_cluster_alert{raft_check="two_clusters"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_veto >= 3
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
+          last_over_time(raft_cluster_alert{raft_check="two_clusters"}[150s]) >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: &critical {<<: &member {<<: *cluster, peer: "{{or $labels.raft_peer ``}}", name: "{{or $labels.raft_member ``}}"}, severity: critical}, check: two_clusters}
+    labels:
+      severity: critical
+      check: two_clusters
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is in a separate cluster, and the data diverges.`)}}"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttwoclusters{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftNoLeader
-    expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="no_leader"}))
-      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
-      or on (cluster, namespace) last_over_time(max by (cluster, namespace) (max_over_time(raft_cluster_alert{raft_check="no_leader"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_veto >= 3
+    expr: |
+      topk by (cluster, namespace) (1,
+        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
+          last_over_time(raft_cluster_alert{raft_check="no_leader"}[150s]) >= 2
+          or
+          (
+            # Above 1: a sidecar that is alone suspects it. After 75 s, a sample is too old.
+            (raft_cluster_alert{raft_check="no_leader"} > 1 and time() - timestamp(raft_cluster_alert{raft_check="no_leader"}) < 75)
+            # 3 or more: a sidecar that is not alone overrules it, until its sample is 90 s old.
+            unless on (cluster, namespace)
+            (raft_cluster_witness >= 3 and time() - timestamp(raft_cluster_witness) < 90)
+          )
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *cluster, severity: critical, check: no_leader}
+    labels:
+      severity: critical
+      check: no_leader
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The cluster has no leader. No writes are possible.`}}"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnoleader{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftLeaderStalled
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="leader_stalled"}))
-      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
-      or on (cluster, namespace, raft_peer) last_over_time(max by (cluster, namespace, raft_peer, raft_member) (max_over_time(raft_cluster_alert{raft_check="leader_stalled"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_veto >= 3
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
+          last_over_time(raft_cluster_alert{raft_check="leader_stalled"}[150s]) >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *critical, check: leader_stalled}
+    labels:
+      severity: critical
+      check: leader_stalled
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is stalled. No writes are possible.`)}}"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderstalled{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftLeaderUnresponsive
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="leader_unresponsive"})) > 0
-      or on (cluster, namespace, raft_peer) last_over_time(max by (cluster, namespace, raft_peer, raft_member) (max_over_time(raft_cluster_alert{raft_check="leader_unresponsive"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_veto >= 3
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
+          last_over_time(raft_cluster_alert{raft_check="leader_unresponsive"}[150s]) >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *critical, check: leader_unresponsive}
+    labels:
+      severity: critical
+      check: leader_unresponsive
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is not serving requests. Writes may be blocked.`)}}"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderunresponsive{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftApplyStalled
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="apply_stalled"})) > 0
-      or on (cluster, namespace, raft_peer) last_over_time(max by (cluster, namespace, raft_peer, raft_member) (max_over_time(raft_cluster_alert{raft_check="apply_stalled"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_veto >= 3
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
+          last_over_time(raft_cluster_alert{raft_check="apply_stalled"}[150s]) >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *critical, check: apply_stalled}
+    labels:
+      severity: critical
+      check: apply_stalled
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is not applying entries. Writes hang.`)}}"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftapplystalled{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftLeaderDeposed
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="leader_deposed"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
+          last_over_time(raft_cluster_alert{raft_check="leader_deposed"}[150s]) >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *critical, check: leader_deposed}
+    labels:
+      severity: critical
+      check: leader_deposed
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` wrongly claims to be active. Writes to it fail.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftleaderdeposed"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderdeposed{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftQuorumAtRisk
-    expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="quorum_at_risk"}))
-      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
-      or on (cluster, namespace) last_over_time(max by (cluster, namespace) (max_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_veto >= 3
+    expr: |
+      topk by (cluster, namespace) (1,
+        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
+          last_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[150s]) >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *cluster, severity: critical, check: quorum_at_risk}
+    labels:
+      severity: critical
+      check: quorum_at_risk
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `One more failure stops writes.`}}"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumatrisk{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftWritesUnknown
-    expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="writes_unknown"}))
-      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_witness)
+    expr: |
+      topk by (cluster, namespace) (1,
+        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          (
+            # A sidecar sees no leader. After 75 s, a sample is too old.
+            (raft_cluster_alert{raft_check="writes_unknown"} and time() - timestamp(raft_cluster_alert{raft_check="writes_unknown"}) < 75)
+            # A sidecar that knows more overrules it, until its sample is 90 s old.
+            > on (cluster, namespace) group_left ()
+            max by (cluster, namespace) (raft_cluster_witness and time() - timestamp(raft_cluster_witness) < 90)
+          )
+          or
+          (
+            # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires. 0 means solved.
+            (last_over_time(raft_cluster_alert{raft_check="writes_unknown"}[150s]) > 0 unless time() - timestamp(raft_cluster_alert{raft_check="writes_unknown"}) < 75)
+            and on (cluster, namespace)
+            ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}
+          )
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *cluster, severity: critical, check: writes_unknown}
+    labels:
+      severity: critical
+      check: writes_unknown
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `No sidecar can see a leader. Writes may be blocked.`}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftwritesunknown"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftwritesunknown{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftTestAlert
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="test_alert"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="test_alert"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *critical, check: test_alert}
+    labels:
+      severity: critical
+      check: test_alert
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `This is a test. Nothing is wrong.`}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#rafttestalert"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttestalert{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
 - name: raft.health
   interval: 5s
   rules:
   - alert: RaftPeerOffline
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="peer_offline"}))
-      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
-      or on (cluster, namespace, raft_peer) last_over_time(max by (cluster, namespace, raft_peer, raft_member) (max_over_time(raft_cluster_alert{raft_check="peer_offline"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_veto >= 3
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="peer_offline"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: &warning {<<: *member, severity: warning}, check: peer_offline}
+    labels:
+      severity: warning
+      check: peer_offline
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is offline.`)}}"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftpeeroffline{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftNodeStalled
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="peer_stalled"}))
-      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="peer_stalled"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: peer_stalled}
+    labels:
+      severity: warning
+      check: peer_stalled
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but its Raft is stalled.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftnodestalled"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnodestalled{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftReplicationStalled
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="replication_stalled"}))
-      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="replication_stalled"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: replication_stalled}
+    labels:
+      severity: warning
+      check: replication_stalled
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is not receiving log entries.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftreplicationstalled"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftreplicationstalled{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftCommitStalled
-    expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="commit_stalled"})) > 0
-      or on (cluster, namespace) last_over_time(max by (cluster, namespace) (max_over_time(raft_cluster_alert{raft_check="commit_stalled"}[15s]))[1h:15s]) > 1
-      unless on (cluster, namespace) raft_cluster_veto >= 3
+    expr: |
+      topk by (cluster, namespace) (1,
+        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="commit_stalled"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *cluster, severity: warning, check: commit_stalled}
+    labels:
+      severity: warning
+      check: commit_stalled
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The leader can't commit entries. No writes are possible.`}}"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftcommitstalled{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftCommitSlow
-    expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="commit_slow"})) > 0
+    expr: |
+      topk by (cluster, namespace) (1,
+        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="commit_slow"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *cluster, severity: warning, check: commit_slow}
+    labels:
+      severity: warning
+      check: commit_slow
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `Commits are much slower than usual.`}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftcommitslow"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftcommitslow{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftVotersMissing
-    expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="voters_missing"}))
-      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
+    expr: |
+      topk by (cluster, namespace) (1,
+        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="voters_missing"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *cluster, severity: warning, check: voters_missing}
+    labels:
+      severity: warning
+      check: voters_missing
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The cluster has fewer voters than expected.`}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftvotersmissing"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftvotersmissing{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftPeerFlapping
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="peer_flapping"}))
-      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="peer_flapping"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: peer_flapping}
+    labels:
+      severity: warning
+      check: peer_flapping
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` keeps going offline.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftpeerflapping"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftpeerflapping{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftPartialPartition
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="peer_unreachable"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="peer_unreachable"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: peer_unreachable}
+    labels:
+      severity: warning
+      check: peer_unreachable
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but not all nodes can reach it.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftpartialpartition"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftpartialpartition{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftFollowerLagging
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="follower_lagging"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="follower_lagging"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: follower_lagging}
+    labels:
+      severity: warning
+      check: follower_lagging
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is lagging behind the leader.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftfollowerlagging"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftfollowerlagging{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftTermRunaway
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="term_too_high"}))
-      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="term_too_high"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: term_too_high}
+    labels:
+      severity: warning
+      check: term_too_high
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` keeps starting elections that it can't win.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#rafttermrunaway"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttermrunaway{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftLeaderChurn
-    expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="leader_unstable"}))
-      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
+    expr: |
+      topk by (cluster, namespace) (1,
+        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="leader_unstable"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *cluster, severity: warning, check: leader_unstable}
+    labels:
+      severity: warning
+      check: leader_unstable
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The leader keeps changing.`}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftleaderchurn"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderchurn{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftCertificateExpiring
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="certificate_expiring"}))
-      > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="certificate_expiring"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: certificate_expiring}
+    labels:
+      severity: warning
+      check: certificate_expiring
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member `'s certificate is due for renewal.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftcertificateexpiring"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftcertificateexpiring{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
 - name: raft.nodes
   interval: 5s
   rules:
   - alert: RaftNodeIsolated
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="node_isolated"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="node_isolated"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: node_isolated}
+    labels:
+      severity: warning
+      check: node_isolated
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` can't reach a majority of the voters.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftnodeisolated"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnodeisolated{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftNotInConfiguration
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="node_removed"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="node_removed"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: node_removed}
+    labels:
+      severity: warning
+      check: node_removed
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but is not a member of the cluster.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftnotinconfiguration"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnotinconfiguration{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftAddressChanged
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="address_changed"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="address_changed"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: address_changed}
+    labels:
+      severity: warning
+      check: address_changed
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running at a new address.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftaddresschanged"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftaddresschanged{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftLogGrowing
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="log_growing"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="log_growing"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: log_growing}
+    labels:
+      severity: warning
+      check: log_growing
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is not taking snapshots.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftloggrowing"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftloggrowing{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftDiskFull
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="disk_full"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="disk_full"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: disk_full}
+    labels:
+      severity: warning
+      check: disk_full
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member `'s disk is full.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftdiskfull"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftdiskfull{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftDiskFullSoon
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="disk_full_soon"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="disk_full_soon"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: disk_full_soon}
+    labels:
+      severity: warning
+      check: disk_full_soon
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running out of disk space.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftdiskfullsoon"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftdiskfullsoon{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftSealFailing
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="seal_failing"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="seal_failing"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: seal_failing}
+    labels:
+      severity: warning
+      check: seal_failing
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` can't use its auto-unseal backend.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftsealfailing"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftsealfailing{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftSourceDown
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="source_down"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="source_down"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: source_down}
+    labels:
+      severity: warning
+      check: source_down
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` (or $labels.raft_member `a node`) ` gets no data from a source.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftsourcedown"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftsourcedown{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftTokenRefused
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="token_refused"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="token_refused"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: token_refused}
+    labels:
+      severity: warning
+      check: token_refused
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print (or $labels.raft_member `a node`) ` rejects its sidecar's token.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#rafttokenrefused"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttokenrefused{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftTokenExpiring
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="token_expiring"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="token_expiring"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: token_expiring}
+    labels:
+      severity: warning
+      check: token_expiring
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` $labels.raft_member ` needs a new token.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#rafttokenexpiring"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttokenexpiring{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftStateUnknown
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="state_unknown"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="state_unknown"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: state_unknown}
+    labels:
+      severity: warning
+      check: state_unknown
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` (or $labels.raft_member `a node`) ` can't see all members.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftstateunknown"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftstateunknown{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftClockDiffers
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="clock_differs"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="clock_differs"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: clock_differs}
+    labels:
+      severity: warning
+      check: clock_differs
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The clock on ` $labels.raft_member ` is out of sync.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftclockdiffers"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftclockdiffers{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftObservationsDropped
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="observations_dropped"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="observations_dropped"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: observations_dropped}
+    labels:
+      severity: warning
+      check: observations_dropped
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The observer on ` $labels.raft_member ` is dropping observations.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftobservationsdropped"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftobservationsdropped{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftExporterReloadFailed
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="reload_failed"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="reload_failed"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: reload_failed}
+    labels:
+      severity: warning
+      check: reload_failed
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` $labels.raft_member ` failed to reload its configuration.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftexporterreloadfailed"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterreloadfailed{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftExporterStoreFailing
-    expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="store_failing"})) > 0
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          raft_cluster_alert{raft_check="store_failing"} >= 2
+        )
+      )
     keep_firing_for: 45s
-    labels: {<<: *warning, check: store_failing}
+    labels:
+      severity: warning
+      check: store_failing
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
     annotations:
-      <<: *texts
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` $labels.raft_member ` can't use its database.`)}}"
-      runbook_url: "{{$labels.raft_url}}/page/runbook.html#raftexporterstorefailing"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterstorefailing{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
 # End of the generated rules.

@@ -76,12 +76,17 @@ groups:
       label_replace(label_replace(label_replace(topk by (cluster, namespace, check, peer) (1, cluster:raft_problem:active) ^ 0
       or on (cluster, namespace, check, peer) (cluster:raft_health_check:ratio <= 0.5) ^ 0 / 8,
       "raft_check", "$1", "check", "(.+)"), "raft_peer", "$1", "peer", "(.+)"), "raft_member", "$1", "name", "(.+)")
-  - record: raft_cluster_alert
+  - record: instance:raft_older_problem:weight
     expr: >
       instance:raft_older_problem:labels == 0 or instance:raft_older_problem:labels * on (cluster, namespace, raft_check, raft_peer) group_left (raft_member)
       topk by (cluster, namespace, raft_check, raft_peer) (1, cluster:raft_older_problem:factor)
       or 4.1 * label_replace(label_replace(instance:raft_older_sidecar:info and on (cluster, namespace) cluster:raft_all_isolated:group,
       "raft_check", "quorum_lost", "", ""), "raft_peer", "", "", "")
+  # A page ends with a 0 in the same series. A sidecar that is silent gets none.
+  - record: raft_cluster_alert
+    expr: >
+      instance:raft_older_problem:weight or 0 * last_over_time(instance:raft_older_problem:weight[5m])
+      and on (cluster, namespace, job, instance) (instance:raft_older_problem:labels or instance:raft_oldest_sidecar:group)
 
 - name: raft.sidecars
   interval: 10s

@@ -25,7 +25,6 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.histogram import BOUNDS
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import NEVER
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.views.exposition import Exposition
@@ -65,14 +64,16 @@ class SyntheticCluster:
             self._down = down
             for _ in range(_WELL):
                 self.turn()
-        for health in () if faulty else self._health.values():
-            health.published.troubled_at = NEVER  # as an hour after the start
 
     def turn(self) -> None:
         """Simulate one second: process all evidence and update the states."""
         self._turns += 1
         now = float(self._turns)
-        reports = [report for table in self._tables.values() if (report := table.report(now)) is not None]
+        reports = [
+            report
+            for node, table in self._tables.items()
+            if (report := self._health[node].report(table, now))
+        ]
         for node, table in self._tables.items():
             for evidence in self._of_node(node):
                 table.take(evidence, now)

@@ -41,8 +41,9 @@ class Scrape(NamedTuple):
 
     at: float
     witness: float
-    weight: float
-    """The highest ``raft_cluster_alert`` of a critical problem."""
+    node: str
+    weights: dict[tuple[str, ...], float]
+    """``raft_cluster_alert`` of each critical problem, by its labels. The first label is the check."""
 
 
 class Answer(NamedTuple):
@@ -132,8 +133,9 @@ class _Sidecar(Sidecar):
         observed = self._time(now)
         samples = dict(self._metrics.collect(self._health.verdict(self.state, observed), None, "", observed))
         ((_, witness),) = samples[metrics.WITNESS]
-        weights = (cast("float", weight) for labels, weight in samples[metrics.ALERT] if "critical" in labels)
-        return Scrape(now, cast("float", witness), max(weights, default=0.0))
+        alerts = samples[metrics.ALERT]
+        weights = {labels: cast("float", weight) for labels, weight in alerts if "critical" in labels}
+        return Scrape(now, cast("float", witness), self.node, weights)
 
     def report(self, now: float) -> Report | None:
         report = self._health.report(self.state, self._time(now))

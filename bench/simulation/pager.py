@@ -11,13 +11,19 @@ from bench.shared.simulator.raft import STEP
 from bench.shared.simulator.spans import Spans
 from bench.shared.simulator.world import World
 from bench.simulation.operators import SCRAPE_INTERVAL, Answers, Scrape
+from raft_exporter.health.checks import BY_NAME
+from raft_exporter.health.checks.quorum import NO_LEADER, QUORUM_LOST, WRITES_UNKNOWN
+from raft_exporter.health.published import keep_firing
 
 WRITES_FAIL: Final = 30.0
 AT_RISK: Final = 60.0
 """Seconds for which writes must fail, or the next failure must stop them, until a page is due."""
 FOLLOWS_WITHIN: Final = 30.0
 """Seconds until a page that is due must fire."""
-_KEEP_FIRING: Final = 45.0
+_RANGE: Final = 150.0
+"""Seconds for which a page counts the last sample of a series that has vanished."""
+_CONFIRMED: Final = 2
+"""The lowest ``raft_cluster_alert`` that is more than a suspicion."""
 _HAS_VERDICT: Final = 3
 """The lowest ``raft_cluster_witness`` of a sidecar that can judge its cluster."""
 
@@ -53,12 +59,30 @@ def page_is_due(world: World, committing: Sequence[str]) -> Spans:
 
 
 def pages(scrapes: Sequence[Scrape]) -> Spans:
-    """Return when a critical alert fires, by a model of rules/raft.alerts.yml."""
-    spans, fires = [], False
-    for at, group in itertools.groupby(scrapes, key=lambda scrape: scrape.at):
+    """Return when the critical alert of a check fires, by a model of rules/raft.alerts.yml."""
+    spans = []
+    last_samples: dict[tuple[str, ...], tuple[float, float]] = {}
+    fires_until: dict[str, float] = {}
+    for now, group in itertools.groupby(scrapes, key=lambda scrape: scrape.at):
         answering = list(group)
-        veto = max(scrape.witness for scrape in answering)
-        fires = any(scrape.weight > veto for scrape in answering) or (fires and veto < _HAS_VERDICT)
-        if fires:
-            spans.append((at, at + SCRAPE_INTERVAL + _KEEP_FIRING))
+        witness = max(scrape.witness for scrape in answering)
+        for scrape in answering:
+            last_samples |= {
+                (*labels, scrape.node): (now, weight) for labels, weight in scrape.weights.items()
+            }
+        for (check, *_), (scraped_at, weight) in last_samples.items():
+            if _raises(check, weight, now - scraped_at, witness, fires=now <= fires_until.get(check, -1)):
+                fires_until[check] = now + SCRAPE_INTERVAL + keep_firing(BY_NAME[check])
+                spans.append((now, fires_until[check]))
     return Spans(spans)
+
+
+def _raises(check: str, weight: float, age: float, witness: float, *, fires: bool) -> bool:
+    """Return whether the last sample of a series matches the rule of its check."""
+    is_present, is_overruled = age == 0, witness >= _HAS_VERDICT
+    is_suspected = is_present and weight > 1 and not is_overruled
+    if check == QUORUM_LOST.name:
+        return (is_present and weight >= _CONFIRMED) or is_suspected or (fires and not is_overruled)
+    if check == WRITES_UNKNOWN.name:
+        return weight > witness if is_present else fires and weight > 0 and age < _RANGE
+    return (weight >= _CONFIRMED and age < _RANGE) or (check == NO_LEADER.name and is_suspected)

@@ -57,7 +57,7 @@ inhibit_rules:
   # End of the generated rules.
   # The same for the alerts that only Prometheus raises, and for the tickets during a lost quorum that do not name its cause.
   - source_matchers: [alertname = RaftQuorumLost]
-    target_matchers: [alertname = RaftQuorumUnknown]
+    target_matchers: [alertname =~ "RaftQuorumUnknown|RaftWritesUnknown"]
     equal: [cluster, namespace, external_cluster]
   - source_matchers: [alertname = RaftQuorumLost]
     target_matchers: [alertname =~ "Raft.+", alertname !~ "RaftPeerFlapping|RaftAddressChanged|RaftSealFailing", severity = warning]

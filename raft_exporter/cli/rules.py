@@ -52,7 +52,7 @@ _GROUPS: Final = re.compile(r"^groups:\n", re.MULTILINE)
     type=click.Choice(get_args(RuleEngine)),
     default="prometheus",
     show_default=True,
-    help='"victoriametrics" is for vmalert before 1.92. "managed" is for Grafana, Amazon, Google and Azure, '
+    help='"victoriametrics" is for vmalert before 1.141. "managed" is for Grafana, Amazon, Google and Azure, '
     "and implies --alerts-only.",
 )
 @click.option(
@@ -118,16 +118,23 @@ def rules(
 
 
 def _check_alert_labels(site: Site) -> None:
-    """Refuse a label that would make two alerts the same. The rule would fail, and send neither."""
+    """Refuse a label that the rules remove."""
     for name, _, _ in (each.partition("=") for each in site.alert_label):
-        if name in {*site.identity, "job", *OF_VERDICT}:
+        if name in OF_VERDICT:
             raise click.BadParameter(
-                f"the label {name!r} tells alerts apart: choose another name", param_hint="'--alert-label'"
+                f"the rules use the label {name!r}: choose another name", param_hint="'--alert-label'"
             )
 
 
+class _Dumper(yaml.SafeDumper):
+    """Keeps the lines of an expression."""
+
+    def represent_scalar(self, tag: str, value: Any, style: str | None = None) -> yaml.ScalarNode:
+        return super().represent_scalar(tag, value, "|" if "\n" in value else style)
+
+
 def _dumped(document: dict[str, Any]) -> str:
-    return yaml.safe_dump(document, sort_keys=False, allow_unicode=True, width=2**16)
+    return yaml.dump(document, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=2**16)
 
 
 def _records_earlier_series(folder: Path) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import textwrap
 from typing import Any, Final, Literal, TypeAlias
 
 import yaml
@@ -17,6 +18,11 @@ _PART: Final = re.compile(
     r'\(cluster(?:, namespace)?(?=[,)])|(?<![\w:"])(up|raft_up|raft_[a-z]+_\w+)(?![\w:])(\{?)'
 )
 """A list of labels, or a metric of a target."""
+_OWN_ALERT: Final = re.compile(r"last_over_time\(ALERTS\{.*?\}\[\w+\]\)|ALERTS\{.*?\}")
+"""The part of an expression that reads its own alert."""
+
+TEXT_LABELS: Final = ("raft_title", "raft_text", "raft_step", "raft_more", "raft_url")
+"""The labels that can change during an incident."""
 
 
 def _place(site: Site) -> str:
@@ -31,8 +37,8 @@ EXTERNAL: Final = "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{
 
 
 def adapted_rules(text: str, site: Site, engine: RuleEngine) -> dict[str, Any]:
-    """Return the content of a rule file for a site. Each rule has its own labels and annotations."""
-    document: dict[str, Any] = json.loads(json.dumps(yaml.safe_load(text)))
+    """Return the content of a rule file for a site."""
+    document: dict[str, Any] = yaml.safe_load(text)
     for group in document["groups"]:
         if engine == "managed":
             group["interval"] = "1m"
@@ -41,6 +47,8 @@ def adapted_rules(text: str, site: Site, engine: RuleEngine) -> dict[str, Any]:
             if "alert" in rule:
                 _adapt_to_engine(rule, engine)
                 _adapt_to_site(rule, site)
+                if engine == "victoriametrics" and "raft_url" in rule["labels"]:
+                    _query_the_texts(rule, site)
     return document
 
 
@@ -56,6 +64,8 @@ def _expression(text: str, site: Site) -> str:
 def _adapt_to_engine(rule: dict[str, Any], engine: RuleEngine) -> None:
     if engine != "prometheus":
         rule.pop("keep_firing_for", None)
+        # The range alone must then keep a page until RaftNoReporters fires.
+        rule["expr"] = rule["expr"].replace("[150s]", "[210s]")
     if engine == "managed":  # Grafana does not define $externalLabels
         del rule["labels"]["external_cluster"]
         rule["annotations"] = {name: text.replace(EXTERNAL, "") for name, text in rule["annotations"].items()}
@@ -75,6 +85,53 @@ def _adapt_to_site(rule: dict[str, Any], site: Site) -> None:
         )
         texts["dashboard_url"] = dashboard_link(site.grafana_url) + variables
     rule["annotations"] = texts
-    for pair in site.alert_label:
-        name, _, value = pair.partition("=")
-        rule["labels"][name] = value.replace("{", '{{ "{" }}')  # Prometheus expands templates in labels
+    for name, value in sorted(dict(pair.split("=", 1) for pair in site.alert_label).items()):
+        if name not in {*site.identity, "job"}:
+            rule["labels"][name] = value.replace("{", '{{ "{" }}')  # Prometheus expands templates in labels
+        elif value:
+            _add_default_label(rule, name, value)
+
+
+def _add_default_label(rule: dict[str, Any], name: str, value: str) -> None:
+    """Add a label that distinguishes alerts, where the target has none.
+
+    A target that has the same value is marked. So no two alerts become equal, and a rule that reads its own
+    alert can restore the labels of the target.
+    """
+    mark, text = f"raft_target_{name}", _quoted(value)
+    rule["labels"][name] = f"{{{{or $labels.{name} {text}}}}}"
+    rule["labels"][mark] = f"{{{{if eq (or $labels.{name} ``) {text}}}}}true{{{{end}}}}"
+    pattern = _quoted(re.sub(r"[\\.+*?()|\[\]{}^$]", r"\\\g<0>", value))
+    remove = f'"{name}", "", "{name}", {pattern}'
+    restore = f'"{name}", {text.replace("$", "$$")}, "{mark}", "true"'
+    rule["expr"] = _OWN_ALERT.sub(
+        lambda alert: f"label_replace(label_replace({alert[0]}, {remove}), {restore})", rule["expr"]
+    )
+
+
+def _query_the_texts(rule: dict[str, Any], site: Site) -> None:
+    """Take the texts out of the result, and let the annotations query them.
+
+    vmalert 1.97 to 1.140 can't remove a label. Each new text would be a new alert.
+    """
+    rule["expr"] = f"max without ({', '.join(TEXT_LABELS)}) (\n{textwrap.indent(rule['expr'], '  ')})\n"
+    metric, names, matchers = "raft_cluster_witness", list(site.identity), [site.selector.replace("%", "%%")]
+    if "raft_title" in rule["labels"]:
+        metric = "raft_cluster_alert"
+        matchers.append(f'raft_check="{rule["labels"]["check"]}"')
+        names += ["raft_peer"] if "raft_peer" in rule["labels"] else []
+    matchers += (f"{name}=%q" for name in names)
+    query = _quoted(f"topk(1, {metric}{{{', '.join(filter(None, matchers))}}} > 0)")
+    values = " ".join(f"(or $labels.{name} ``)" for name in names)
+    lookup = (
+        "{{$best := $labels}}{{range query (printf " + f"{query} {values}" + ")}}{{$best = .Labels}}{{end}}"
+    )
+    for name, template in rule["annotations"].items():
+        changed = re.sub(rf"\$labels\.({'|'.join(TEXT_LABELS)})\b", r"$best.\1", template)
+        rule["annotations"][name] = template if changed == template else lookup + changed
+    rule["labels"] = {name: value for name, value in rule["labels"].items() if name not in TEXT_LABELS}
+
+
+def _quoted(text: str) -> str:
+    """Return a string literal for PromQL and for templates."""
+    return json.dumps(text, ensure_ascii=False)

@@ -201,12 +201,8 @@ class HealthChecks:
         )
 
     def _enter_verdict(self, state: ClusterState, now: float) -> tuple[list[Problem], list[Problem]]:
-        is_quiet = self._is_quiet(state)
-        silent = state.members.keys() - {state.node.id, *state.reports.credible(state.thresholds, now)}
-        if silent or not is_quiet or state.has_just_woken(now):
-            self.published.troubled_at = now
         is_sure = QUORUM_AT_RISK.name not in self.findings.unsure and not state.isolated
-        if is_quiet and state.all_answer(now) and now - self.writes.at < SAMPLE_INTERVAL:
+        if self._is_quiet(state) and state.all_answer(now) and now - self.writes.at < SAMPLE_INTERVAL:
             self._was_well, self._last = is_sure, (None, {})
             return [], []  # the usual case needs few verdicts
         verdict = self.verdict(state, now)

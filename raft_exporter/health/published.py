@@ -1,7 +1,8 @@
-"""The problems that Prometheus gets, each with a weight. The alert rules only compare these weights.
+"""The problems that Prometheus gets, each with a weight.
 
-A problem raises its alert if it weighs more than ``raft_cluster_witness`` of each sidecar that answers. So a
-sidecar that is cut off raises nothing while the others answer, and reports a lost quorum if they don't.
+A weight of 2 or more raises the alert. A sidecar that is alone or sees no leader only has a suspicion, which
+a higher ``raft_cluster_witness`` of another sidecar overrules. So a sidecar that is cut off raises nothing
+while the others answer, and reports a lost quorum if they don't.
 """
 
 from __future__ import annotations
@@ -12,7 +13,6 @@ from typing import Final, NamedTuple
 
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.checks.check import HealthCheck, Key, Subject
 from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_LOST, WRITES_UNKNOWN
@@ -32,8 +32,6 @@ _DELIVERED: Final = 30.0
 """Seconds after which a problem has probably notified. If it becomes a part later, its alert stays."""
 _UNMUTED: Final = 10.0
 """Seconds after an override in which a problem is not new: its member may be back already."""
-WATCH: Final = 3900.0
-"""Seconds after any trouble in which a sidecar exports its veto. The rules hold an alert for an hour."""
 
 
 class Witness(IntEnum):
@@ -89,13 +87,7 @@ class Published:
 
     def __init__(self) -> None:
         self.series: dict[Key, AlertSeries] = {}
-        self.troubled_at = NEVER
-        """When any sidecar last had a problem, a report was missing, or this sidecar started."""
         self._muted_at: dict[Key, float] = {}
-
-    def is_watchful(self, witness: Witness, now: float) -> bool:
-        """Return whether any sidecar of the cluster may export a problem, or the rules may hold one."""
-        return witness < Witness.MOST_REPORTS or now - self.troubled_at < WATCH
 
     def update(self, notices: Notices, witness: Witness, lost: Problem | None, now: float) -> None:
         """Take the present problems. ``lost`` is the lost quorum that an isolated node suspects."""

@@ -169,8 +169,9 @@ NODE_THREAD_SATURATION: Final = Metric(
 ALERT: Final = Metric(
     "raft_cluster_alert",
     _G,
-    "The weight of each problem that notifies. It raises its alert if the weight is above the highest "
-    "raft_cluster_veto of the cluster. It stays for 20 s after the problem, and for a minute at least, "
+    "The weight of each problem that notifies. The whole part is raft_cluster_witness of this sidecar, 4 if "
+    "the problem needs no vote, or 0 if the sidecar is outvoted. The tenths rank the texts. "
+    "It stays for 20 s after the problem, and for a minute at least, "
     "and is then 0 for five minutes. raft_title and raft_text say what is wrong. raft_step is the first "
     "step, which continues in raft_more. raft_section is the anchor in the runbook. The texts can change in "
     "any version.",
@@ -182,16 +183,17 @@ ALERT: Final = Metric(
 WITNESS: Final = Metric(
     "raft_cluster_witness",
     _G,
-    "How much this sidecar knows. 4: it has the reports of most voters. 3: it has fewer. 2: it starts, or "
-    "does not know the members. 1: it finds no majority, and too few sidecars confirm that. 0: its node is "
-    "no member. The labels name its node, and the address at which it was scraped.",
+    "How much this sidecar knows. 4: it has the reports of most voters. 3: it has fewer. 2: it starts, "
+    "does not know the members, or sees no leader. 1: it finds no majority, and too few sidecars confirm "
+    "that. 0: its node is no member. "
+    "The labels name its node, and the address at which it was scraped.",
     ("raft_peer", "raft_member", "raft_url"),
 )
 PEER: Final = Metric(
     "raft_cluster_peer",
     _G,
     "1 for each member, or 0 if an override at any sidecar mutes it. raft_override is the state of its "
-    "override at this sidecar. In a calm cluster, each sidecar lists only the next member.",
+    "override at this sidecar.",
     ("raft_peer", "raft_member", "raft_override", "raft_url"),
 )
 LEADER_TERM: Final = Metric(
@@ -203,14 +205,13 @@ LEADER_TERM: Final = Metric(
 VETO: Final = Metric(
     "raft_cluster_veto",
     _G,
-    "The value of raft_cluster_witness, for 65 minutes after a start, a missing report, or a problem at any "
-    "sidecar. A calm cluster has no series, so its alerts cost almost nothing to evaluate.",
+    "The value of raft_cluster_witness. Only the rules of version 0.3.0 read it.",
 )
 SHARE: Final = Metric(
     "raft_cluster_share",
     _G,
-    "1 divided by the number of members, or 0 if this node is not one. If the sum of a cluster is above 1, "
-    "it has too many sidecars.",
+    "1 divided by the number of members, or 0 if this node is not one or does not know them. If the sum of a "
+    "cluster is above 1, it has too many sidecars.",
 )
 
 CLUSTER_MEMBERS: Final = Metric(
@@ -390,7 +391,7 @@ PEER_TRANSITIONS: Final = Metric(
 PEER_FLAPPING: Final = Metric(
     "raft_peer_flapping",
     _G,
-    "Whether the member is flapping: it went offline four times in 15 minutes.",
+    "Whether the member is flapping: it went offline four times in 15 minutes, or five times in 45.",
     ("peer",),
 )
 PEER_OVERRIDE: Final = Metric(

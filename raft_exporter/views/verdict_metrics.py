@@ -38,10 +38,8 @@ class VerdictMetrics:
         members = {} if witness is Witness.NO_MEMBER else state.members
         present = [peer for peer, member in members.items() if not member.removed]
         muted = state.muted(now)
-        is_watchful = self._health.published.is_watchful(witness, now)
-        listed = present if is_watchful else sorted({_next(own, present), *muted.intersection(present)})
         peers: list[Sample] = [
-            ((peer, short(state.name_of(peer)), self._override(peer)), peer not in muted) for peer in listed
+            ((peer, short(state.name_of(peer)), self._override(peer)), peer not in muted) for peer in present
         ]
         leads = own and state.role(now) is Role.LEADER
         terms = [((own, short(state.name_of(own))), term)] if leads and term else []
@@ -54,8 +52,8 @@ class VerdictMetrics:
             (metrics.LEADER_TERM, self._ended_terms.added_to(terms, now)),
         ):
             yield metric, [((*labels, url), value) for labels, value in samples]
-        yield metrics.VETO, [((), int(witness))] if is_watchful else []
-        yield metrics.SHARE, [((), 1 / len(present) if present else 0)]
+        yield metrics.VETO, [((), int(witness))]
+        yield metrics.SHARE, [((), 1 / len(present) if present and state.knows_members else 0)]
 
     def _alerts(self, witness: Witness, now: float) -> Iterator[Sample]:
         published = self._health.published.series
@@ -77,11 +75,6 @@ class VerdictMetrics:
 def _in_two_labels(step: str) -> tuple[str, str]:
     first, *rest = textwrap.wrap(step, LENGTH, break_on_hyphens=False)
     return first, short(" ".join(rest))
-
-
-def _next(own: str, members: list[str]) -> str:
-    """Return the member after this one in a ring. So the sidecars together list each member once."""
-    return min((peer for peer in members if peer > own), default=min(members))
 
 
 def _about(check: HealthCheck, peer: str, name: str) -> tuple[str, ...]:

@@ -61,11 +61,14 @@ def test_a_prometheus_rule_has_the_same_groups():
     assert not any(isinstance(each, yaml.AliasToken) for each in yaml.scan(text)), "kustomize mishandles them"
 
 
-@pytest.mark.parametrize("form", ["prometheus", "kubernetes"])
-def test_victoriametrics_rules_only_differ_in_keep_firing_for(form):
-    before = printed("rules", "--format", form, "--keep-label", "").splitlines()
-    after = printed("rules", "--format", form, "--keep-label", "", "--for", "victoriametrics").splitlines()
-    assert after == [line for line in before if not line.strip().startswith("keep_firing_for:")] != before
+def test_victoriametrics_rules_have_no_keep_firing_for_and_no_texts_in_their_results():
+    groups = yaml.safe_load(printed("rules", "--alerts-only", "--for", "victoriametrics"))["groups"]
+    for rule in (rule for group in groups for rule in group["rules"]):
+        assert "keep_firing_for" not in rule
+        if "raft_url" in rulebook.ALERTS[rule["alert"]].source["labels"]:
+            assert rule["expr"].startswith(
+                "max without (raft_title, raft_text, raft_step, raft_more, raft_url)"
+            )
 
 
 def test_only_the_alerts_are_written_and_earlier_recording_rules_are_emptied(tmp_path):
@@ -179,7 +182,7 @@ def test_missing_files_in_the_installation_are_an_error(monkeypatch, tmp_path, c
         ("--selector", r'job=~"a\.b"', "write a backslash twice"),
         ("--selector", '__name__="up"', "expected target labels"),
         ("--keep-label", "raft_text", "the rules use the label 'raft_text' themselves"),
-        *(("--alert-label", f"{name}=a", "tells alerts apart") for name in ("cluster", "namespace", "job")),
+        ("--alert-label", "raft_text=a", "the rules use the label 'raft_text'"),
         ("--grafana-url", "https://eve:secret@grafana.example", "expected an http or https URL"),
     ],
 )
@@ -203,7 +206,7 @@ def check_site(expression):
         assert ({("job", "a"), ("team", "b|c")} <= matchers) is (
             ":" not in selector.name and selector.name != "ALERTS"
         )
-    expression = re.sub(r'"[A-Z]\w+ [^"]*\."', "", expression)  # these are sentences
+    expression = re.sub(r'"[A-Z]\w+ [^"]*\."|# .*', "", expression)  # these are sentences
     assert not re.search(r"(?<![\w$])cluster(?![\w:])", expression)
     assert "(raft_name, namespace" not in expression
 

@@ -7,7 +7,6 @@ from raft_exporter.cluster.evidence import Role, ServerOpinion, StatusLost, expi
 from raft_exporter.cluster.names import listed, readable
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.about import About
-from raft_exporter.health.published import WATCH, Witness
 from raft_exporter.health.restart import restart_advice
 from raft_exporter.health.trends import SidecarStatus
 from tests.cluster.sidecars import Sidecars
@@ -222,24 +221,3 @@ def test_a_step_says_once_where_a_member_is(addresses, located):
 def test_a_name_stays_text():
     assert About(["{start} {0}"]).step("Ping {member}.") == "Ping {start} {0}."
     assert (readable("", UUID), readable(), listed("abc")) == (UUID, "", "a, b and c")
-
-
-def is_watchful(sidecars, node):
-    story = sidecars[node]
-    sight = story.health.witness(story.table, story.verdict())
-    return story.health.published.is_watchful(sight, sidecars.now)
-
-
-@pytest.mark.parametrize("fault", ["dead", "stopped", "a problem of another node"])
-def test_each_sidecar_has_a_veto_for_more_than_an_hour_after_any_trouble(fault):
-    sidecars = Sidecars()
-    published = sidecars["n1"].health.published
-    assert is_watchful(sidecars, "n1")
-    published.troubled_at -= WATCH
-    assert not is_watchful(sidecars.run(5), "n1")
-    if fault in {"dead", "stopped"}:
-        setattr(sidecars, fault, {"n3"})
-    else:
-        sidecars["n3"].sidecar = SidecarStatus(reload_failed=True)
-    assert is_watchful(sidecars.run(5), "n1")
-    assert published.is_watchful(Witness.MOST_REPORTS, sidecars.now + HOUR + 120)

@@ -167,11 +167,12 @@ def test_the_values_of_a_site_have_the_effect_of_the_options(helm, kept):
         "selector": selector,
         "runbookUrl": "https://wiki.example/raft/",
         "grafanaUrl": "https://grafana.example/",
-        "alertLabels": {"team": "{{ a }}"},
+        "alertLabels": {"team": "{{ a }}", "namespace": 'a-b.c "$1"', "cluster": "west", "job": "raft"},
     }
     options = ["--format=kubernetes", "--cluster-label=raft_cluster", f"--selector={selector}"]
     options += [f"--runbook-url={site['runbookUrl']}", *(f"--keep-label={each}" for each in kept or [""])]
-    rules = printed("rules", *options, f"--grafana-url={site['grafanaUrl']}", "--alert-label=team={{ a }}")
+    labels = [f"--alert-label={name}={value}" for name, value in site["alertLabels"].items()]
+    rules = printed("rules", *options, f"--grafana-url={site['grafanaUrl']}", *labels)
     found = rendered(helm, {"site": site})
     assert of_kind(found, "PrometheusRule")["spec"] == yaml.safe_load(rules)["spec"]
     maps = yaml.load_all(printed("dashboards", *options), yaml.CSafeLoader)

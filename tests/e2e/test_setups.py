@@ -207,7 +207,7 @@ def test_a_cluster_without_targets_pages_until_a_silence_ends_its_alerts(site, n
     assert site.monitoring.query('ALERTS{alertname="RaftQuorumLost", cluster="evicted"}')
     url = site.monitoring.alertmanager_url
     command = [need("amtool", lambda: shutil.which("amtool")), "silence", "add", f"--alertmanager.url={url}"]
-    matchers = ["--duration=25h", "--comment=removed", 'alertname=~"Raft.+"', "cluster=evicted"]
+    matchers = ["--duration=2h", "--comment=removed", 'alertname=~"Raft.+"', "cluster=evicted"]
     subprocess.run([*command, "--author=eve", *matchers], check=True, capture_output=True)
     wanted = {"silenced": "false", "filter": "cluster=evicted"}
     assert requests.get(f"{url}/api/v2/alerts", params=wanted, timeout=TIMEOUT).json() == []

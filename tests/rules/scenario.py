@@ -28,6 +28,8 @@ class Scenario:
         self.step, self.version, self._adds_label = step, version, adds_label
         texts = rule_texts()
         self.rules = list(texts.values()) if adds_label or version != __version__ else [texts[ALERT_FILE]]
+        self.marks_stale = True
+        """An agent that dies with its host writes no staleness markers."""
         self._series, self._expected, self._queries = {}, [], []
         self._end = 0
 
@@ -106,7 +108,7 @@ class Scenario:
         for time in range(0, self._end + 1, self.step):
             value = next((changes[at] for at in sorted(changes, reverse=True) if at <= time), None)
             missing = value is None or any(time in outage for outage in outages)
-            yield ("stale" if exists else "_") if missing else f"{value:g}"
+            yield ("stale" if exists and self.marks_stale else "_") if missing else f"{value:g}"
             exists = not missing
 
 
@@ -126,7 +128,6 @@ class Cluster:
         self._series = []
         self._outages = {node: [] for node in self.nodes}
         self._removed, self._added = {}, {}
-        self._sights, self._troubled_at = {}, sys.maxsize
         for node in self.nodes:
             self.set(node, "up", 1)
             self.set(node, "raft_exporter_build_info", 1, version=scenario.version)
@@ -152,17 +153,7 @@ class Cluster:
         self.set(node, "raft_node_isolated", scaled(values, lambda each: each == Witness.ALONE))
         self.set(node, "raft_node_in_configuration", scaled(values, lambda each: each != Witness.NO_MEMBER))
         self._set_new(node, "raft_cluster_witness", scaled(values, int), node)
-        self._sights[node] = scaled(values, int)
-        self.trouble(min((at for at, each in self._sights[node].items() if each < 4), default=sys.maxsize))
-
-    def trouble(self, since):
-        """Let all sidecars export their veto from a time on."""
-        self._troubled_at = since = min(self._troubled_at, since)
-        for node, sights in self._sights.items():
-            later = {at: each for at, each in sights.items() if at > since}
-            self._set_new(
-                node, "raft_cluster_veto", {since: sights[max(sights.keys() - later.keys())]} | later
-            )
+        self._set_new(node, "raft_cluster_veto", scaled(values, int))
 
     def member(self, node, peer, values):
         """Let a sidecar list a member."""
@@ -185,7 +176,6 @@ class Cluster:
             if not number:
                 causes = scaled(values, lambda each: each or None)
                 self.set(node, "raft_cluster_check_cause", causes, check=check, peer=peer, cause="Text.")
-            self.trouble(min(at for at, each in scaled(values, bool).items() if each))
             texts = {"raft_text": "Other." if number else "Text.", "raft_step": "Step.", "raft_more": "More."}
             texts["raft_title"] = "Title."
             weights = scaled(values, (weight - bool(number) / 10).__mul__)

@@ -46,16 +46,13 @@ def test_a_new_text_is_no_new_alert(run):
 
 
 @pytest.mark.parametrize("check", ["quorum_at_risk", "leader_stalled", "peer_offline"])
-def test_a_sidecar_with_few_reports_raises_an_alert_only_if_no_better_one_answers(check, run):
+def test_a_sidecar_with_few_reports_raises_an_alert(check, run):
     scenario = Scenario()
     cluster, peer = scenario.cluster(), "" if check == "quorum_at_risk" else "n2"
     cluster.sight("n3", Witness.FEW_REPORTS)
     cluster.report(check, peer, weight=3.4, n3=1)
-    for node in ("n1", "n2"):
-        cluster.stop(node, FOR_EVER)
     expected = cluster.alert(check, peer, via="n3")
-    scenario.firing(115)
-    scenario.fires(120, next(each.alert for each in CHECKS if each.name == check), expected)
+    scenario.fires(5, next(each.alert for each in CHECKS if each.name == check), expected)
     run(scenario)
 
 
@@ -65,18 +62,23 @@ def test_one_sidecar_that_is_cut_off_pages_nothing(scenario, run):
     run(scenario)
 
 
-def test_a_sidecar_that_is_cut_off_pages_nothing_before_the_veto_of_the_others_is_scraped(run):
-    scenario = Scenario()
-    cluster = scenario.cluster()
-    cluster.isolate("n3", 60)
-    for node in ("n1", "n2"):
-        cluster.set(node, "raft_cluster_veto", {115: 4})
-    scenario.firing(110, "RaftNodeIsolated")
+def test_writes_are_unknown_exactly_if_no_sidecar_knows_more(run):
+    scenario, paged = Scenario(), {}
+    for own in (Witness.ALONE, Witness.STARTING):
+        for best in Witness:
+            cluster = scenario.cluster(f"{own}-{best}", size=2)
+            cluster.sight("n1", own)
+            cluster.sight("n2", {0: best, 60: Witness.MOST_REPORTS})
+            cluster.report("writes_unknown", weight=own + 0.3, n1=1)
+            paged |= {f'{{cluster="{own}-{best}"}}': 1} if best <= own else {}
+    scenario.query(55, 'group by (cluster) (ALERTS{alertname="RaftWritesUnknown"})', paged)
+    scenario.firing(105)
     run(scenario)
 
 
 @pytest.mark.parametrize("silent", [["n2"], ["n2", "n3"]])
-def test_in_a_calm_cluster_each_sidecar_that_only_prometheus_misses_is_reported(silent, run):
+def test_each_sidecar_that_only_prometheus_misses_is_reported(silent, run):
+    """In a healthy cluster, a sidecar of version 0.3.0 lists only the next member."""
     scenario = Scenario()
     cluster = scenario.cluster()
     for node, listed in (("n1", "n2"), ("n2", "n3"), ("n3", "n1")):

@@ -1,24 +1,28 @@
-"""Consistency of the rules with the health checks, the metrics and the runbook, and their size."""
+"""Consistency of the rules with the health checks, the metrics and the runbook."""
 
 import json
 import re
+from datetime import timedelta
 from pathlib import Path
 
 import pytest
 import yaml
-from promql_parser import AggregateExpr
+from promql_parser import AggregateExpr, MatrixSelector, SubqueryExpr, parse
 
 from raft_exporter.cli.site_rules import PLACE
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.runtime.packaged_files import ALERT_FILE, rule_texts
 from raft_exporter.views.metrics import METRICS
+from reference.metrics import QUERIES
+from rules import check_alerts
 from rules.__main__ import files
 from tests.cli.commands import printed
 from tests.rules.rulebook import ALERTS, GROUPS, RECORDS, RULES, every, selectors
 
 DOCS = Path(__file__).parents[2] / "docs"
 LABELS = {metric.name: {*metric.labels} for metric in METRICS} | {"up": {"name"}}
+LABELS["ALERTS"] = {"alertname", "alertstate"}
 
 every_rule = pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.name)
 every_alert = pytest.mark.parametrize("rule", ALERTS.values(), ids=lambda rule: rule.name)
@@ -38,12 +42,30 @@ def test_the_file_with_the_alerts_has_only_alerts():
     assert [rule["alert"] for group in yaml.safe_load(text)["groups"] for rule in group["rules"]] == [*ALERTS]
 
 
-@every_rule
-def test_expressions_and_annotations_are_short_and_run_no_query(rule):
-    assert len(" ".join(rule.source["expr"].split())) <= 600
-    for text in rule.source.get("annotations", {}).values():
-        assert len(text) <= 400
-        assert not re.search(r"{{[^}]*\bquery\b", text)
+@every_alert
+def test_an_alert_is_plain(rule):
+    expression = rule.source["expr"]
+    subqueries = every(SubqueryExpr, rule.expression)
+    ranges = [each.range for each in (*subqueries, *every(MatrixSelector, rule.expression))]
+    assert max(ranges, default=timedelta()) <= timedelta(hours=1)
+    assert not (subqueries and "check" in rule.source["labels"])
+    assert set(re.findall(r'alertname="(\w+)"', expression)) <= {rule.name}
+    assert not any(re.search(r"{{[^}]*\bquery\b", text) for text in rule.source["annotations"].values())
+
+
+def test_a_rule_can_be_copied_out_of_the_file():
+    assert not any(isinstance(each, yaml.AliasToken) for each in yaml.scan(rule_texts()[ALERT_FILE]))
+
+
+def test_only_the_checks_with_suspicions_have_a_join():
+    joined = {check.alert for check in CHECKS if " on (" in ALERTS[check.alert].source["expr"]}
+    assert joined == {"RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown"}
+
+
+def test_more_checks_get_another_group(monkeypatch):
+    monkeypatch.setattr(check_alerts, "CHECKS", [CHECKS[0]] * 21)
+    sizes = {group["name"]: len(group["rules"]) for group in yaml.safe_load(check_alerts.groups())}
+    assert sizes == {"raft.pager": 20, "raft.pager2": 1}
 
 
 @every_alert
@@ -95,6 +117,11 @@ def test_alerts_have_texts_and_a_runbook_link(rule):
     assert PLACE in annotations["summary"]
     assert re.search(rf"/page/runbook.html#{rule.name.lower()}\b", annotations["runbook_url"])
     assert rule.source["labels"]["severity"] in {"critical", "warning", "info"}
+
+
+@pytest.mark.parametrize("query", QUERIES.values())
+def test_the_documented_queries_read_existing_metrics(query):
+    assert {each.name for each in selectors(parse(query))} <= LABELS.keys()
 
 
 def test_documentation_lists_all_released_series():

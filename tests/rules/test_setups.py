@@ -108,7 +108,7 @@ def test_an_alert_names_the_external_label_cluster(external, name, place, labels
         ("none", []),
         ("nodes", ["RaftQuorumLost"]),
         ("one host", ["RaftExporterDown"]),
-        ("all hosts", ["RaftQuorumUnknown", "RaftExporterDown"]),
+        ("all hosts", ["RaftQuorumUnknown"]),
         ("two pods", ["RaftQuorumUnknown", "RaftNodeIsolated"]),
     ],
 )
@@ -126,6 +126,8 @@ def test_two_clusters_with_one_label_hide_no_lost_quorum_and_are_no_split_brain(
         cluster.isolate("n1", 120)
         for node in ("n2", "n3"):
             cluster.end(node, 120)
+    if ids == "n":  # each id still has a sidecar, in the other cluster
+        expected = [alert for alert in expected if alert != "RaftExporterDown"]
     scenario.firing(115)
     scenario.firing(420, "RaftTooManyReporters", *expected)
     run(scenario)
@@ -153,7 +155,7 @@ def test_two_jobs_for_the_same_sidecars_are_one_cluster_and_hide_no_split_brain(
 
 
 @pytest.mark.parametrize("down_for", [0, 5, 100])
-def test_a_cluster_whose_targets_are_gone_pages_and_its_alerts_stay(down_for, scenario, run):
+def test_a_cluster_whose_targets_are_gone_pages_and_its_tickets_end(down_for, scenario, run):
     cluster = scenario.cluster(names="web-")
     scenario.cluster("billing", port=9641)
     cluster.report("peer_offline", "n3", n1=ON, n2=ON)
@@ -161,24 +163,24 @@ def test_a_cluster_whose_targets_are_gone_pages_and_its_alerts_stay(down_for, sc
         cluster.stop(node, range(240, 900))
         cluster.end(node, 240 + down_for)
     text = (
-        "The cluster's state is unknown. Check that its hosts or pods are up, and that Prometheus can "
-        "reach them. If it was removed or renamed on purpose, silence its alerts for 25 hours."
+        "The cluster's state is unknown. If its other alerts resolve now, that is not a repair. Check that "
+        "its hosts or pods are up, and that Prometheus can reach them. If it was removed on purpose, remove "
+        "its targets, and silence its alerts for two hours."
     )
     summary = "Prometheus can't scrape any sidecar."
     scenario.fires(295, "RaftNoReporters")
     scenario.fires(
         720, "RaftNoReporters", other("RaftNoReporters", summary, text, severity="critical", via="")
     )
-    scenario.fires(720, "RaftPeerOffline", cluster.alert("peer_offline", "n3", via="", text=WITHOUT_DETAILS))
-    scenario.firing(720, "RaftNoReporters", "RaftPeerOffline")
+    scenario.firing(720, "RaftNoReporters")
     run(scenario)
 
 
-def test_the_alert_of_a_removed_cluster_ends_after_a_day(adds_label, run):
+def test_the_alert_of_a_removed_cluster_ends_after_an_hour(adds_label, run):
     scenario = Scenario(step=240, adds_label=adds_label)
     scenario.cluster(size=1).end("n1", 960)
-    scenario.firing(86_400, "RaftNoReporters")
-    scenario.firing(88_320)
+    scenario.firing(4080, "RaftNoReporters")
+    scenario.firing(5040)
     run(scenario)
 
 

@@ -139,6 +139,13 @@ def test_the_exported_metrics_are_those_of_the_documentation(table: ClusterState
             assert sample.name in {metric.name + suffix for suffix in suffixes}
 
 
+def test_a_server_that_waits_to_join_has_no_share() -> None:
+    table = empty()
+    table.take(NodeIdentity("n4", "d:1", 1.0), NOW - 2)
+    assert Scrape(table).value("raft_cluster_share") == 0
+    assert Scrape(watched()).value("raft_cluster_share") == pytest.approx(1 / len(SERVERS))
+
+
 def test_the_standard_process_metrics_are_exported() -> None:
     scrape = Scrape(empty())
     families = text_string_to_metric_families(scrape.text)

@@ -8,57 +8,47 @@ spec:
     interval: 5s
     rules:
     - record: instance_peer:raft_override_expiry:last
-      expr: 'max by (cluster, namespace, job, instance, peer) (label_replace(raft_peer_override_end_timestamp_seconds > 0 or last_over_time(raft_peer_override_end_timestamp_seconds[1d]) > time() and on (cluster, namespace, job, instance) instance:raft_target_down:group unless on (cluster, namespace, peer, exported_peer) last_over_time(raft_peer_override_end_timestamp_seconds[1h]) == 0 or last_over_time(raft_peer_override_end_timestamp_seconds[15s]) > time(), "peer", "$1", "exported_peer", "(.+)"))
-
-        '
+      expr: |
+        max by (cluster, namespace, job, instance, peer) (label_replace(raft_peer_override_end_timestamp_seconds > 0 or last_over_time(raft_peer_override_end_timestamp_seconds[1d]) > time() and on (cluster, namespace, job, instance) instance:raft_target_down:group unless on (cluster, namespace, peer, exported_peer) last_over_time(raft_peer_override_end_timestamp_seconds[1h]) == 0 or last_over_time(raft_peer_override_end_timestamp_seconds[15s]) > time(), "peer", "$1", "exported_peer", "(.+)"))
     - record: instance:raft_health_check:timestamp
-      expr: 'max by (cluster, namespace, job, instance, check, peer) (label_replace(label_replace(label_replace(time() * raft_cluster_check_active, "check", "$1", "exported_check", "(.+)"), "peer", "$1", "exported_peer", "(.+)"), "peer", "", "check", "quorum_.+|no_leader|writes_unknown|commit_.+|voters_missing|leader_unstable"))
-
-        '
+      expr: |
+        max by (cluster, namespace, job, instance, check, peer) (label_replace(label_replace(label_replace(time() * raft_cluster_check_active, "check", "$1", "exported_check", "(.+)"), "peer", "$1", "exported_peer", "(.+)"), "peer", "", "check", "quorum_.+|no_leader|writes_unknown|commit_.+|voters_missing|leader_unstable"))
     - record: instance:raft_health_check:last
-      expr: '(instance:raft_health_check:timestamp or last_over_time(instance:raft_health_check:timestamp[1h]) and on (cluster, namespace, job, instance) instance:raft_target_down:group) > 0 unless on (cluster, namespace, job, instance) instance:raft_former_member:group
-
-        '
+      expr: |
+        (instance:raft_health_check:timestamp or last_over_time(instance:raft_health_check:timestamp[1h]) and on (cluster, namespace, job, instance) instance:raft_target_down:group) > 0 unless on (cluster, namespace, job, instance) instance:raft_former_member:group
     - record: cluster:raft_all_isolated:group
-      expr: 'max by (cluster, namespace) (instance:raft_voteless_sidecar:max) == 1 unless on (cluster, namespace) cluster:raft_voting_sidecar:count unless on (cluster, namespace) (instance:raft_voteless_sidecar:max == 1 unless on (cluster, namespace, job, instance) (instance:raft_health_check:last{check="node_isolated"} or instance:raft_voteless_node:last and on (cluster, namespace, peer) instance_peer:raft_override_expiry:last))
-
-        '
+      expr: |
+        max by (cluster, namespace) (instance:raft_voteless_sidecar:max) == 1 unless on (cluster, namespace) cluster:raft_voting_sidecar:count unless on (cluster, namespace) (instance:raft_voteless_sidecar:max == 1 unless on (cluster, namespace, job, instance) (instance:raft_health_check:last{check="node_isolated"} or instance:raft_voteless_node:last and on (cluster, namespace, peer) instance_peer:raft_override_expiry:last))
     - record: cluster:raft_health_check:share
-      expr: 'count by (cluster, namespace, check, peer) (instance:raft_health_check:last unless on (cluster, namespace, job, instance) (instance:raft_voteless_sidecar:max or instance:raft_target_down:group)) / on (cluster, namespace) group_left () max by (cluster, namespace) (cluster:raft_shared_label:votes or on (cluster, namespace) cluster:raft_voting_sidecar:count > 0)
-
-        '
+      expr: |
+        count by (cluster, namespace, check, peer) (instance:raft_health_check:last unless on (cluster, namespace, job, instance) (instance:raft_voteless_sidecar:max or instance:raft_target_down:group)) / on (cluster, namespace) group_left () max by (cluster, namespace) (cluster:raft_shared_label:votes or on (cluster, namespace) cluster:raft_voting_sidecar:count > 0)
     - record: cluster:raft_health_check:ratio
-      expr: 'max by (cluster, namespace, check, peer) (label_replace(cluster:raft_all_isolated:group, "check", "quorum_lost", "", "") or instance:raft_health_check:last{check!~"quorum_.+|no_leader|writes_unknown|(leader|peer|replication)_stalled|peer_(offline|flapping)|voters_missing|term_too_high|leader_unstable|certificate_expiring"} ^ 0 or cluster:raft_health_check:share) unless on (cluster, namespace, peer) instance_peer:raft_override_expiry:last
-
-        '
+      expr: |
+        max by (cluster, namespace, check, peer) (label_replace(cluster:raft_all_isolated:group, "check", "quorum_lost", "", "") or instance:raft_health_check:last{check!~"quorum_.+|no_leader|writes_unknown|(leader|peer|replication)_stalled|peer_(offline|flapping)|voters_missing|term_too_high|leader_unstable|certificate_expiring"} ^ 0 or cluster:raft_health_check:share) unless on (cluster, namespace, peer) instance_peer:raft_override_expiry:last
     - record: cluster:raft_health_check:active
-      expr: 'cluster:raft_health_check:ratio > 0.5 or cluster:raft_health_check:ratio >= 0.25 and max_over_time(cluster:raft_health_check:ratio[1m]) > 0.5
-
-        '
+      expr: |
+        cluster:raft_health_check:ratio > 0.5 or cluster:raft_health_check:ratio >= 0.25 and max_over_time(cluster:raft_health_check:ratio[1m]) > 0.5
     - record: cluster:raft_unmuted_check:active
-      expr: 'cluster:raft_health_check:active unless (cluster:raft_health_check:active{check="quorum_at_risk"} and on (cluster, namespace) instance_peer:raft_override_expiry:last unless on (cluster, namespace) cluster:raft_health_check:active{check=~"peer_(offline|flapping)|(peer|leader|replication)_stalled|follower_lagging|disk_full"})
-
-        '
+      expr: |
+        cluster:raft_health_check:active unless (cluster:raft_health_check:active{check="quorum_at_risk"} and on (cluster, namespace) instance_peer:raft_override_expiry:last unless on (cluster, namespace) cluster:raft_health_check:active{check=~"peer_(offline|flapping)|(peer|leader|replication)_stalled|follower_lagging|disk_full"})
     - record: cluster:raft_problem:active
-      expr: 'cluster:raft_unmuted_check:active * on (cluster, namespace, peer) group_left (name) topk by (cluster, namespace, peer) (1, label_replace(label_replace(last_over_time(raft_peer_name[1m]) and on (cluster, namespace) cluster:raft_unmuted_check:active, "peer", "$1", "exported_peer", "(.+)"), "name", "$1", "exported_name", "(.+)") or on (cluster, namespace, peer) cluster_peer_name:raft_older_member:last) or on (cluster, namespace, check, peer) label_replace(cluster:raft_unmuted_check:active, "name", "$1", "peer", "(.+)")
-
-        '
+      expr: |
+        cluster:raft_unmuted_check:active * on (cluster, namespace, peer) group_left (name) topk by (cluster, namespace, peer) (1, label_replace(label_replace(last_over_time(raft_peer_name[1m]) and on (cluster, namespace) cluster:raft_unmuted_check:active, "peer", "$1", "exported_peer", "(.+)"), "name", "$1", "exported_name", "(.+)") or on (cluster, namespace, peer) cluster_peer_name:raft_older_member:last) or on (cluster, namespace, check, peer) label_replace(cluster:raft_unmuted_check:active, "name", "$1", "peer", "(.+)")
     - record: instance:raft_older_problem:texts
-      expr: '(raft_cluster_check_active * 4.1 or label_replace(label_replace(raft_cluster_check_cause * 4.2, "raft_text", "$1", "cause", "(.+)"), "raft_text", "$1", "exported_cause", "(.+)")) * on (cluster, namespace, job, instance) group_left (raft_url) topk by (cluster, namespace, job, instance) (1, instance:raft_older_sidecar:info)
-
-        '
+      expr: |
+        (raft_cluster_check_active * 4.1 or label_replace(label_replace(raft_cluster_check_cause * 4.2, "raft_text", "$1", "cause", "(.+)"), "raft_text", "$1", "exported_cause", "(.+)")) * on (cluster, namespace, job, instance) group_left (raft_url) topk by (cluster, namespace, job, instance) (1, instance:raft_older_sidecar:info)
     - record: instance:raft_older_problem:labels
-      expr: 'label_replace(label_replace(label_replace(label_replace(label_replace(instance:raft_older_problem:texts, "raft_check", "$1", "check", "(.+)"), "raft_check", "$1", "exported_check", "(.+)"), "raft_peer", "$1", "peer", "(.+)"), "raft_peer", "$1", "exported_peer", "(.+)"), "raft_peer", "", "raft_check", "quorum_.+|no_leader|writes_unknown|commit_.+|voters_missing|leader_unstable")
-
-        '
+      expr: |
+        label_replace(label_replace(label_replace(label_replace(label_replace(instance:raft_older_problem:texts, "raft_check", "$1", "check", "(.+)"), "raft_check", "$1", "exported_check", "(.+)"), "raft_peer", "$1", "peer", "(.+)"), "raft_peer", "$1", "exported_peer", "(.+)"), "raft_peer", "", "raft_check", "quorum_.+|no_leader|writes_unknown|commit_.+|voters_missing|leader_unstable")
     - record: cluster:raft_older_problem:factor
-      expr: 'label_replace(label_replace(label_replace(topk by (cluster, namespace, check, peer) (1, cluster:raft_problem:active) ^ 0 or on (cluster, namespace, check, peer) (cluster:raft_health_check:ratio <= 0.5) ^ 0 / 8, "raft_check", "$1", "check", "(.+)"), "raft_peer", "$1", "peer", "(.+)"), "raft_member", "$1", "name", "(.+)")
-
-        '
+      expr: |
+        label_replace(label_replace(label_replace(topk by (cluster, namespace, check, peer) (1, cluster:raft_problem:active) ^ 0 or on (cluster, namespace, check, peer) (cluster:raft_health_check:ratio <= 0.5) ^ 0 / 8, "raft_check", "$1", "check", "(.+)"), "raft_peer", "$1", "peer", "(.+)"), "raft_member", "$1", "name", "(.+)")
+    - record: instance:raft_older_problem:weight
+      expr: |
+        instance:raft_older_problem:labels == 0 or instance:raft_older_problem:labels * on (cluster, namespace, raft_check, raft_peer) group_left (raft_member) topk by (cluster, namespace, raft_check, raft_peer) (1, cluster:raft_older_problem:factor) or 4.1 * label_replace(label_replace(instance:raft_older_sidecar:info and on (cluster, namespace) cluster:raft_all_isolated:group, "raft_check", "quorum_lost", "", ""), "raft_peer", "", "", "")
     - record: raft_cluster_alert
-      expr: 'instance:raft_older_problem:labels == 0 or instance:raft_older_problem:labels * on (cluster, namespace, raft_check, raft_peer) group_left (raft_member) topk by (cluster, namespace, raft_check, raft_peer) (1, cluster:raft_older_problem:factor) or 4.1 * label_replace(label_replace(instance:raft_older_sidecar:info and on (cluster, namespace) cluster:raft_all_isolated:group, "raft_check", "quorum_lost", "", ""), "raft_peer", "", "", "")
-
-        '
+      expr: |
+        instance:raft_older_problem:weight or 0 * last_over_time(instance:raft_older_problem:weight[5m]) and on (cluster, namespace, job, instance) (instance:raft_older_problem:labels or instance:raft_oldest_sidecar:group)
   - name: raft.sidecars
     interval: 10s
     rules:
@@ -69,17 +59,14 @@ spec:
     - record: cluster:raft_voting_sidecar:count
       expr: sum by (cluster, namespace) (raft_cluster_quorum > bool 0 unless on (cluster, namespace, job, instance) instance:raft_voteless_sidecar:max)
     - record: instance:raft_older_sidecar:http
-      expr: 'label_replace(label_replace(label_replace(label_replace(raft_node_info and on (cluster, namespace, job, instance) (raft_exporter_build_info{version=~"0.[12].0", exported_version=""} or raft_exporter_build_info{exported_version=~"0.[12].0"}), "raft_peer", "$1", "id", "(.+)"), "raft_peer", "$1", "exported_id", "(.+)"), "raft_url", "http://$1", "instance", "(.+)"), "raft_url", "http://$1:19641", "instance", "([^:]+)")
-
-        '
+      expr: |
+        label_replace(label_replace(label_replace(label_replace(raft_node_info and on (cluster, namespace, job, instance) (raft_exporter_build_info{version=~"0.[12].0", exported_version=""} or raft_exporter_build_info{exported_version=~"0.[12].0"}), "raft_peer", "$1", "id", "(.+)"), "raft_peer", "$1", "exported_id", "(.+)"), "raft_url", "http://$1", "instance", "(.+)"), "raft_url", "http://$1:19641", "instance", "([^:]+)")
     - record: instance:raft_older_sidecar:info
-      expr: 'label_replace(instance:raft_older_sidecar:http and on (cluster, namespace, job, instance) instance:raft_older_https:group, "raft_url", "https$1", "raft_url", "http(.+)") or on (cluster, namespace, job, instance) instance:raft_older_sidecar:http
-
-        '
+      expr: |
+        label_replace(instance:raft_older_sidecar:http and on (cluster, namespace, job, instance) instance:raft_older_https:group, "raft_url", "https$1", "raft_url", "http(.+)") or on (cluster, namespace, job, instance) instance:raft_older_sidecar:http
     - record: instance:raft_older_sidecar:sight
-      expr: 'instance:raft_older_sidecar:info * on (cluster, namespace, job, instance) group_left () max by (cluster, namespace, job, instance) (instance:raft_voteless_sidecar:max) or 3 * instance:raft_older_sidecar:info and on (cluster, namespace) cluster:raft_voting_sidecar:count > 0 or 2 * instance:raft_older_sidecar:info
-
-        '
+      expr: |
+        instance:raft_older_sidecar:info * on (cluster, namespace, job, instance) group_left () max by (cluster, namespace, job, instance) (instance:raft_voteless_sidecar:max) or 3 * instance:raft_older_sidecar:info and on (cluster, namespace) cluster:raft_voting_sidecar:count > 0 or 2 * instance:raft_older_sidecar:info
     - record: raft_cluster_witness
       expr: instance:raft_older_sidecar:sight
     - record: raft_cluster_veto
@@ -88,23 +75,19 @@ spec:
     interval: 30s
     rules:
     - record: instance:raft_voteless_node:last
-      expr: 'group by (cluster, namespace, job, instance, peer) (label_replace(label_replace(last_over_time(raft_node_info{id!=""}[5m]) and on (cluster, namespace, job, instance) (instance:raft_target_down:group or instance:raft_voteless_sidecar:max), "id", "$1", "exported_id", "(.+)"), "peer", "$1", "id", "(.+)") or instance:raft_sidecar:last == 0 and on (cluster, namespace, job, instance) instance:raft_target_down:group)
-
-        '
+      expr: |
+        group by (cluster, namespace, job, instance, peer) (label_replace(label_replace(last_over_time(raft_node_info{id!=""}[5m]) and on (cluster, namespace, job, instance) (instance:raft_target_down:group or instance:raft_voteless_sidecar:max), "id", "$1", "exported_id", "(.+)"), "peer", "$1", "id", "(.+)") or instance:raft_sidecar:last == 0 and on (cluster, namespace, job, instance) instance:raft_target_down:group)
     - record: instance:raft_leader_term:max
-      expr: 'max by (cluster, namespace, job, instance) (raft_node_term and on (cluster, namespace, job, instance) (raft_node_role{role="leader", exported_role=""} or raft_node_role{exported_role="leader"}) == 1)
-
-        '
+      expr: |
+        max by (cluster, namespace, job, instance) (raft_node_term and on (cluster, namespace, job, instance) (raft_node_role{role="leader", exported_role=""} or raft_node_role{exported_role="leader"}) == 1)
     - record: cluster_peer:raft_leader_term:max
-      expr: 'max by (cluster, namespace, peer) (label_replace(label_replace(raft_node_info{id!=""}, "id", "$1", "exported_id", "(.+)"), "peer", "$1", "id", "(.+)") * on (cluster, namespace, job, instance) group_left () instance:raft_leader_term:max)
-
-        '
+      expr: |
+        max by (cluster, namespace, peer) (label_replace(label_replace(raft_node_info{id!=""}, "id", "$1", "exported_id", "(.+)"), "peer", "$1", "id", "(.+)") * on (cluster, namespace, job, instance) group_left () instance:raft_leader_term:max)
     - record: raft_cluster_leader_term
       expr: instance:raft_older_sidecar:info * on (cluster, namespace, job, instance) group_left () instance:raft_leader_term:max
     - record: cluster:raft_several_clusters:group
-      expr: 'group by (cluster, namespace) (cluster:raft_voting_sidecar:count > cluster:raft_expected_sidecar:count + 1 or cluster:raft_shared_label:votes and on (cluster, namespace) instance:raft_voteless_node:last or cluster:raft_voting_sidecar:count > 1 unless cluster:raft_expected_sidecar:count)
-
-        '
+      expr: |
+        group by (cluster, namespace) (cluster:raft_voting_sidecar:count > cluster:raft_expected_sidecar:count + 1 or cluster:raft_shared_label:votes and on (cluster, namespace) instance:raft_voteless_node:last or cluster:raft_voting_sidecar:count > 1 unless cluster:raft_expected_sidecar:count)
   - name: raft.former_members
     interval: 1m
     rules:
@@ -113,1156 +96,1365 @@ spec:
     - record: cluster:raft_expected_sidecar:count
       expr: max by (cluster, namespace) (instance:raft_members:sum) * max by (cluster, namespace) (count by (cluster, namespace, instance, id, exported_id) (raft_node_info))
     - record: raft_cluster_share
-      expr: 'instance:raft_older_sidecar:info / on (cluster, namespace, job, instance) group_left () (instance:raft_members:sum > 0) unless on (cluster, namespace, job, instance) instance:raft_voteless_sidecar:max == 0
-
-        '
+      expr: |
+        instance:raft_older_sidecar:info / on (cluster, namespace, job, instance) group_left () (instance:raft_members:sum > 0) unless on (cluster, namespace, job, instance) instance:raft_voteless_sidecar:max == 0
     - record: instance:raft_former_member:group
-      expr: 'instance:raft_voteless_node:last and on (cluster, namespace) cluster:raft_voting_sidecar:count > 0 unless on (cluster, namespace) cluster:raft_several_clusters:group unless on (cluster, namespace, peer) (label_replace(raft_peer_info and on (cluster, namespace) instance:raft_voteless_node:last unless on (cluster, namespace, job, instance) instance:raft_voteless_sidecar:max, "peer", "$1", "exported_peer", "(.+)") unless on (cluster, namespace, peer) (instance:raft_sidecar:last == 1 and on (cluster, namespace, peer) instance:raft_sidecar:last == 0))
-
-        '
+      expr: |
+        instance:raft_voteless_node:last and on (cluster, namespace) cluster:raft_voting_sidecar:count > 0 unless on (cluster, namespace) cluster:raft_several_clusters:group unless on (cluster, namespace, peer) (label_replace(raft_peer_info and on (cluster, namespace) instance:raft_voteless_node:last unless on (cluster, namespace, job, instance) instance:raft_voteless_sidecar:max, "peer", "$1", "exported_peer", "(.+)") unless on (cluster, namespace, peer) (instance:raft_sidecar:last == 1 and on (cluster, namespace, peer) instance:raft_sidecar:last == 0))
     - record: cluster:raft_shared_label:votes
-      expr: 'clamp_max(cluster:raft_expected_sidecar:count, 3) and (cluster:raft_voting_sidecar:count > max_over_time(cluster:raft_expected_sidecar:count[1m]) or max_over_time(cluster:raft_voting_sidecar:count[1h]) > max_over_time(cluster:raft_expected_sidecar:count[1h]) + 1 and on (cluster, namespace) instance:raft_voteless_node:last)
-
-        '
+      expr: |
+        clamp_max(cluster:raft_expected_sidecar:count, 3) and (cluster:raft_voting_sidecar:count > max_over_time(cluster:raft_expected_sidecar:count[1m]) or max_over_time(cluster:raft_voting_sidecar:count[1h]) > max_over_time(cluster:raft_expected_sidecar:count[1h]) + 1 and on (cluster, namespace) instance:raft_voteless_node:last)
   - name: raft.members
     interval: 1m
     rules:
     - record: instance:raft_sidecar:last
-      expr: 'max by (cluster, namespace, job, instance, peer) (label_replace(label_replace(raft_node_info{id!=""} or 0 * last_over_time(raft_node_info{id!=""}[1d]) and on (cluster, namespace, job, instance) up == 0, "id", "$1", "exported_id", "(.+)"), "peer", "$1", "id", "(.*)"))
-
-        '
+      expr: |
+        max by (cluster, namespace, job, instance, peer) (label_replace(label_replace(raft_node_info{id!=""} or 0 * last_over_time(raft_node_info{id!=""}[1d]) and on (cluster, namespace, job, instance) up == 0, "id", "$1", "exported_id", "(.+)"), "peer", "$1", "id", "(.*)"))
     - record: cluster:raft_seen:timestamp
       expr: time() * group by (cluster, namespace) (instance:raft_sidecar:last or cluster:raft_voting_sidecar:count > 0)
     - record: cluster:raft_last_seen:timestamp
-      expr: 'max by (cluster, namespace) (cluster:raft_seen:timestamp) or 0 * group by (cluster, namespace) (last_over_time(instance:raft_sidecar:last[1d]) and on (instance, peer) instance:raft_sidecar:last) or max by (cluster, namespace) (last_over_time(cluster:raft_seen:timestamp[1d]))
-
-        '
+      expr: |
+        max by (cluster, namespace) (cluster:raft_seen:timestamp) or 0 * group by (cluster, namespace) (last_over_time(instance:raft_sidecar:last[1d]) and on (instance, peer) instance:raft_sidecar:last) or max by (cluster, namespace) (last_over_time(cluster:raft_seen:timestamp[1d]))
     - record: cluster_peer_name:raft_named_member:group
-      expr: 'topk by (cluster, namespace, peer) (1, group by (cluster, namespace, peer, name) (label_replace(label_replace( raft_peer_info{exported_name!=""} or raft_peer_info{name!=""} unless on (cluster, namespace, job, instance, name) up{name!=""}, "peer", "$1", "exported_peer", "(.+)"), "name", "$1", "exported_name", "(.+)")))
-
-        '
+      expr: |
+        topk by (cluster, namespace, peer) (1, group by (cluster, namespace, peer, name) (label_replace(label_replace( raft_peer_info{exported_name!=""} or raft_peer_info{name!=""} unless on (cluster, namespace, job, instance, name) up{name!=""}, "peer", "$1", "exported_peer", "(.+)"), "name", "$1", "exported_name", "(.+)")))
     - record: cluster_peer_name:raft_member:last
-      expr: 'max by (cluster, namespace, peer, name) (cluster_peer_name:raft_named_member:group or on (cluster, namespace, peer) label_replace(group by (cluster, namespace, peer) ( label_replace(raft_peer_info{name=""}, "peer", "$1", "exported_peer", "(.+)") or instance:raft_sidecar:last and on (cluster, namespace, job, instance) up{name!=""}), "name", "$1", "peer", "(.*)"))
-
-        '
+      expr: |
+        max by (cluster, namespace, peer, name) (cluster_peer_name:raft_named_member:group or on (cluster, namespace, peer) label_replace(group by (cluster, namespace, peer) ( label_replace(raft_peer_info{name=""}, "peer", "$1", "exported_peer", "(.+)") or instance:raft_sidecar:last and on (cluster, namespace, job, instance) up{name!=""}), "name", "$1", "peer", "(.*)"))
     - record: instance:raft_voting_sidecar:group
       expr: group by (cluster, namespace, job, instance) (raft_cluster_quorum > 0 unless on (cluster, namespace, job, instance) instance:raft_voteless_sidecar:max)
     - record: instance:raft_older_https:group
       expr: group by (cluster, namespace, job, instance) (raft_exporter_https == 1 and on (cluster, namespace, job, instance) instance:raft_older_sidecar:http)
     - record: instance_peer:raft_older_member:info
-      expr: 'label_replace((raft_peer_info{suffrage!="removed", exported_suffrage=""} or raft_peer_info{exported_suffrage=~"voter|nonvoter|staging"} or label_replace(label_replace(raft_peer_override == 1, "raft_override", "$1", "state", "(.+)"), "raft_override", "$1", "exported_state", "(.+)")) * on (cluster, namespace, job, instance) group_left (raft_url) topk by (cluster, namespace, job, instance) (1, instance:raft_older_sidecar:info) unless on (cluster, namespace, job, instance) instance:raft_voteless_sidecar:max == 0, "peer", "$1", "exported_peer", "(.+)")
-
-        '
+      expr: |
+        label_replace((raft_peer_info{suffrage!="removed", exported_suffrage=""} or raft_peer_info{exported_suffrage=~"voter|nonvoter|staging"} or label_replace(label_replace(raft_peer_override == 1, "raft_override", "$1", "state", "(.+)"), "raft_override", "$1", "exported_state", "(.+)")) * on (cluster, namespace, job, instance) group_left (raft_url) topk by (cluster, namespace, job, instance) (1, instance:raft_older_sidecar:info) unless on (cluster, namespace, job, instance) instance:raft_voteless_sidecar:max == 0, "peer", "$1", "exported_peer", "(.+)")
     - record: raft_cluster_peer
-      expr: 'label_replace((0 * instance_peer:raft_older_member:info and on (cluster, namespace, peer) instance_peer:raft_override_expiry:last or instance_peer:raft_older_member:info) * on (cluster, namespace, peer) group_left (raft_member) label_replace(topk by (cluster, namespace, peer) (1, cluster_peer_name:raft_member:last), "raft_member", "$1", "name", "(.+)"), "raft_peer", "$1", "peer", "(.+)")
-
-        '
+      expr: |
+        label_replace((0 * instance_peer:raft_older_member:info and on (cluster, namespace, peer) instance_peer:raft_override_expiry:last or instance_peer:raft_older_member:info) * on (cluster, namespace, peer) group_left (raft_member) label_replace(topk by (cluster, namespace, peer) (1, cluster_peer_name:raft_member:last), "raft_member", "$1", "name", "(.+)"), "raft_peer", "$1", "peer", "(.+)")
   - name: raft.older
     interval: 1m
     rules:
     - record: instance:raft_oldest_sidecar:group
-      expr: 'group by (cluster, namespace, job, instance) (raft_exporter_build_info{version="0.1.0", exported_version=""} or raft_exporter_build_info{exported_version="0.1.0"})
-
-        '
+      expr: |
+        group by (cluster, namespace, job, instance) (raft_exporter_build_info{version="0.1.0", exported_version=""} or raft_exporter_build_info{exported_version="0.1.0"})
     - record: cluster_peer_name:raft_older_member:last
       expr: cluster_peer_name:raft_member:last and on (cluster, namespace) instance:raft_oldest_sidecar:group
     - record: raft_cluster_check_active
-      expr: '(raft_health_check_since_timestamp_seconds > bool 0 or raft_health_check{check=~"quorum_lost|no_leader|leader_stalled|quorum_at_risk|node_isolated", exported_check=""} == 1 or raft_health_check{exported_check=~"quorum_lost|no_leader|leader_stalled|quorum_at_risk|node_isolated"} == 1) and on (cluster, namespace, job, instance) instance:raft_oldest_sidecar:group or instance:raft_older_warning:active
-
-        '
+      expr: |
+        (raft_health_check_since_timestamp_seconds > bool 0 or raft_health_check{check=~"quorum_lost|no_leader|leader_stalled|quorum_at_risk|node_isolated", exported_check=""} == 1 or raft_health_check{exported_check=~"quorum_lost|no_leader|leader_stalled|quorum_at_risk|node_isolated"} == 1) and on (cluster, namespace, job, instance) instance:raft_oldest_sidecar:group or instance:raft_older_warning:active
     - record: raft_peer_override_end_timestamp_seconds
       expr: raft_peer_override_expiry_timestamp_seconds and on (cluster, namespace, job, instance) instance:raft_oldest_sidecar:group
   - name: raft.older_warnings
     interval: 4m
     rules:
     - record: instance:raft_older_warning:active
-      expr: '(raft_health_check{check!~"quorum_lost|no_leader|leader_stalled|quorum_at_risk|node_isolated", exported_check=""} or raft_health_check{exported_check!~"|quorum_lost|no_leader|leader_stalled|quorum_at_risk|node_isolated"}) == 1 unless raft_health_check_since_timestamp_seconds and on (cluster, namespace, job, instance) (raft_exporter_build_info{version="0.1.0", exported_version=""} or raft_exporter_build_info{exported_version="0.1.0"})
-
-        '
+      expr: |
+        (raft_health_check{check!~"quorum_lost|no_leader|leader_stalled|quorum_at_risk|node_isolated", exported_check=""} or raft_health_check{exported_check!~"|quorum_lost|no_leader|leader_stalled|quorum_at_risk|node_isolated"}) == 1 unless raft_health_check_since_timestamp_seconds and on (cluster, namespace, job, instance) (raft_exporter_build_info{version="0.1.0", exported_version=""} or raft_exporter_build_info{exported_version="0.1.0"})
 
   - name: raft.targets
     interval: 1m
     rules:
     - alert: RaftNoReporters
-      expr: group by (cluster, namespace) (last_over_time(raft_cluster_witness[1d]) > 0 unless on (instance, raft_url) raft_cluster_witness) unless on (cluster, namespace) raft_cluster_witness > 0
+      expr: |
+        group by (cluster, namespace) (
+          # The cluster had a sidecar in the last hour. 0 means that its node is not a member.
+          last_over_time(raft_cluster_witness[1h]) > 0
+          or
+          # After that, the alert stays while a target is down. 15 minutes bridge a restart of Prometheus.
+          (
+            last_over_time(ALERTS{alertname="RaftNoReporters", alertstate="firing"}[15m])
+            and on (cluster, namespace) up == 0
+          )
+        )
+        # One of its sidecars answers, possibly under a new cluster name. After 75 s, a sample is too old.
+        unless on (cluster, namespace) (
+          last_over_time(raft_cluster_witness[1h])
+          and on (instance, raft_peer, raft_url)
+          (raft_cluster_witness > 0 and time() - timestamp(raft_cluster_witness) < 75)
+        )
       for: 1m
-      keep_firing_for: 45s
+      keep_firing_for: 75s
       labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
-        raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         severity: critical
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
       annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Prometheus can''t scrape any sidecar.'
-        description: The cluster's state is unknown. Check that its hosts or pods are up, and that Prometheus can reach them. If it was removed or renamed on purpose, silence its alerts for 25 hours.
+        description: The cluster's state is unknown. If its other alerts resolve now, that is not a repair. Check that its hosts or pods are up, and that Prometheus can reach them. If it was removed on purpose, remove its targets, and silence its alerts for two hours.
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnoreporters{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftExporterDown
-      expr: group by (cluster, namespace, job, instance, raft_peer) (last_over_time(raft_cluster_witness[1d]) and on(instance) up == 0) * on(cluster, namespace, raft_peer) group_left(raft_member, raft_url) topk by (cluster, namespace, raft_peer) (1, raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness) or on(instance) group by (cluster, namespace, job, instance) (up == 0) and on (cluster, namespace, job) (raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness or max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:5m]) > 1.5)
+      expr: |
+        (
+          # A target is down. Its member is known from the last hour, and after that from this alert.
+          group by (cluster, namespace, job, instance, raft_peer) (
+            (
+              last_over_time(raft_cluster_witness[1h])
+              or
+              label_replace(ALERTS{alertname="RaftExporterDown"}, "raft_peer", "$1", "peer", "(.+)")
+            )
+            and on (cluster, namespace, job, instance) up == 0
+          )
+          # That member has no other sidecar. 0 means that an override mutes it. This adds its name.
+          * on (cluster, namespace, raft_peer) group_left (raft_member, raft_url)
+          topk by (cluster, namespace, raft_peer) (1,
+            raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness
+          )
+        )
+        or on (cluster, namespace, job, instance)
+        (
+          # A target with an unknown member is down, and some member has no sidecar.
+          group by (cluster, namespace, job, instance, raft_member) (
+            label_replace(up == 0, "raft_member", "$1", "pod", "(.+)")
+          )
+          and on (cluster, namespace, job)
+          (raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness)
+        )
       for: 1m
       keep_firing_for: 15s
       labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
-        raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         severity: warning
         peer: '{{or $labels.raft_peer ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_peer: ''
+        raft_member: ''
+        raft_url: ''
       annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Prometheus can''t scrape the sidecar on {{or $labels.raft_member $labels.instance}}.'
         description: Check that it is running at {{$labels.instance}}.
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterdown{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftQuorumUnknown
-      expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_url) (raft_cluster_witness)) >= 3 and on (cluster, namespace) (max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:5m]) > 1.5 and on (cluster, namespace, job) (raft_cluster_alert{raft_check=~"quorum_lost|node_isolated"} > 1 or count by (cluster, namespace, job) (up == 0) > 1)) unless on (cluster, namespace) raft_cluster_alert{raft_check="quorum_lost"} > 4
+      expr: |
+        # 3 or more: a sidecar that is not alone. It would overrule the last sidecar of another cluster.
+        topk by (cluster, namespace) (1, max by (cluster, namespace, raft_url) (raft_cluster_witness >= 3))
+        and on (cluster, namespace) (
+          # The shares of one cluster total 1. Above 1.5, several clusters had this label in the last hour.
+          max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:5m]) > 1.5
+          and on (cluster, namespace, job) (
+            # A sidecar suspects a lost quorum (above 1), or more than one target is down.
+            raft_cluster_alert{raft_check=~"quorum_lost|node_isolated"} > 1
+            or
+            count by (cluster, namespace, job) (up == 0) > 1
+          )
+        )
+        # 2 or more: the loss is proven, so RaftQuorumLost fires.
+        unless on (cluster, namespace) raft_cluster_alert{raft_check="quorum_lost"} >= 2
       for: 5s
       keep_firing_for: 45s
       labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
-        raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         severity: critical
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_url: ''
       annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: One of the clusters that share this label may have lost its quorum.'
         description: Run raft-exporter health on a host of each cluster. Later, give each cluster its own label.
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftquorumunknown'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumunknown{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftStaleLeader
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_url) (raft_cluster_leader_term > 0)) < on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_leader_term) unless on (cluster, namespace) sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_url) (
+            # 0 means that the node has stopped leading. With 60 s, a dead leader's last sample does not outlast `for`.
+            raft_cluster_leader_term > 0 and time() - timestamp(raft_cluster_leader_term) < 60
+          )
+        )
+        < on (cluster, namespace) group_left ()
+        max by (cluster, namespace) (raft_cluster_leader_term)
+        # The shares of one cluster total 1. Above 1.01, which allows for rounding, these can be two clusters.
+        unless on (cluster, namespace) sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
       for: 1m
       keep_firing_for: 45s
       labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
-        raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         severity: warning
         peer: '{{$labels.raft_peer}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_peer: ''
+        raft_member: ''
+        raft_url: ''
       annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_member $labels.raft_peer}} is still leader of an older term.'
         description: It may serve stale data. Restart it if raft-exporter safe-to-restart allows it.
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftstaleleader'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftstaleleader{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
   - name: raft.prometheus
     interval: 30s
     rules:
     - alert: RaftReportersDisagree
-      expr: topk by (cluster, namespace, raft_check, raft_peer) (1, max by (cluster, namespace, raft_check, raft_peer, raft_url) (raft_cluster_alert{raft_check!~"quorum_.+|leader_unstable|peer_flapping"} > 0)) < on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
+      expr: |
+        # Between 0 and 2: each sidecar that reports the problem is alone or outvoted.
+        topk by (cluster, namespace, raft_check, raft_peer) (1,
+          max by (cluster, namespace, raft_check, raft_peer, raft_url) (
+            raft_cluster_alert{raft_check!~"quorum_.+|writes_unknown|leader_unstable|peer_flapping"} > 0
+          )
+        ) < 2
+        # 3 or more: a sidecar that is not alone.
+        and on (cluster, namespace) raft_cluster_witness >= 3
       for: 4m
       labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
-        raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         severity: info
         check: '{{$labels.raft_check}}'
         peer: '{{or $labels.raft_peer ``}}'
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Only some sidecars report the problem {{$labels.raft_check}}.'
-        description: Compare raft-exporter status --details on two hosts.
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftreportersdisagree'
-    - alert: RaftOverrideActive
-      expr: topk by (cluster, namespace, raft_peer, raft_override) (1, group by (cluster, namespace, raft_peer, raft_override, raft_member, raft_url) (raft_cluster_peer{raft_override!=""}))
-      labels:
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_check: ''
         raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Only some sidecars report the problem {{$labels.raft_check}}.'
+        description: Compare raft-exporter status --details on two hosts.
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftreportersdisagree{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftOverrideActive
+      expr: |
+        topk by (cluster, namespace, raft_peer, raft_override) (1,
+          group by (cluster, namespace, raft_peer, raft_override, raft_member, raft_url) (
+            raft_cluster_peer{raft_override!=""}
+          )
+        )
+      labels:
         severity: info
         peer: '{{$labels.raft_peer}}'
         state: '{{$labels.raft_override}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_peer: ''
+        raft_override: ''
+        raft_member: ''
+        raft_url: ''
       annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{$labels.raft_member}} has an override.'
         description: The override {{$labels.raft_override}} mutes its alerts.
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftoverrideactive'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftoverrideactive{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftSplitBrain
-      expr: (count_values by (cluster, namespace) ("term", max by (cluster, namespace, raft_peer) (raft_cluster_leader_term > 0)) > 1) * on (cluster, namespace) group_left (raft_url) topk by (cluster, namespace) (1, raft_cluster_leader_term) ^ 0 unless on (cluster, namespace) sum by (cluster, namespace, job) (raft_cluster_share) > 1.01 and on (cluster, namespace) raft_cluster_leader_term offset 1m unless on (cluster, namespace) raft_cluster_alert{raft_check="two_clusters"} > 0
+      expr: |
+        (
+          # More than one node leads in the same term. 0 means that a node has stopped leading.
+          count_values by (cluster, namespace) ("term",
+            max by (cluster, namespace, raft_peer) (raft_cluster_leader_term > 0)
+          ) > 1
+        )
+        # This adds the link to one sidecar.
+        * on (cluster, namespace) group_left (raft_url)
+        topk by (cluster, namespace) (1, group by (cluster, namespace, raft_url) (raft_cluster_leader_term))
+        # The shares of one cluster total 1. Above 1.01, which allows for rounding, these can be two clusters.
+        unless on (cluster, namespace) sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
+        # The shares are complete a minute after the first scrape.
+        and on (cluster, namespace) raft_cluster_leader_term offset 1m
+        # Above 0: the sidecars have found the cause, and raise RaftTwoClusters.
+        unless on (cluster, namespace) raft_cluster_alert{raft_check="two_clusters"} > 0
       for: 10s
       keep_firing_for: 45s
       labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
-        raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         severity: critical
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_url: ''
       annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Two nodes are leader in the same term.'
         description: Check whether two clusters share this label. If not, stop all writes.
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftsplitbrain'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftsplitbrain{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
   - name: raft.setup
     interval: 2m
     rules:
     - alert: RaftReporterMissing
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_url) (raft_cluster_peer)) unless on (cluster, namespace, raft_peer) last_over_time(raft_cluster_witness[1h])
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_url) (raft_cluster_peer)
+        )
+        # A sidecar that answered in the last hour is down, not missing.
+        unless on (cluster, namespace, raft_peer) last_over_time(raft_cluster_witness[1h])
       for: 10m
       labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
-        raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         severity: info
         peer: '{{$labels.raft_peer}}'
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{$labels.raft_member}} has no sidecar in Prometheus.'
-        description: Add its sidecar to the scrape targets.
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftreportermissing'
-    - alert: RaftExporterOutdated
-      expr: group by (cluster, namespace, job, instance) ( raft_exporter_build_info unless on (cluster, namespace, job, instance) raft_cluster_witness or raft_exporter_build_info{version="0.1.0", exported_version=""} or raft_exporter_build_info{exported_version="0.1.0"})
-      for: 4m
-      labels:
-        raft_check: ''
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        severity: warning
       annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{$labels.raft_member}} has no sidecar in Prometheus.'
+        description: Add its sidecar to the scrape targets.
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftreportermissing{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftExporterOutdated
+      expr: |
+        group by (cluster, namespace, job, instance) (
+          # A sidecar before version 0.3.0 raises no alerts without the recording rules.
+          (raft_exporter_build_info unless on (cluster, namespace, job, instance) raft_cluster_witness)
+          # Version 0.1.0 raises them late. If the target has a label `version`, ours is `exported_version`.
+          or raft_exporter_build_info{version="0.1.0", exported_version=""}
+          or raft_exporter_build_info{exported_version="0.1.0"}
+        )
+      for: 4m
+      labels:
+        severity: warning
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+      annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The sidecar {{$labels.instance}} is outdated. Its alerts come late, or not at all.'
         description: Upgrade it. Until then, also load raft.rules.yml.
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporteroutdated{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftTooManyReporters
-      expr: group by (cluster, namespace) (sum by (cluster, namespace, job) (raft_cluster_share) > 1.01 or max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:5m]) > 1.5 and on (cluster, namespace, job) up == 0) * on (cluster, namespace) group_left (raft_url) topk by (cluster, namespace) (1, raft_cluster_witness) ^ 0
+      expr: |
+        group by (cluster, namespace) (
+          # The shares of one cluster total 1. 1.01 allows for rounding.
+          sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
+          or
+          # Above 1.5, several clusters had this label in the last hour. A target that is down does not change that.
+          (
+            max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:5m]) > 1.5
+            and on (cluster, namespace, job) up == 0
+          )
+        )
+        # This adds the link to one sidecar.
+        * on (cluster, namespace) group_left (raft_url)
+        topk by (cluster, namespace) (1, group by (cluster, namespace, raft_url) (raft_cluster_witness))
       for: 5m
       keep_firing_for: 45s
       labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
-        raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         severity: warning
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_url: ''
       annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: There are more sidecars than members. Alerts are unreliable.'
         description: If several clusters share this label, give each its own. Stop the sidecars of replaced hosts.
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#rafttoomanyreporters'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttoomanyreporters{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftOverrideTooOld
-      expr: topk by (cluster, namespace, raft_peer) (1, group by (cluster, namespace, raft_peer, raft_member, raft_url) (last_over_time(raft_cluster_peer{raft_override!=""}[5m])))
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          group by (cluster, namespace, raft_peer, raft_member, raft_url) (
+            # 5 minutes bridge a restart of the sidecar, which would reset `for`.
+            last_over_time(raft_cluster_peer{raft_override!=""}[5m])
+          )
+        )
       for: 24h
       labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
-        raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         severity: warning
         peer: '{{$labels.raft_peer}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_peer: ''
+        raft_member: ''
+        raft_url: ''
       annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{$labels.raft_member}} has had an override for more than a day.'
         description: It mutes its alerts. Clear it if the work is done.
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftoverridetooold'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftoverridetooold{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
   - name: raft.pager
     interval: 5s
     rules:
     - alert: RaftQuorumLost
-      expr: (topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="quorum_lost"})) > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto) or on (cluster, namespace) last_over_time(max by (cluster, namespace) (max_over_time(raft_cluster_alert{raft_check="quorum_lost"}[15s]))[1h:15s]) > 1 unless on (cluster, namespace) raft_cluster_veto >= 3) unless on (cluster, namespace) (raft_cluster_witness >= 3 unless on (cluster, namespace) raft_cluster_alert{raft_check="quorum_lost"} > 3)
+      expr: |
+        topk by (cluster, namespace) (1,
+          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the loss is proven.
+            raft_cluster_alert{raft_check="quorum_lost"} >= 2
+            or
+            (
+              # Above 1: a sidecar that is alone suspects it. After 75 s, a sample is too old.
+              (raft_cluster_alert{raft_check="quorum_lost"} > 1 and time() - timestamp(raft_cluster_alert{raft_check="quorum_lost"}) < 75)
+              or
+              # The alert stays while a target is down, and for an hour after the last report.
+              (
+                ALERTS{alertname="RaftQuorumLost", alertstate="firing"}
+                and on (cluster, namespace)
+                (up == 0 or last_over_time(raft_cluster_alert{raft_check="quorum_lost"}[1h]))
+              )
+            )
+            # 3 or more: a sidecar that is not alone overrules both, until its sample is 90 s old.
+            unless on (cluster, namespace)
+            (raft_cluster_witness >= 3 and time() - timestamp(raft_cluster_witness) < 90)
+          )
+        )
       keep_firing_for: 60s
       labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
-        raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         severity: critical
         check: quorum_lost
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The quorum is lost. No writes are possible.`}}'
-        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumlost{{end}}'
-    - alert: RaftTwoClusters
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="two_clusters"})) > 0 or on (cluster, namespace, raft_peer) last_over_time(max by (cluster, namespace, raft_peer, raft_member) (max_over_time(raft_cluster_alert{raft_check="two_clusters"}[15s]))[1h:15s]) > 1 unless on (cluster, namespace) raft_cluster_veto >= 3
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The quorum is lost. No writes are possible.`}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumlost{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftTwoClusters
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
+            last_over_time(raft_cluster_alert{raft_check="two_clusters"}[150s]) >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: critical
         check: two_clusters
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is in a separate cluster, and the data diverges.`)}}'
-        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttwoclusters{{end}}'
-    - alert: RaftNoLeader
-      expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="no_leader"})) > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto) or on (cluster, namespace) last_over_time(max by (cluster, namespace) (max_over_time(raft_cluster_alert{raft_check="no_leader"}[15s]))[1h:15s]) > 1 unless on (cluster, namespace) raft_cluster_veto >= 3
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is in a separate cluster, and the data diverges.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttwoclusters{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftNoLeader
+      expr: |
+        topk by (cluster, namespace) (1,
+          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
+            last_over_time(raft_cluster_alert{raft_check="no_leader"}[150s]) >= 2
+            or
+            (
+              # Above 1: a sidecar that is alone suspects it. After 75 s, a sample is too old.
+              (raft_cluster_alert{raft_check="no_leader"} > 1 and time() - timestamp(raft_cluster_alert{raft_check="no_leader"}) < 75)
+              # 3 or more: a sidecar that is not alone overrules it, until its sample is 90 s old.
+              unless on (cluster, namespace)
+              (raft_cluster_witness >= 3 and time() - timestamp(raft_cluster_witness) < 90)
+            )
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: critical
         check: no_leader
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The cluster has no leader. No writes are possible.`}}'
-        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnoleader{{end}}'
-    - alert: RaftLeaderStalled
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="leader_stalled"})) > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto) or on (cluster, namespace, raft_peer) last_over_time(max by (cluster, namespace, raft_peer, raft_member) (max_over_time(raft_cluster_alert{raft_check="leader_stalled"}[15s]))[1h:15s]) > 1 unless on (cluster, namespace) raft_cluster_veto >= 3
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The cluster has no leader. No writes are possible.`}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnoleader{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftLeaderStalled
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
+            last_over_time(raft_cluster_alert{raft_check="leader_stalled"}[150s]) >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: critical
         check: leader_stalled
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is stalled. No writes are possible.`)}}'
-        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderstalled{{end}}'
-    - alert: RaftLeaderUnresponsive
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="leader_unresponsive"})) > 0 or on (cluster, namespace, raft_peer) last_over_time(max by (cluster, namespace, raft_peer, raft_member) (max_over_time(raft_cluster_alert{raft_check="leader_unresponsive"}[15s]))[1h:15s]) > 1 unless on (cluster, namespace) raft_cluster_veto >= 3
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is stalled. No writes are possible.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderstalled{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftLeaderUnresponsive
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
+            last_over_time(raft_cluster_alert{raft_check="leader_unresponsive"}[150s]) >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: critical
         check: leader_unresponsive
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is not serving requests. Writes may be blocked.`)}}'
-        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderunresponsive{{end}}'
-    - alert: RaftApplyStalled
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="apply_stalled"})) > 0 or on (cluster, namespace, raft_peer) last_over_time(max by (cluster, namespace, raft_peer, raft_member) (max_over_time(raft_cluster_alert{raft_check="apply_stalled"}[15s]))[1h:15s]) > 1 unless on (cluster, namespace) raft_cluster_veto >= 3
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is not serving requests. Writes may be blocked.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderunresponsive{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftApplyStalled
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
+            last_over_time(raft_cluster_alert{raft_check="apply_stalled"}[150s]) >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: critical
         check: apply_stalled
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is not applying entries. Writes hang.`)}}'
-        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftapplystalled{{end}}'
-    - alert: RaftLeaderDeposed
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="leader_deposed"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is not applying entries. Writes hang.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftapplystalled{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftLeaderDeposed
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
+            last_over_time(raft_cluster_alert{raft_check="leader_deposed"}[150s]) >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: critical
         check: leader_deposed
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` wrongly claims to be active. Writes to it fail.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftleaderdeposed'
-    - alert: RaftQuorumAtRisk
-      expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="quorum_at_risk"})) > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto) or on (cluster, namespace) last_over_time(max by (cluster, namespace) (max_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[15s]))[1h:15s]) > 1 unless on (cluster, namespace) raft_cluster_veto >= 3
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
-        raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        severity: critical
-        check: quorum_at_risk
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `One more failure stops writes.`}}'
-        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumatrisk{{end}}'
-    - alert: RaftWritesUnknown
-      expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="writes_unknown"})) > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_witness)
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
-        raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        severity: critical
-        check: writes_unknown
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `No sidecar can see a leader. Writes may be blocked.`}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftwritesunknown'
-    - alert: RaftTestAlert
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="test_alert"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
-        raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         peer: '{{or $labels.raft_peer ``}}'
         name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_peer: ''
+        raft_member: ''
+        raft_title: ''
+        raft_text: ''
+        raft_step: ''
+        raft_more: ''
+        raft_url: ''
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` wrongly claims to be active. Writes to it fail.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderdeposed{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftQuorumAtRisk
+      expr: |
+        topk by (cluster, namespace) (1,
+          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
+            last_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[150s]) >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
+        severity: critical
+        check: quorum_at_risk
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_title: ''
+        raft_text: ''
+        raft_step: ''
+        raft_more: ''
+        raft_url: ''
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `One more failure stops writes.`}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumatrisk{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftWritesUnknown
+      expr: |
+        topk by (cluster, namespace) (1,
+          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            (
+              # A sidecar sees no leader. After 75 s, a sample is too old.
+              (raft_cluster_alert{raft_check="writes_unknown"} and time() - timestamp(raft_cluster_alert{raft_check="writes_unknown"}) < 75)
+              # A sidecar that knows more overrules it, until its sample is 90 s old.
+              > on (cluster, namespace) group_left ()
+              max by (cluster, namespace) (raft_cluster_witness and time() - timestamp(raft_cluster_witness) < 90)
+            )
+            or
+            (
+              # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires. 0 means solved.
+              (last_over_time(raft_cluster_alert{raft_check="writes_unknown"}[150s]) > 0 unless time() - timestamp(raft_cluster_alert{raft_check="writes_unknown"}) < 75)
+              and on (cluster, namespace)
+              ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}
+            )
+          )
+        )
+      keep_firing_for: 45s
+      labels:
+        severity: critical
+        check: writes_unknown
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_title: ''
+        raft_text: ''
+        raft_step: ''
+        raft_more: ''
+        raft_url: ''
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `No sidecar can see a leader. Writes may be blocked.`}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftwritesunknown{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftTestAlert
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="test_alert"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: critical
         check: test_alert
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_peer: ''
+        raft_member: ''
+        raft_title: ''
+        raft_text: ''
+        raft_step: ''
+        raft_more: ''
+        raft_url: ''
       annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `This is a test. Nothing is wrong.`}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#rafttestalert'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttestalert{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
   - name: raft.health
     interval: 5s
     rules:
     - alert: RaftPeerOffline
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="peer_offline"})) > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto) or on (cluster, namespace, raft_peer) last_over_time(max by (cluster, namespace, raft_peer, raft_member) (max_over_time(raft_cluster_alert{raft_check="peer_offline"}[15s]))[1h:15s]) > 1 unless on (cluster, namespace) raft_cluster_veto >= 3
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="peer_offline"} >= 2
+          )
+        )
       keep_firing_for: 45s
       labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
-        raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
         severity: warning
         check: peer_offline
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is offline.`)}}'
-        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftpeeroffline{{end}}'
-    - alert: RaftNodeStalled
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="peer_stalled"})) > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is offline.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftpeeroffline{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftNodeStalled
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="peer_stalled"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: peer_stalled
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but its Raft is stalled.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftnodestalled'
-    - alert: RaftReplicationStalled
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="replication_stalled"})) > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but its Raft is stalled.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnodestalled{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftReplicationStalled
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="replication_stalled"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: replication_stalled
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is not receiving log entries.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftreplicationstalled'
-    - alert: RaftCommitStalled
-      expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="commit_stalled"})) > 0 or on (cluster, namespace) last_over_time(max by (cluster, namespace) (max_over_time(raft_cluster_alert{raft_check="commit_stalled"}[15s]))[1h:15s]) > 1 unless on (cluster, namespace) raft_cluster_veto >= 3
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is not receiving log entries.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftreplicationstalled{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftCommitStalled
+      expr: |
+        topk by (cluster, namespace) (1,
+          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="commit_stalled"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: commit_stalled
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The leader can''t commit entries. No writes are possible.`}}'
-        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftcommitstalled{{end}}'
-    - alert: RaftCommitSlow
-      expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="commit_slow"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The leader can''t commit entries. No writes are possible.`}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftcommitstalled{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftCommitSlow
+      expr: |
+        topk by (cluster, namespace) (1,
+          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="commit_slow"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: commit_slow
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `Commits are much slower than usual.`}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftcommitslow'
-    - alert: RaftVotersMissing
-      expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="voters_missing"})) > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `Commits are much slower than usual.`}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftcommitslow{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftVotersMissing
+      expr: |
+        topk by (cluster, namespace) (1,
+          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="voters_missing"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: voters_missing
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The cluster has fewer voters than expected.`}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftvotersmissing'
-    - alert: RaftPeerFlapping
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="peer_flapping"})) > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The cluster has fewer voters than expected.`}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftvotersmissing{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftPeerFlapping
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="peer_flapping"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: peer_flapping
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` keeps going offline.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftpeerflapping'
-    - alert: RaftPartialPartition
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="peer_unreachable"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` keeps going offline.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftpeerflapping{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftPartialPartition
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="peer_unreachable"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: peer_unreachable
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but not all nodes can reach it.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftpartialpartition'
-    - alert: RaftFollowerLagging
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="follower_lagging"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but not all nodes can reach it.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftpartialpartition{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftFollowerLagging
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="follower_lagging"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: follower_lagging
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is lagging behind the leader.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftfollowerlagging'
-    - alert: RaftTermRunaway
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="term_too_high"})) > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is lagging behind the leader.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftfollowerlagging{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftTermRunaway
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="term_too_high"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: term_too_high
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` keeps starting elections that it can''t win.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#rafttermrunaway'
-    - alert: RaftLeaderChurn
-      expr: topk by (cluster, namespace) (1, max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="leader_unstable"})) > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
-        raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        severity: warning
-        check: leader_unstable
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The leader keeps changing.`}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftleaderchurn'
-    - alert: RaftCertificateExpiring
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="certificate_expiring"})) > on (cluster, namespace) group_left max by (cluster, namespace) (raft_cluster_veto)
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
-        raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         peer: '{{or $labels.raft_peer ``}}'
         name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_peer: ''
+        raft_member: ''
+        raft_title: ''
+        raft_text: ''
+        raft_step: ''
+        raft_more: ''
+        raft_url: ''
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` keeps starting elections that it can''t win.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttermrunaway{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftLeaderChurn
+      expr: |
+        topk by (cluster, namespace) (1,
+          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="leader_unstable"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
+        severity: warning
+        check: leader_unstable
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_title: ''
+        raft_text: ''
+        raft_step: ''
+        raft_more: ''
+        raft_url: ''
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The leader keeps changing.`}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderchurn{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftCertificateExpiring
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="certificate_expiring"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: certificate_expiring
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_peer: ''
+        raft_member: ''
+        raft_title: ''
+        raft_text: ''
+        raft_step: ''
+        raft_more: ''
+        raft_url: ''
       annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member `''s certificate is due for renewal.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftcertificateexpiring'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftcertificateexpiring{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
   - name: raft.nodes
     interval: 5s
     rules:
     - alert: RaftNodeIsolated
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="node_isolated"})) > 0
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="node_isolated"} >= 2
+          )
+        )
       keep_firing_for: 45s
       labels:
-        raft_check: ''
-        raft_peer: ''
-        raft_member: ''
-        raft_override: ''
-        raft_title: ''
-        raft_text: ''
-        raft_step: ''
-        raft_more: ''
-        raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
         severity: warning
         check: node_isolated
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` can''t reach a majority of the voters.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftnodeisolated'
-    - alert: RaftNotInConfiguration
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="node_removed"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` can''t reach a majority of the voters.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnodeisolated{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftNotInConfiguration
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="node_removed"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: node_removed
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but is not a member of the cluster.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftnotinconfiguration'
-    - alert: RaftAddressChanged
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="address_changed"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but is not a member of the cluster.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnotinconfiguration{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftAddressChanged
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="address_changed"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: address_changed
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running at a new address.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftaddresschanged'
-    - alert: RaftLogGrowing
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="log_growing"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running at a new address.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftaddresschanged{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftLogGrowing
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="log_growing"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: log_growing
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is not taking snapshots.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftloggrowing'
-    - alert: RaftDiskFull
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="disk_full"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is not taking snapshots.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftloggrowing{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftDiskFull
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="disk_full"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: disk_full
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member `''s disk is full.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftdiskfull'
-    - alert: RaftDiskFullSoon
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="disk_full_soon"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member `''s disk is full.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftdiskfull{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftDiskFullSoon
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="disk_full_soon"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: disk_full_soon
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running out of disk space.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftdiskfullsoon'
-    - alert: RaftSealFailing
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="seal_failing"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running out of disk space.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftdiskfullsoon{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftSealFailing
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="seal_failing"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: seal_failing
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` can''t use its auto-unseal backend.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftsealfailing'
-    - alert: RaftSourceDown
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="source_down"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` can''t use its auto-unseal backend.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftsealfailing{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftSourceDown
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="source_down"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: source_down
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` (or $labels.raft_member `a node`) ` gets no data from a source.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftsourcedown'
-    - alert: RaftTokenRefused
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="token_refused"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` (or $labels.raft_member `a node`) ` gets no data from a source.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftsourcedown{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftTokenRefused
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="token_refused"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: token_refused
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print (or $labels.raft_member `a node`) ` rejects its sidecar''s token.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#rafttokenrefused'
-    - alert: RaftTokenExpiring
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="token_expiring"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print (or $labels.raft_member `a node`) ` rejects its sidecar''s token.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttokenrefused{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftTokenExpiring
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="token_expiring"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: token_expiring
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` $labels.raft_member ` needs a new token.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#rafttokenexpiring'
-    - alert: RaftStateUnknown
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="state_unknown"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` $labels.raft_member ` needs a new token.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttokenexpiring{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftStateUnknown
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="state_unknown"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: state_unknown
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` (or $labels.raft_member `a node`) ` can''t see all members.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftstateunknown'
-    - alert: RaftClockDiffers
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="clock_differs"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` (or $labels.raft_member `a node`) ` can''t see all members.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftstateunknown{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftClockDiffers
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="clock_differs"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: clock_differs
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The clock on ` $labels.raft_member ` is out of sync.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftclockdiffers'
-    - alert: RaftObservationsDropped
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="observations_dropped"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The clock on ` $labels.raft_member ` is out of sync.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftclockdiffers{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftObservationsDropped
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="observations_dropped"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: observations_dropped
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The observer on ` $labels.raft_member ` is dropping observations.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftobservationsdropped'
-    - alert: RaftExporterReloadFailed
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="reload_failed"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The observer on ` $labels.raft_member ` is dropping observations.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftobservationsdropped{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftExporterReloadFailed
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="reload_failed"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: reload_failed
-      annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` $labels.raft_member ` failed to reload its configuration.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftexporterreloadfailed'
-    - alert: RaftExporterStoreFailing
-      expr: topk by (cluster, namespace, raft_peer) (1, max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (raft_cluster_alert{raft_check="store_failing"})) > 0
-      keep_firing_for: 45s
-      labels:
-        raft_check: ''
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
-        raft_override: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
         raft_more: ''
         raft_url: ''
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        name: '{{or $labels.raft_member ``}}'
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` $labels.raft_member ` failed to reload its configuration.`)}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterreloadfailed{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
+    - alert: RaftExporterStoreFailing
+      expr: |
+        topk by (cluster, namespace, raft_peer) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            raft_cluster_alert{raft_check="store_failing"} >= 2
+          )
+        )
+      keep_firing_for: 45s
+      labels:
         severity: warning
         check: store_failing
+        peer: '{{or $labels.raft_peer ``}}'
+        name: '{{or $labels.raft_member ``}}'
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_peer: ''
+        raft_member: ''
+        raft_title: ''
+        raft_text: ''
+        raft_step: ''
+        raft_more: ''
+        raft_url: ''
       annotations:
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` $labels.raft_member ` can''t use its database.`)}}'
-        runbook_url: '{{$labels.raft_url}}/page/runbook.html#raftexporterstorefailing'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterstorefailing{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'

@@ -16,9 +16,9 @@ Changes the rule in `rule` for `site`, as `raft-exporter rules` does. It prints 
 {{- $site := .site }}
 {{- $expr := $rule.expr | replace "(cluster, namespace" (print "(" (join ", " $site.identity)) }}
 {{- with $site.selector }}
-  {{- $expr = regexReplaceAll `(^|[^\w:"])(up|raft_up|raft_[a-z]+_\w+)\{` $rule.expr "${1}${2}{#, " }}
-  {{- $expr = regexReplaceAll `(^|[^\w:"])(up|raft_up|raft_[a-z]+_\w+)([^\w:{]|$)` $expr "${1}${2}{#}${3}" }}
-  {{- $expr = $expr | replace "(cluster, namespace" (print "(" (join ", " $site.identity)) | replace "#" . }}
+  {{- $expr = regexReplaceAll `(^|[^\w:"])(up|raft_up|raft_[a-z]+_\w+)\{` $rule.expr "${1}${2}{SELECTOR, " }}
+  {{- $expr = regexReplaceAll `(^|[^\w:"])(up|raft_up|raft_[a-z]+_\w+)([^\w:{]|$)` $expr "${1}${2}{SELECTOR}${3}" }}
+  {{- $expr = $expr | replace "(cluster, namespace" (print "(" (join ", " $site.identity)) | replace "SELECTOR" . }}
 {{- end }}
 {{- $_ := set $rule "expr" $expr }}
 {{- if $rule.alert }}
@@ -45,11 +45,29 @@ Changes the rule in `rule` for `site`, as `raft-exporter rules` does. It prints 
     {{- $_ := set $rule.annotations "dashboard_url" $url }}
   {{- end }}
   {{- range $name, $value := $site.alertLabels }}
-    {{- if or (has $name $site.identity) (eq $name "job") (regexMatch "^raft_(check|peer|member|override|title|text|step|more|url)$" $name) }}
-      {{- fail (printf "site.alertLabels: the label %s tells alerts apart: choose another name" $name) }}
+    {{- if regexMatch "^raft_(check|peer|member|override|title|text|step|more|url)$" $name }}
+      {{- fail (printf "site.alertLabels: the rules use the label %s: choose another name" $name) }}
+    {{- else if not (has $name (append $site.identity "job")) }}
+      {{- $_ := set $rule.labels $name (replace "{" `{{ "{" }}` $value) }}
+    {{- else if $value }}
+      {{- include "raft-exporter.addDefaultLabel" (dict "rule" $rule "name" $name "value" $value) }}
     {{- end }}
-    {{- $_ := set $rule.labels $name (replace "{" `{{ "{" }}` $value) }}
   {{- end }}
+{{- end }}
+{{- end }}
+
+{{/*
+Adds the label `name` with `value` to `rule`, where the target has none. A target that has the same value is marked. So no
+two alerts become equal, and a rule that reads its own alert can restore the labels of the target.
+*/}}
+{{- define "raft-exporter.addDefaultLabel" -}}
+{{- $mark := print "raft_target_" .name }}
+{{- $_ := set .rule.labels .name (printf "{{or $labels.%s %q}}" .name .value) }}
+{{- $_ := set .rule.labels $mark (printf "{{if eq (or $labels.%s ``) %q}}true{{end}}" .name .value) }}
+{{- $remove := printf `%q, "", %q, %q` .name .name (regexQuoteMeta .value) }}
+{{- $restore := printf `%q, %q, %q, "true"` .name (replace "$" "$$" .value) $mark }}
+{{- with $alert := regexFind `last_over_time\(ALERTS\{.*?\}\[\w+\]\)|ALERTS\{.*?\}` .rule.expr }}
+  {{- $_ := set $.rule "expr" (replace $alert (printf "label_replace(label_replace(%s, %s), %s)" $alert $remove $restore) $.rule.expr) }}
 {{- end }}
 {{- end }}
 
