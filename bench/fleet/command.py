@@ -3,8 +3,8 @@
 It also measures how long each panel of Raft / Fleet takes. A real Prometheus with the shipped rules scrapes
 five sidecars per cluster every 15 s. The benchmark simulates the sidecars. One of 50 clusters has a dead
 member, so that alerts fire. Sidecars only export the metrics that the rules and the dashboard read.
-Prometheus starts with 75 minutes of their samples. Writing them takes most of the time; --no-panels needs
-only 15 minutes.
+Prometheus starts with a day of the metrics that a rule reads over an hour or more, and with 75 minutes of
+the others. With --no-panels, these need only 15 minutes.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from msgspec import Struct
 
 from bench.fleet.cluster import NODES, read_by
 from bench.fleet.dashboard import RANGE, Query, queries
-from bench.fleet.history import write_requests
+from bench.fleet.history import DAY, read_for_hours, write_requests
 from bench.fleet.prometheus import Evaluations, Prometheus, intervals, paced
 from bench.fleet.server import Fleet, configuration
 from bench.shared.checkout import baseline_source
@@ -65,6 +65,8 @@ class Cost(Struct, frozen=True):
     """Evaluation time per second of all groups, at the shipped intervals."""
     alerts_load: float
     """The same for the groups of raft.alerts.yml."""
+    alert_samples: int
+    """Samples that the alerts read per cluster and day."""
     cpu: float
     """CPU seconds per second, including scrapes."""
     missed: int
@@ -114,7 +116,10 @@ async def measure(
             try:
                 prometheus = Prometheus(f"http://{_HOST}:{port}", session)
                 await _until_count("vector(1)", 1, prometheus, process)
-                await prometheus.write(write_requests(fleet, size, round(scrape), RANGE if panels else 0))
+                aged = read_for_hours(shipped.values())
+                await prometheus.write(
+                    write_requests(fleet, size, round(scrape), aged, RANGE if panels else 0)
+                )
                 config.write_text(configuration(size, server, scrape, rules))
                 await prometheus.reload()
                 await _until_count("scrape_samples_scraped > 0", size * len(NODES), prometheus, process)
@@ -170,6 +175,7 @@ async def _watched(
         rules=evaluations.rules(),
         load=evaluations.load(at),
         alerts_load=evaluations.load(intervals(_ALERTS.read_text())),
+        alert_samples=round(await prometheus.samples_per_second(_ALERTS.read_text()) * DAY / size),
         cpu=used,
         missed=int(await prometheus.own(missed) - missed_before),
         memory=await prometheus.memory(),
@@ -194,6 +200,7 @@ def lay_out(costs: Sequence[Cost]) -> str:
             "" if grown is None else f"{grown:.2f}",
             str(cost.missed),
             f"{cost.memory / 2**20:,.0f}",
+            f"{cost.alert_samples:,}",
         ]
         for cost, grown in zip(costs, growth(costs), strict=True)
     ]
@@ -209,6 +216,7 @@ def lay_out(costs: Sequence[Cost]) -> str:
         "growth (1: linear)",
         "missed evaluations",
         "Prometheus, MiB",
+        "samples read by the alerts, per cluster and day",
     ]
     last = costs[-1]
     costliest = sorted(last.rules, key=lambda name: last.rules[name], reverse=True)[:_COSTLIEST]
@@ -223,10 +231,13 @@ def lay_out(costs: Sequence[Cost]) -> str:
 
 
 def compared(costs: Sequence[Cost], commit: str, options: Sequence[str]) -> str:
-    """Run this benchmark of another commit, and return a table with both results."""
+    """Measure the rules and the simulated sidecars of another commit. Return a table with both results."""
     command = [sys.executable, "-m", "bench.fleet", *options, *(f"--sizes={each.clusters}" for each in costs)]
     with tempfile.TemporaryDirectory(prefix="raft-fleet-") as home:
-        output = subprocess.check_output(command, cwd=baseline_source(commit, Path(home)), text=True)
+        source = baseline_source(commit, Path(home))
+        for module in ("command.py", "history.py", "prometheus.py"):
+            shutil.copy(Path(__file__).with_name(module), source / "bench" / "fleet")
+        output = subprocess.check_output(command, cwd=source, text=True)
     other = json.loads(output.splitlines()[-1])["sizes"]
     rows = []
     for cost in costs:
@@ -234,7 +245,9 @@ def compared(costs: Sequence[Cost], commit: str, options: Sequence[str]) -> str:
         for name, ours, theirs in (
             ("series", cost.exported, before["exported"]),
             ("evaluation, s per second", cost.load, before["load"]),
-            ("the same for the alerts alone", cost.alerts_load, before["load"]),
+            ("the same for the alerts alone", cost.alerts_load, before["alerts_load"]),
+            ("CPU, s per second", cost.cpu, before["cpu"]),
+            ("samples read by the alerts, per cluster and day", cost.alert_samples, before["alert_samples"]),
         ):
             rows.append(
                 [

@@ -1,6 +1,6 @@
 """Gives a new Prometheus the past of a fleet. Rules and panels are slower with more samples.
 
-The samples arrive by remote write, so they are in memory, as in a Prometheus that has scraped them.
+The samples arrive by remote write, so Prometheus stores them as if it had scraped them.
 """
 
 from __future__ import annotations
@@ -8,10 +8,9 @@ from __future__ import annotations
 import re
 import struct
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cache
-from itertools import pairwise
-from typing import Final
+from typing import Final, NamedTuple
 
 from bench.fleet.dashboard import RANGE
 from bench.fleet.server import Fleet, targets
@@ -19,34 +18,58 @@ from bench.fleet.server import Fleet, targets
 _HALF_A_CHUNK: Final = 900
 """In seconds. A query decodes the newest chunk of each series, which on average has 60 of 120 samples."""
 _SAMPLE: Final = re.compile(r"^(\w+)(?:\{(.*)\})? (\S+)$", re.MULTILINE)
+DAY: Final = 86_400
+_BATCH: Final = 1800
+"""In seconds. Prometheus refuses samples that are an hour older than its newest one."""
+_SERIES_PER_REQUEST: Final = 500
+_LONG_RANGE: Final = re.compile(r"([\w:]+)(?:\{[^}]*\})?\)?\[\d+[hd]")
 
 
-def write_requests(fleet: Fleet, size: int, scrape: int, shown: int = RANGE) -> Iterator[bytes]:
+def read_for_hours(rules: Iterable[str]) -> set[str]:
+    """Return the metrics that rule files read over an hour or more."""
+    return {name for text in rules for name in _LONG_RANGE.findall(text)}
+
+
+def write_requests(
+    fleet: Fleet, size: int, scrape: int, aged: set[str], shown: int = RANGE
+) -> Iterator[bytes]:
     """Yield remote write requests with a constant sample of each series every ``scrape`` seconds.
 
-    ``shown`` is the time range of the dashboard in seconds.
+    The metrics in ``aged`` get a day. The others get ``shown``, the time range of the dashboard in seconds.
     """
-    now, history = int(time.time()), shown + _HALF_A_CHUNK
-    # Prometheus refuses samples that are an hour older than its newest one.
-    for start, end in pairwise((now - history, now - history // 2, now)):
-        yield from _requests(fleet, size, range(start, end, scrape))
+    now, series = int(time.time()), list(_series(fleet, size))
+    recent = now - shown - _HALF_A_CHUNK
+    long_lived = [each for each in series if each.name in aged]
+    for first, last, written in ((now - DAY, recent, long_lived), (recent, now, series)):
+        for start in range(first, last, _BATCH):
+            yield from _requests(written, range(start, min(start + _BATCH, last), scrape))
 
 
-def _requests(fleet: Fleet, size: int, times: Sequence[int]) -> Iterator[bytes]:
-    """Yield a request for each sidecar, with samples at these Unix times."""
+class _Series(NamedTuple):
+    name: str
+    encoded_labels: bytes
+    value: str
+
+
+def _series(fleet: Fleet, size: int) -> Iterator[_Series]:
+    for cluster, instance, path in targets(size):
+        target = [("cluster", cluster), ("instance", instance), ("job", "raft")]
+        for name, pairs, value in _SAMPLE.findall(f"up 1\n{fleet.text(path)}"):
+            labels = sorted([("__name__", name), *target, *re.findall(r'(\w+)="([^"]+)"', pairs)])
+            yield _Series(name, b"".join(map(_label, labels)), value)
+
+
+def _requests(series: Sequence[_Series], times: Sequence[int]) -> Iterator[bytes]:
+    """Yield requests with samples at these Unix times."""
 
     @cache
     def samples(value: str) -> bytes:
         number = b"\x09" + struct.pack("<d", float(value))
         return b"".join(_field(2, number + b"\x10" + _varint(1000 * at)) for at in times)
 
-    for cluster, instance, path in targets(size):
-        target = [("cluster", cluster), ("instance", instance), ("job", "raft")]
-        request = []
-        for name, pairs, value in _SAMPLE.findall(f"up 1\n{fleet.text(path)}"):
-            labels = sorted([("__name__", name), *target, *re.findall(r'(\w+)="([^"]+)"', pairs)])
-            request.append(_field(1, b"".join(map(_label, labels)) + samples(value)))
-        yield _snappy(b"".join(request))
+    for start in range(0, len(series), _SERIES_PER_REQUEST):
+        batch = series[start : start + _SERIES_PER_REQUEST]
+        yield _snappy(b"".join(_field(1, each.encoded_labels + samples(each.value)) for each in batch))
 
 
 @cache

@@ -108,6 +108,18 @@ class Prometheus:
             return 0
         return int(found[0]["value"][1]) if found else 0
 
+    async def samples_per_second(self, rules: str) -> float:
+        """Return how many samples a rule file reads per second, by the statistics of its queries."""
+        total = 0.0
+        for group in yaml.safe_load(rules)["groups"]:
+            for rule in group["rules"]:
+                form = {"query": rule["expr"], "stats": "all"}
+                async with self._session.post(f"{self._url}/api/v1/query", data=form) as answer:
+                    answer.raise_for_status()
+                    samples = (await answer.json())["data"]["stats"]["samples"]
+                total += samples["totalQueryableSamples"] / parse_duration(group["interval"])
+        return total
+
     async def seconds(self, panels: Mapping[str, Sequence[Query]]) -> dict[str, float]:
         """Return how long Prometheus takes for the queries of each panel: the median of five rounds.
 

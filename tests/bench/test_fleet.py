@@ -61,6 +61,7 @@ def cost(clusters: int, load: float, missed: int = 0) -> fleet.Cost:
         rules={f"raft.rules[{n}] r{n}": load / (n + 2) for n in range(8)},
         load=load,
         alerts_load=load / 2,
+        alert_samples=1000,
         cpu=2 * load,
         missed=missed,
         memory=2**30,
@@ -86,6 +87,12 @@ def test_simulated_sidecars_report_the_expected_states(node: str) -> None:
     assert states(SyntheticCluster(faulty=True), node) == dead
 
 
+def test_a_dead_member_raises_its_alert() -> None:
+    families = text_string_to_metric_families(SyntheticCluster(faulty=True).text("n1"))
+    (alerts,) = (family.samples for family in families if family.name == "raft_cluster_alert")
+    assert [each.labels["raft_check"] for each in alerts if each.value >= 2] == ["peer_offline"]
+
+
 def test_a_simulated_sidecar_exports_all_metrics() -> None:
     text = SyntheticCluster(faulty=False).text("n1")
     assert [metric.name for metric in METRICS if f"# TYPE {metric.name} " not in text] == []
@@ -104,7 +111,7 @@ def test_every_metric_that_the_shipped_rules_read_is_exported() -> None:
     text = SyntheticCluster(faulty=False).text("n1")
     for path in fleet.RULES:
         for name in read_by(path.read_text()):
-            only_while_active = name.endswith(("_active", "_alert", "_cause", "_veto", "_timestamp_seconds"))
+            only_while_active = name.endswith(("_active", "_alert", "_cause", "_timestamp_seconds"))
             assert series(only(text, frozenset({name}))) or only_while_active
 
 
@@ -194,3 +201,4 @@ def test_a_real_prometheus_evaluates_the_shipped_rules_over_a_fleet(need: Need) 
     assert measured.recorded > 0
     assert measured.groups["raft.rules"] > 0
     assert measured.cpu > 0
+    assert measured.alert_samples > 0
