@@ -6,7 +6,7 @@ from enum import Enum, auto
 
 from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.health.checks.check import Subject
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
+from raft_exporter.health.checks.quorum import EXPELLED, QUORUM_AT_RISK
 from raft_exporter.health.problem import Problem
 
 
@@ -34,13 +34,15 @@ def ballot(received: ReceivedReport, problem: Problem) -> Ballot:
 
 
 def missed_removal(received: ReceivedReport, failing: ReceivedReport, problem: Problem) -> bool:
-    """Return whether a sidecar is too new to know the voter that a ``failing`` report is about.
+    """Return whether a sidecar may not know the removed voter that a ``failing`` report is about.
 
     An autopilot removes a dead voter within seconds. A sidecar that starts later sees a complete cluster.
     """
     uptime = received.assessment.uptime
     if uptime is None or not (problem.peer or problem.check is QUORUM_AT_RISK):
         return False
+    if problem.cause is EXPELLED:
+        return len(received.assessment.voters) <= len(failing.assessment.voters)
     known = {voter.peer for voter in received.assessment.voters}
     unknown = (voter.peer for voter in failing.assessment.voters if voter.absence and voter.peer not in known)
     contacts = (failing.members.get(peer) for peer in unknown if problem.peer in {"", peer})

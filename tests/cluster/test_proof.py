@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Outcome, Role, ServerOpinion, StatusLost
+from raft_exporter.cluster.evidence import Configuration, Outcome, Role, ServerOpinion, StatusLost
 from raft_exporter.health.restart import restart_advice
 from raft_exporter.health.trends import SidecarStatus
 from tests.cluster.sidecars import Sidecars
@@ -211,3 +211,35 @@ def test_doctor_and_health_forget_an_error_of_the_database_together(story):
     for now, errors in ((0.0, 1), (601.0, 0)):
         story.health.update(story.table, now, story.sidecar)
         assert story.health.recent_store_errors == errors
+
+
+@examples(
+    "before, pages",
+    {
+        "it restarts": (lambda story: story.take(refused("n3")), True),
+        "its gossip fails": (lambda story: story.take(ServerOpinion(failed_in_gossip=("n3",))), True),
+        "it leaves in order": (lambda _: None, False),
+        "it restarts in maintenance": (
+            lambda story: (story.override("n3", "ignore"), story.take(refused("n3"))),
+            False,
+        ),
+    },
+)
+def test_a_running_voter_that_is_removed_after_a_fault_is_missing_until_it_rejoins(before, pages):
+    sidecars, smaller = Sidecars(), Configuration((N1, N2), 9)
+    for node in ("n1", "n2"):
+        before(sidecars[node])
+    sidecars.run(8).stopped = {"n3"}
+    sidecars.evidence |= {"n1": [smaller], "n2": [smaller]}
+    assert ("quorum_at_risk" in firing(sidecars.run(62))) is pages
+    assert (sidecars.restart("n2").run(10).statuses() == {"critical"}) is pages
+    sidecars.evidence = {node: [Configuration((N1, N2, N3), 10)] for node in sidecars.stories}
+    assert "critical" not in sidecars.run(5).statuses()
+
+
+def test_a_dead_voter_that_is_removed_stays_missing_if_it_returns_but_does_not_rejoin():
+    sidecars, smaller = Sidecars(), Configuration((N1, N2), 9)
+    sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
+    sidecars.run(25).evidence |= {"n1": [smaller], "n2": [smaller]}
+    sidecars.run(5).dead = set()
+    assert sidecars.run(15).statuses() == {"critical"}

@@ -9,6 +9,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Role
+from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import DOWN, NEVER, Reason, State
 from raft_exporter.health import links
 from raft_exporter.health.checks import causes, connections
@@ -37,6 +38,9 @@ _RESTORE: Final = 18.0
 
 _NEW_AND_BLIND: Final = 35.0
 """Seconds until a sidecar that has never seen its cluster pages. The page of its predecessor stays for 45."""
+
+_PROMOTION: Final = 45.0
+"""Seconds that a removed server gets to join again, besides those for its restart."""
 
 _SLOW_ANSWER: Final = 2.0
 """Seconds that a busy leader can need for an answer."""
@@ -351,6 +355,12 @@ LEADER_DEPOSED: Final = HealthCheck(
 )
 
 
+EXPELLED: Final = Cause(
+    "expelled",
+    "Read the log of the removed server for why it can't rejoin, such as a wrong gossip key or a blocked "
+    "port. Do not restart any voter until it is back or replaced.",
+    "The cluster has removed a voter. One more failure stops writes.",
+)
 _BROKEN_LINK: Final = Cause(
     "broken_link",
     "Check the routes and firewalls between {member}. Do not restart any voter until that is fixed.",
@@ -361,16 +371,23 @@ _BROKEN_LINK: Final = Cause(
 def _quorum_at_risk(seen: Seen) -> Iterator[Finding]:
     """A voter with an override uses up failure tolerance, but does not raise the check alone."""
     state, quorum = seen.state, seen.quorum
-    if quorum is None or quorum.lost or len(seen.voters) <= quorum.quorum:
+    if quorum is None or quorum.lost:
         return
     absent = {peer: voter.absence for peer, voter in seen.voters.items() if voter.absence}
     missing = {peer: absence for peer, absence in absent.items() if peer not in state.overrides}
     planned = {peer for peer, override in state.overrides.items() if override.state != State.ONLINE}
     remaining = seen.voters.keys() - absent - planned
-    if missing and len(remaining) <= quorum.quorum:
+    if missing and len(remaining) <= quorum.quorum < len(seen.voters):
         yield _missing_voters(seen, missing, beyond_tolerance=quorum.quorum - len(remaining))
+    elif len(remaining) <= quorum.quorum and (names := _expelled(seen, quorum.voters)):
+        yield Finding(missing=f"The cluster has removed {names}.", hold=_PROMOTION, cause=EXPELLED)
     else:
         yield from _separated_voters(seen, remaining, quorum.quorum)
+
+
+def _expelled(seen: Seen, voters: int) -> str:
+    """Return the names of the expelled voters, unless the cluster is meant to be this small."""
+    return "" if seen.sidecar.expected_voters == voters else listed(seen.trends.expelled.names)
 
 
 def _missing_voters(seen: Seen, missing: Mapping[str, Absence], beyond_tolerance: int) -> Finding:
@@ -415,7 +432,7 @@ QUORUM_AT_RISK: Final = HealthCheck(
     abandoned_step="The cluster was recovered without {member}, so never start {it} with the old data. Add "
     "servers with empty data directories. Do not restart {others} until then.",
     restart=Restart.NO_OTHER,
-    causes=(*_AT_RISK.values(), _BROKEN_LINK),
+    causes=(*_AT_RISK.values(), _BROKEN_LINK, EXPELLED),
 )
 _ALL_SEALED: Final = Cause(
     "sealed",
