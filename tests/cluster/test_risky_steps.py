@@ -69,23 +69,25 @@ def test_two_clusters_name_no_side_as_the_one_without_the_data():
 
 
 @pytest.mark.parametrize(
-    ("reported_gone", "named", "has_file"),
+    ("reported_gone", "named", "remedy"),
     [
-        ({"n1", "n2"}, (), True),
-        ({"n2"}, (), False),
-        (set(), (), False),
-        ({"n2"}, ("n1",), True),
-        (set(), ("n1", "n2"), True),
+        ({"n1", "n2"}, (), Remedy.RECOVER),
+        ({"n2"}, (), Remedy.START),
+        (set(), (), Remedy.CLARIFY),
+        ({"n2"}, ("n1",), Remedy.START),
+        (set(), ("n1", "n2"), Remedy.RECOVER),
     ],
 )
-def test_a_recovery_needs_the_sidecar_of_each_lost_voter_or_the_operator(reported_gone, named, has_file):
+def test_a_recovery_needs_the_sidecar_of_each_lost_voter_or_the_operator(reported_gone, named, remedy):
     sidecars = Sidecars()
     sidecars.dead, sidecars.leader = {"n1", "n2"}, ""
     sidecars.deaf = {("n3", each) for each in sidecars.dead - reported_gone}
     plan = sidecars.run(20).plan("n3", *named)
     steps = advice(plan, sidecars.view("n3").node)[1]
-    assert any(RISKY.search(each) and "peers.json" in "".join(steps) for each in steps) is has_file
-    assert plan.remedy is (Remedy.RECOVER if has_file else Remedy.CLARIFY)
+    assert any(RISKY.search(each) and "peers.json" in "".join(steps) for each in steps) is (
+        remedy is Remedy.RECOVER
+    )
+    assert plan.remedy is remedy
 
 
 def test_not_even_the_operator_gets_a_file_for_a_cluster_that_accepts_writes():

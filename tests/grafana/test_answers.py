@@ -288,7 +288,7 @@ AT_RISK = (("quorum_at_risk", ""),)
     ("cluster", "expected"),
     [
         (Cluster("orders", checks=AT_RISK), ["raftquorumatrisk"]),
-        (Cluster("orders", checks=AT_RISK, reporting=("n1",), witness={"n1": 3}), [NO_LINK]),
+        (Cluster("orders", checks=AT_RISK, reporting=("n1",), witness={"n1": 3}), ["raftquorumatrisk"]),
         (Cluster("orders", checks=(("quorum_lost", ""),), isolated=MEMBERS), ["raftquorumlost"]),
         (Cluster("orders", checks=(("quorum_lost", ""),), reporting=("n1",), isolated=("n1",)), [NO_LINK]),
         (Cluster("orders", more=(firing("RaftSplitBrain", "critical"),)), ["raftsplitbrain"]),

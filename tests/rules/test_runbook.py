@@ -129,6 +129,7 @@ def test_every_metric_and_every_recorded_series_that_is_named_exists():
         "raft_multiplier",
         "raft_trailing_logs",
         "raft_cluster",
+        "raft_target_namespace",
     }
     assert {name for name in named if ":" in name} <= rulebook.RECORDS.keys()
     assert {name for name in named if ":" not in name} <= scraped

@@ -230,7 +230,7 @@ VOTERS_MISSING: Final = HealthCheck(
 def _flapping(seen: Seen) -> Iterator[Finding]:
     for peer, member in seen.state.members.items():
         if member.is_flapping(seen.now):
-            yield Finding(peer=peer, detail="That happened at least four times in 45 minutes.")
+            yield Finding(peer=peer, detail="That happened four times in 15 minutes, or five times in 45.")
 
 
 PEER_FLAPPING: Final = HealthCheck(

@@ -39,6 +39,9 @@ _RESTORE: Final = 18.0
 _NEW_AND_BLIND: Final = 35.0
 """Seconds until a sidecar that has never seen its cluster pages. The page of its predecessor stays for 45."""
 
+_LINK_REPAIR: Final = 10.0
+"""Seconds that a broken link gets in addition to those of a dead voter: TCP is slow to notice a repair."""
+
 _PROMOTION: Final = 45.0
 """Seconds that a removed server gets to join again, besides those for its restart."""
 
@@ -416,7 +419,9 @@ def _separated_voters(seen: Seen, voters: set[str], quorum: int) -> Iterator[Fin
     if broken and not links.survives_any_failure(voters, broken, quorum):
         # With more voters, the link can be older than the failure that makes it matter.
         since = seen.now - min(broken.values()) if voters == seen.voters.keys() else None
-        yield Finding(since=since, hold=REJOIN_TIME, cause=_BROKEN_LINK, members=sorted(set().union(*broken)))
+        yield Finding(
+            since=since, hold=_LINK_REPAIR, cause=_BROKEN_LINK, members=sorted(set().union(*broken))
+        )
 
 
 QUORUM_AT_RISK: Final = HealthCheck(
