@@ -139,7 +139,7 @@ class Member:
         """When its own sidecar last answered, without a report, that it is sealed."""
         self._probe_failed = False
         self._connected_at = NEVER
-        self._probed_log_at = self.refused_at = self._own_sidecar_contact_at = NEVER
+        self._probed_log_at = self._refused_at = self._own_sidecar_contact_at = NEVER
         self._first_bad_answer_at = NEVER
 
     def move(self, server: Server, now: float) -> None:
@@ -168,7 +168,7 @@ class Member:
 
     def failed_since(self, at: float) -> bool:
         """Return whether it went offline, closed its port, moved, or was new after the time ``at``."""
-        return max((*self._failures, self.refused_at, self.moved_at, self.grace_until)) > at
+        return max((*self._failures, self._refused_at, self.moved_at, self.grace_until)) > at
 
     @property
     def first_failure_at(self) -> float:
@@ -380,7 +380,7 @@ class Member:
     def unconnected_for(self, thresholds: Thresholds, now: float) -> float | None:
         """Return the seconds for which the probes can't connect to its Raft port. None if they can."""
         seconds = max(now - max(self._connected_at, self.evidence.armed_at), 0.0)
-        is_refused = self.refused_at > self._connected_at
+        is_refused = self._refused_at > self._connected_at
         is_silent = self.evidence.unanswered > 0 and seconds >= thresholds.host_fresh
         return seconds if self._probe_failed and (is_refused or is_silent) else None
 
@@ -512,7 +512,7 @@ class Member:
                     return
             case Outcome.REFUSED:
                 known.opaque_at = NEVER
-                self.refused_at = at
+                self._refused_at = at
                 known.unanswered = known.bad_answers = 0
                 known.refusals += 1
                 if known.refusals == 1:
@@ -535,7 +535,7 @@ class Member:
         if known.path_proven:
             return False
         known.opaque_at = at
-        if alive_at <= self.refused_at or at - alive_at >= thresholds.gone_after:
+        if alive_at <= self._refused_at or at - alive_at >= thresholds.gone_after:
             return False
         known.vouched_at = at
         self._add_contact(at, thresholds)

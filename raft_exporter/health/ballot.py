@@ -6,7 +6,7 @@ from enum import Enum, auto
 
 from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.health.checks.check import Subject
-from raft_exporter.health.checks.quorum import EXPELLED, QUORUM_AT_RISK
+from raft_exporter.health.checks.quorum import DEPARTED, QUORUM_AT_RISK
 from raft_exporter.health.problem import Problem
 
 
@@ -41,7 +41,7 @@ def missed_removal(received: ReceivedReport, failing: ReceivedReport, problem: P
     uptime = received.assessment.uptime
     if uptime is None or not (problem.peer or problem.check is QUORUM_AT_RISK):
         return False
-    if problem.cause is EXPELLED:
+    if problem.cause is DEPARTED:
         return len(received.assessment.voters) <= len(failing.assessment.voters)
     known = {voter.peer for voter in received.assessment.voters}
     unknown = (voter.peer for voter in failing.assessment.voters if voter.absence and voter.peer not in known)

@@ -10,7 +10,7 @@ from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Timer
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.expelled import Expelled
+from raft_exporter.health.departures import Departures
 from raft_exporter.health.logs import LogHistory
 from raft_exporter.health.profile import GO_SERVICE, Profile
 
@@ -247,7 +247,7 @@ class Trends:
         self.leader_changes = 0
         """How often the leader changed in the last 15 minutes."""
         self.voters = VoterCounts()
-        self.expelled = Expelled()
+        self.departures = Departures()
         self.dropped = 0
         """How often the observer lately dropped observations."""
         self.store_errors = 0
@@ -282,5 +282,5 @@ class Trends:
         status = state.recent_status(now)
         pending, applied = (status.fsm_pending or 0, status.applied_index or 0) if status else (0, 0)
         self.stuck_since = self._state_machine.stuck_since(pending, applied, now)
-        self.expelled.update(state, now)
+        self.departures.update(state, now)
         self.log.update(state, now)

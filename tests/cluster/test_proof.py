@@ -216,16 +216,12 @@ def test_doctor_and_health_forget_an_error_of_the_database_together(story):
 @examples(
     "before, pages",
     {
-        "it restarts": (lambda story: story.take(refused("n3")), True),
-        "its gossip fails": (lambda story: story.take(ServerOpinion(failed_in_gossip=("n3",))), True),
-        "it leaves in order": (lambda _: None, False),
-        "it restarts in maintenance": (
-            lambda story: (story.override("n3", "ignore"), story.take(refused("n3"))),
-            False,
-        ),
+        "without notice": (lambda _: None, True),
+        "in maintenance": (lambda story: story.override("n3", "ignore"), False),
+        "as configured": (lambda story: vars(story).update(sidecar=SidecarStatus(expected_voters=2)), False),
     },
 )
-def test_a_running_voter_that_is_removed_after_a_fault_is_missing_until_it_rejoins(before, pages):
+def test_a_running_voter_that_leaves_two_others_is_missing_until_it_rejoins(before, pages):
     sidecars, smaller = Sidecars(), Configuration((N1, N2), 9)
     for node in ("n1", "n2"):
         before(sidecars[node])

@@ -358,11 +358,11 @@ LEADER_DEPOSED: Final = HealthCheck(
 )
 
 
-EXPELLED: Final = Cause(
-    "expelled",
-    "Read the log of the removed server for why it can't rejoin, such as a wrong gossip key or a blocked "
-    "port. Do not restart any voter until it is back or replaced.",
-    "The cluster has removed a voter. One more failure stops writes.",
+DEPARTED: Final = Cause(
+    "departed",
+    "Add a voter. If the server did not leave on purpose, read its log for why it can't rejoin. Do not "
+    "restart any voter until then. If the cluster is meant to be smaller, set cluster.expected_voters.",
+    "A voter left the cluster. One more failure stops writes.",
 )
 _BROKEN_LINK: Final = Cause(
     "broken_link",
@@ -382,15 +382,15 @@ def _quorum_at_risk(seen: Seen) -> Iterator[Finding]:
     remaining = seen.voters.keys() - absent - planned
     if missing and len(remaining) <= quorum.quorum < len(seen.voters):
         yield _missing_voters(seen, missing, beyond_tolerance=quorum.quorum - len(remaining))
-    elif len(remaining) <= quorum.quorum and (names := _expelled(seen, quorum.voters)):
-        yield Finding(missing=f"The cluster has removed {names}.", hold=_PROMOTION, cause=EXPELLED)
+    elif names := _departed(seen, quorum.voters):
+        yield Finding(missing=f"{names} left the cluster.", hold=_PROMOTION, cause=DEPARTED)
     else:
         yield from _separated_voters(seen, remaining, quorum.quorum)
 
 
-def _expelled(seen: Seen, voters: int) -> str:
-    """Return the names of the expelled voters, unless the cluster is meant to be this small."""
-    return "" if seen.sidecar.expected_voters == voters else listed(seen.trends.expelled.names)
+def _departed(seen: Seen, voters: int) -> str:
+    """Return the names of the voters that have left, unless the cluster is meant to be this small."""
+    return "" if seen.sidecar.expected_voters == voters else listed(seen.trends.departures.names)
 
 
 def _missing_voters(seen: Seen, missing: Mapping[str, Absence], beyond_tolerance: int) -> Finding:
@@ -437,7 +437,7 @@ QUORUM_AT_RISK: Final = HealthCheck(
     abandoned_step="The cluster was recovered without {member}, so never start {it} with the old data. Add "
     "servers with empty data directories. Do not restart {others} until then.",
     restart=Restart.NO_OTHER,
-    causes=(*_AT_RISK.values(), _BROKEN_LINK, EXPELLED),
+    causes=(*_AT_RISK.values(), _BROKEN_LINK, DEPARTED),
 )
 _ALL_SEALED: Final = Cause(
     "sealed",
