@@ -41,7 +41,7 @@ def missed_removal(received: ReceivedReport, failing: ReceivedReport, problem: P
     uptime = received.assessment.uptime
     if uptime is None or not (problem.peer or problem.check is QUORUM_AT_RISK):
         return False
-    if problem.cause is DEPARTED:
+    if (*problem.key, DEPARTED.name) in failing.report.causes:
         return len(received.assessment.voters) <= len(failing.assessment.voters)
     known = {voter.peer for voter in received.assessment.voters}
     unknown = (voter.peer for voter in failing.assessment.voters if voter.absence and voter.peer not in known)

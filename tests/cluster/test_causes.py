@@ -271,7 +271,8 @@ def test_missing_voters_need_no_setting(opinion, members, facts):
     story = healthy()
     assert story.run(69.0, opinion, members, leading(), *ALL) == []
     story.run(71.0, leading(), *ALL)
-    (summary,) = story.summaries()
+    *pages, summary = story.summaries()
+    assert ["left the cluster" in page for page in pages] == [True] * (len(members.servers) < 3)
     assert names_all(summary, *facts)
     story.sidecar = SidecarStatus(expected_voters=1)
     story.run(75.0, leading(), *ALL)

@@ -177,7 +177,10 @@ def test_a_log_that_grows_is_no_problem(story):
 
 def test_a_node_that_was_removed_is_a_problem(story):
     story.take(Configuration(servers=(N2, N3), index=2))
-    assert checks(story.run(70.0, status(leader="n2"), probe("n2"), probe("n3"))) == ["node_removed n1"]
+    assert checks(story.run(70.0, status(leader="n2"), probe("n2"), probe("n3"))) == [
+        "quorum_at_risk",
+        "node_removed n1",
+    ]
     assert names_all(story.summaries()[0], "n1", "not a member")
 
 

@@ -228,7 +228,9 @@ def test_the_leader_is_not_restarted_while_a_firewall_separates_its_followers(re
     sidecars = Sidecars()
     sidecars.blocked = {("n2", "n3"): result, ("n3", "n2"): result}
     assert "n1" not in sidecars.run(4).released()
-    assert sidecars.run(25).answers() == {("n1", True, "peer_unreachable n2", "peer_unreachable n3")}
+    assert sidecars.run(25).answers() == {
+        ("n1", True, "quorum_at_risk", "peer_unreachable n2", "peer_unreachable n3")
+    }
 
 
 def test_a_restart_needs_the_report_of_a_voter_that_remains():

@@ -222,7 +222,12 @@ def cut_link(exam):
     pair = exam.random.sample(exam.cluster.servers, 2)
     impaired = [each for each in pair if not each.leads()] if any(each.leads() for each in pair) else []
     fault = exam.cluster.network.cut(_links(pair[:1], pair[1:]))
-    suffer(exam, f"cut the link between {names(pair)}", fault, impaired, NETWORK)
+    link = Span(names(pair), time.time())
+    exam.history.broken_links += [] if impaired else [link]
+    try:
+        suffer(exam, f"cut the link between {link.name}", fault, impaired, NETWORK)
+    finally:
+        link.ended = time.time()
 
 
 def cut_one_way(exam):

@@ -95,6 +95,16 @@ def _seconds_before(span, alert, step):
     return min(span.ended, alert.began) - span.began if recent else 0.0
 
 
+def _tolerance(history, alert):
+    """Return how many servers could fail before an alert began. Fewer than three members tolerate none."""
+    sizes = [
+        len(reading.members)
+        for reading in history.replication
+        if 0 <= alert.began - reading.at <= ALERT_DELAY
+    ]
+    return history.step_at(alert.began).tolerance if min(sizes, default=3) >= 3 else 0
+
+
 def _false_pages(history, now):
     blocked, away = history.blocked(), _away(history, now)
     for alert in history.alerts:
@@ -104,13 +114,14 @@ def _false_pages(history, now):
         step = history.step_at(alert.began)
         longest = max((_seconds_before(each, alert, step) for each in blocked), default=0.0)
         if alert.name == _AT_RISK:
-            missing = {each.name for each in away if _seconds_before(each, alert, step) >= GRACE}
+            losses = (*away, *history.broken_links)
+            missing = {each.name for each in losses if _seconds_before(each, alert, step) >= GRACE}
             missing -= {
                 each.name
                 for each in history.maintenances
                 if step.began <= each.began and each.overlaps(alert.began, alert.began)
             }
-            if len(missing) >= step.tolerance or is_about_the_past(history, alert, alert.began):
+            if len(missing) >= _tolerance(history, alert) or is_about_the_past(history, alert, alert.began):
                 continue
             why = f"only {len(missing)} servers were away for {GRACE:g} s without a maintenance"
         elif alert.name in {"RaftSplitBrain", "RaftTwoClusters"} and not step.splits:

@@ -38,7 +38,7 @@ _BEHIND: Final = 15.0
 """Seconds that the log of a follower can be behind that of the leader."""
 
 _WITHOUT_ENTRIES: Final = 9.5
-"""Seconds. A Vault standby reports its log every 5 s, so the third report with the same index is enough.
+"""Seconds. Some followers report their log every 5 s, so the third report with the same index is enough.
 
 After failures, the leader waits for up to 10.24 s until it sends entries to a follower again. But a follower
 that returns is online only after 3 T. After an interruption of less than T, the leader waits much less.
