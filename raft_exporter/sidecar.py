@@ -11,6 +11,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
+from raft_exporter.cluster.addresses import host_of
 from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Server, SidecarPaused, Suffrage
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
@@ -28,7 +29,7 @@ from raft_exporter.runtime.logs import event, setup
 from raft_exporter.runtime.observed_clock import ObservedClock
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.tasks import Tasks, start_once
-from raft_exporter.runtime.this_host import booted_at
+from raft_exporter.runtime.this_host import booted_at, short_name_at
 from raft_exporter.sources.disk import DataDirectory
 from raft_exporter.sources.node_sources import NodeSources, check_tls
 from raft_exporter.sources.observer.source import ObserverSource
@@ -238,6 +239,8 @@ class Sidecar:
         # After the tick, because a smaller limit before it would turn the clock back.
         self._clock.limit = self.state.thresholds.unit
         isolated = self.state.isolated
+        if self._config.reports.enabled:  # otherwise, each sidecar would use different names
+            self.state.set_host_name(short_name_at(host_of(self.state.node.address)))
         transitions = self.state.detect(now)
         self._evidence.add_detection(now)
         self._events.record_states(transitions, now)

@@ -109,10 +109,10 @@ def end(client: SidecarClient, member: str, reason: str | None, author: str) -> 
     advice = client.restart_advice(member)
     override = _override_of(client, advice.id)
     if override is not None and override.until_online is False:
-        show(f"{advice.readable_name} is not in maintenance. Its override by {override.author} stays.")
+        show(f"{advice.name} is not in maintenance. Its override by {override.author} stays.")
         return
     client.clear_override(advice.id, author, reason)
-    show(f"the maintenance of {advice.readable_name} has ended")
+    show(f"the maintenance of {advice.name} has ended")
 
 
 def _warn_if_local(client: SidecarClient, advice: RestartAdvice, override: ActiveOverride) -> None:

@@ -83,10 +83,10 @@ def described(advice: RestartAdvice) -> Iterator[Paragraph]:
 
 def _lines(advice: RestartAdvice) -> list[str]:
     if not advice.safe:
-        return [f"{advice.readable_name} can't be restarted now:", *(f"- {each}" for each in advice.reasons)]
+        return [f"{advice.name} can't be restarted now:", *(f"- {each}" for each in advice.reasons)]
     if advice.urgent:
-        return [f"Restart {advice.readable_name} first. {advice.urgent}"]
-    lines = [f"{advice.readable_name} can be restarted now."]
+        return [f"Restart {advice.name} first. {advice.urgent}"]
+    lines = [f"{advice.name} can be restarted now."]
     if advice.unchecked:
         lines.append(advice.unchecked)
     if advice.leader:

@@ -458,6 +458,8 @@ class Report(Struct, frozen=True, tag=True):
     follows: bool = False
     assessment: Assessment | None = None
     server_version: str = ""
+    host_names: tuple[tuple[str, str], ...] = ()
+    """The id and the host name of each member for which that sidecar knows one."""
 
 
 class OtherReport(Struct, frozen=True, tag=True):

@@ -62,6 +62,8 @@ class Transition(Struct, frozen=True):
     before: Detected | None
     after: Detected | None
     evidence: MemberEvidence | None = None
+    name: str = ""
+    """The short name of the member."""
 
     @property
     def peer(self) -> str:
@@ -85,6 +87,8 @@ class Member:
 
     def __init__(self, server: Server, now: float, grace: float | None = None) -> None:
         self.server = server
+        self.host_name = ""
+        """The name of its host or pod, according to its sidecar."""
         self.grace_until = NEVER if grace is None else now + grace
         self.heartbeats = Histogram()
         self.heartbeats_total = 0
@@ -186,6 +190,7 @@ class Member:
             down=self.detected.down,
             failures=tuple(now - at for at in self._failures),
             flapping=self.is_flapping(now),
+            host_name=self.host_name,
         )
 
     def restore(self, remembered: RememberedMember, age: float, now: float) -> None:
@@ -193,6 +198,7 @@ class Member:
 
         An offline member stays offline until new evidence contradicts it. All others are unknown until then.
         """
+        self.host_name = self.host_name or remembered.host_name
         if self.evidence.contact_at > NEVER:
             return
         offline = remembered.state is State.OFFLINE

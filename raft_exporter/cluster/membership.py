@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Server
 from raft_exporter.cluster.member import Member, Transition
+from raft_exporter.cluster.names import short_names
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.reports import Reports
 from raft_exporter.cluster.saved_state import MAX_AGE, Memory, RememberedMember
@@ -30,6 +31,8 @@ class Members(dict[str, Member]):
         super().__init__()
         self.changes: list[Transition] = []
         """The members that joined or left since the last :meth:`ClusterState.detect`."""
+        self.names: Mapping[str, str] = {}
+        """The short name of each member, by id."""
         self._reports = reports
         self._remembered: dict[str, RememberedMember] = {}
         self._remembered_at = NEVER
@@ -43,6 +46,26 @@ class Members(dict[str, Member]):
     def remembered(self) -> tuple[Server, ...]:
         """The members before the restart of this sidecar."""
         return tuple(member.server for member in self._remembered.values())
+
+    @property
+    def host_names(self) -> dict[str, str]:
+        """The known host names, by member id."""
+        return {peer: member.host_name for peer, member in self.items() if member.host_name}
+
+    def add_host_names(self, reporter: str, names: Mapping[str, str]) -> None:
+        """Add the host names that a sidecar knows. Only a member's own sidecar can change a known one."""
+        for peer, name in names.items():
+            member = self.get(peer)
+            if member and name not in {"", member.host_name} and (peer == reporter or not member.host_name):
+                member.host_name = name
+                self._update_names()
+
+    def add_server_names(self, servers: Sequence[Server]) -> None:
+        """Add the names that the system gives to members which have none yet."""
+        for server in servers:
+            if server.name and (member := self.get(server.id)) and not member.server.name:
+                member.server = replace(member.server, name=server.name)
+                self._update_names()
 
     def restore(self, memory: Memory, age: float, now: float) -> None:
         """Restore the members that were stored ``age`` seconds ago, now or when they join later."""
@@ -77,17 +100,20 @@ class Members(dict[str, Member]):
         """
         wanted = {server.id: self._named(server) for server in servers}
         self._remove_others(wanted, own, left, thresholds, now)
+        joined = [] if grace is None else [peer for peer in wanted if peer not in self]
         for peer, server in wanted.items():
             if peer not in self:
                 member = self[peer] = Member(server, now, grace)
                 self._restore(member, now)
-                if grace is not None:
-                    self.changes.append(Transition(server, before=None, after=member.detected))
             elif self[peer].server.address != server.address and peer not in configured:
                 self[peer].move(server, now)
                 self._reports.forget(peer)
             else:
                 self[peer].server = server
+        self._update_names()
+        self.changes += [
+            Transition(wanted[peer], None, self[peer].detected, name=self.names[peer]) for peer in joined
+        ]
         self._reports.keep_only({peer for peer, member in self.items() if not member.removed})
 
     def _remove_others(
@@ -107,7 +133,7 @@ class Members(dict[str, Member]):
                 if member.removed:
                     self._forget(peer)  # it joins again
             elif not member.removed:
-                self.changes.append(Transition(member.server, before=member.detected, after=None))
+                self.changes.append(Transition(member.server, member.detected, None, name=self.names[peer]))
                 failed = member.has_failed(thresholds, now)
                 stays = (
                     (failed or self._was_cut_off(member, wanted))
@@ -147,6 +173,12 @@ class Members(dict[str, Member]):
             missing_for = now - member.removed_at if member.abandoned else member.failed_for(now)
             if member.detected.state is State.ONLINE or voters >= before or missing_for > _REMOVED_FOR:
                 self._forget(peer)
+                self._update_names()
+
+    def _update_names(self) -> None:
+        present = [member.server for member in self.values() if not member.removed]
+        removed = [member.server for member in self.values() if member.removed]
+        self.names = short_names(present, removed, self.host_names)
 
     def _named(self, server: Server) -> Server:
         """Return the server with the name that is known for its id, if it has none."""

@@ -1,17 +1,52 @@
-"""How a text names members."""
+"""The short name of each member. All notifications, commands and dashboards use it."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import re
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
-_UUID: Final = [8, 4, 4, 4, 12]
+from raft_exporter.cluster.addresses import host_of, ip_of
+from raft_exporter.cluster.evidence import Server
+
+HOST_NAME: Final = re.compile(r"[A-Za-z0-9][A-Za-z0-9_-]{0,62}")
+"""A host name without its domain. It needs no quotes in a shell."""
+_UUID: Final = re.compile(r"\w{8}(-\w{4}){3}-\w{12}")
 
 
-def readable(*names: str) -> str:
-    """Return the first name that is not a UUID, or else the first one. Empty names do not count."""
-    known = [each for each in names if each]
-    return next((each for each in known if [*map(len, each.split("-"))] != _UUID), known[0] if known else "")
+def short_names(
+    servers: Sequence[Server], removed: Iterable[Server], host_names: Mapping[str, str]
+) -> dict[str, str]:
+    """Return the name of each member, by id: the first of its :func:`spellings` that fits no other member.
+
+    A ``removed`` member never takes the name from its replacement.
+    """
+    hosts = Counter(host_of(server.address) for server in servers)
+
+    def choices(server: Server) -> list[str]:
+        has_own_host = hosts[host_of(server.address)] <= 1
+        return spellings(server, host_names.get(server.id, "") if has_own_host else "")
+
+    uses = Counter(choice for server in servers for choice in choices(server))
+    names = {
+        server.id: next(name for name in choices(server) if uses[name] == 1 or name == server.id)
+        for server in servers
+    }
+    for server in removed:
+        free = (name for choice in choices(server) for name in (choice, f"{choice}-old") if uses[choice] <= 1)
+        taken = {*names, *names.values()}
+        names[server.id] = next((name for name in free if name not in taken), server.id)
+    return names
+
+
+def spellings(server: Server, host_name: str) -> list[str]:
+    """Return the possible names of a server, the best one first. Its id is always among them."""
+    host = host_of(server.address)
+    is_generated = _UUID.fullmatch(server.id) or server.id == server.address
+    without_domain = "" if ip_of(server.address) else host.partition(".")[0]
+    names = server.name, "" if is_generated else server.id, host_name, without_domain, host, server.address
+    return [*dict.fromkeys((*filter(None, names), server.id))]
 
 
 def listed(names: Sequence[str]) -> str:

@@ -27,6 +27,7 @@ class RememberedMember(Struct, frozen=True):
     """When it went offline lately."""
     flapping: bool = False
     mutes: tuple[Mute, ...] = ()
+    host_name: str = ""
 
 
 class Memory(Struct, frozen=True):

@@ -6,7 +6,6 @@ page and event log are views of it.
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Final
 
@@ -44,7 +43,7 @@ from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.cluster.member import HeartbeatSource, Member, Transition
 from raft_exporter.cluster.membership import Members
 from raft_exporter.cluster.mutes import Mutes
-from raft_exporter.cluster.names import listed, readable
+from raft_exporter.cluster.names import HOST_NAME, listed, spellings
 from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.cluster.quorum import majority
@@ -84,6 +83,7 @@ class ClusterState:
         self.mutes = Mutes()
         self.identities = Identities(self.node, self.members)
         self._static = tuple(static)
+        self._host_name = ""
         self._held_configuration: Configuration | None = None
         """The configuration that the node reported before it had a leader."""
         self._reported_heartbeat_timeout: float | None = None
@@ -151,7 +151,7 @@ class ClusterState:
                 reporters_needed=max(1, min(others, MAX_REPORTERS) // 2),
             )
             if transition is not None and not member.removed:
-                transitions.append(transition)
+                transitions.append(replace(transition, name=self.name_of(peer)))
         self.members.drop_removed(now)
         self.node.set_all_follow(self._all_follow(credible, now), now)
         return transitions
@@ -197,6 +197,7 @@ class ClusterState:
             address=self.node.address,
             cluster_id=self.recent_opinion(now).cluster_id,
             leader=self.node.leader_id if self._has_leader(now) else "",
+            host_names=tuple(self.members.host_names.items()),
             server_version=self.recent_opinion(now).version,
         )
 
@@ -260,28 +261,22 @@ class ClusterState:
         """Return whether the evidence may be from before a start, a pause or an isolation of the sidecar."""
         return now - self.woke_at < self.thresholds.suspect_after
 
-    def names(self) -> dict[str, str]:
-        """Return the name of each member, by id. It is the id if there is no name or if it is not unique."""
-        names = Counter(member.server.name for member in self.members.values())
-        return {
-            peer: member.server.name if names[member.server.name] == 1 and member.server.name else peer
-            for peer, member in self.members.items()
-        }
-
-    def unique_name(self, peer: str) -> str:
-        """Return the entry of :meth:`names` for one member. Another id stays as it is."""
-        name = self.members[peer].server.name if peer in self.members else ""
-        return (
-            name
-            if name and [member.server.name for member in self.members.values()].count(name) == 1
-            else peer
-        )
+    def names(self) -> Mapping[str, str]:
+        """Return the short name of each member, by id."""
+        return self.members.names
 
     def name_of(self, peer: str) -> str:
-        """Return how a text names a member, or this node. A UUID is the last choice, after the address."""
-        if peer in self.members:
-            return readable(self.unique_name(peer), self.members[peer].server.address)
-        return readable(peer, self.node.opinion.name, self.node.opinion.address, self.node.address)
+        """Return the short name of a member, or of this node even if its id is unknown (empty)."""
+        node = self.node
+        if peer in self.members or peer != (node.id or ""):
+            return self.members.names.get(peer, peer)
+        server = Server(peer, node.opinion.address or node.address, name=node.opinion.name)
+        return spellings(server, self._host_name)[0]
+
+    def set_host_name(self, name: str) -> None:
+        """Set the name of the node's host. It is empty if unknown."""
+        self._host_name, own = name if HOST_NAME.fullmatch(name) else "", self.node.id or ""
+        self.members.add_host_names(own, {own: self._host_name})
 
     def names_of(self, peers: Iterable[str]) -> str:
         """Return the names of some members, as a list for a sentence."""
@@ -432,20 +427,17 @@ class ClusterState:
                 reporter.add_own_report(row, now - report.age)
             if log := report.log:
                 reporter.add_own_log(log.index, log.term, now - report.age - log.age)
-            self._take_name(reporter, report)
+            self._take_names(report)
             self._update_remaining_members(now)
 
     def _take_other_report(self, other: OtherReport, now: float) -> None:
         if other.peer in self.members:
             self.identities.add_report(other.peer, other.report, now, node_up=self.node_up(now))
 
-    def _take_name(self, reporter: Member, report: Report) -> None:
-        """Use the name that a member reports for itself. A server of Nomad knows only its own."""
-        if report.configuration is not None and not reporter.server.name:
-            name = next(
-                (server.name for server in report.configuration.servers if server.id == report.reporter), ""
-            )
-            reporter.server = replace(reporter.server, name=name)
+    def _take_names(self, report: Report) -> None:
+        """Use the names in a report. A server of Nomad knows only its own."""
+        self.members.add_host_names(report.reporter, dict(report.host_names))
+        self.members.add_server_names(report.configuration.servers if report.configuration else ())
 
     def _update_remaining_members(self, now: float) -> None:
         """Find out whether the cluster goes on without this node, which has no leader to tell it."""

@@ -7,8 +7,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from raft_exporter.cluster.evidence import Server
-from raft_exporter.cluster.names import readable
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
@@ -21,19 +19,19 @@ class Departures:
     """Remembers the voters of the last configuration that tolerated a failure."""
 
     def __init__(self) -> None:
-        self._voters: list[Server] = []
+        self._voters: dict[str, str] = {}
+        """Their names, by id."""
         self._tolerant_at = NEVER
         self.names: list[str] = []
         """Those that are no longer listed, and left without an override."""
 
     def update(self, state: ClusterState, now: float) -> None:
         """Compare the members with these voters."""
-        voters = [member.server for member in state.members.voters]
+        voters = {voter.server.id: state.name_of(voter.server.id) for voter in state.members.voters}
         if state.configuration is not None and len(voters) > majority(len(voters)):
             self._voters, self._tolerant_at = voters, now
         elif now - self._tolerant_at >= _MISSED_FOR:
-            self._voters = []
+            self._voters = {}
         muted = state.muted(now)
-        self._voters = [voter for voter in self._voters if voter.id not in muted]
-        gone = (voter for voter in self._voters if voter.id not in state.members)
-        self.names = sorted(readable(voter.name, voter.id, voter.address) for voter in gone)
+        self._voters = {peer: name for peer, name in self._voters.items() if peer not in muted}
+        self.names = sorted(name for peer, name in self._voters.items() if peer not in state.members)

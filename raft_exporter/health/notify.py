@@ -97,7 +97,7 @@ def worded(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> Pro
         step = f"Check that all sidecars are running, and whether the problem persists. If it does: {step}"
     return replace(
         problem,
-        name=state.unique_name(problem.peer),
+        name=problem.peer and state.name_of(problem.peer),
         title=f"{what} {effect}".strip(),
         summary=f"{what} {detail}".strip(),
         text=detail,

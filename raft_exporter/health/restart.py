@@ -8,7 +8,6 @@ from typing import Final
 
 from msgspec import Struct
 
-from raft_exporter.cluster.names import readable
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason
@@ -53,11 +52,6 @@ class RestartAdvice(Struct, frozen=True):
     unchecked: str = ""
     """What a yes assumes, because the sidecar can't see it while reports are turned off."""
 
-    @property
-    def readable_name(self) -> str:
-        """How a text names the member."""
-        return readable(self.name, self.address)
-
 
 def restart_advice(
     state: ClusterState, health: HealthChecks, peer: str, now: float, verdict: Verdict | None = None
@@ -83,7 +77,7 @@ class _Restart:
         kept, growth = state.node.opinion.trailing_logs or _TRAILING_LOGS, self.health.log.growth
         return RestartAdvice(
             id=peer,
-            name=state.unique_name(peer),
+            name=state.name_of(peer),
             safe=not reasons,
             reasons=reasons,
             leader=peer == self.verdict.leader,

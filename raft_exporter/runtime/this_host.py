@@ -5,6 +5,7 @@ from __future__ import annotations
 import ipaddress
 import socket
 import time
+from functools import lru_cache
 from typing import Final
 
 _DISCARD: Final = 9
@@ -27,6 +28,17 @@ def is_this_host(host: str) -> bool:
             return address.is_loopback or ipaddress.ip_address(sock.getsockname()[0]) == address
     except OSError:
         return False
+
+
+@lru_cache(maxsize=8)
+def short_name_at(host: str) -> str:
+    """Return the name of this host without its domain. Empty if ``host`` is loopback, or a foreign IP."""
+    name = socket.gethostname().partition(".")[0]
+    try:
+        is_here = not ipaddress.ip_address(host).is_loopback and is_this_host(host)
+    except ValueError:
+        is_here = host not in {"", "localhost"}
+    return name if is_here and name != "localhost" else ""
 
 
 def _is_own_name(name: str, own: str) -> bool:

@@ -63,7 +63,7 @@ class EventRecorder:
                 entry = self._entry(
                     EntryKind.STATE,
                     peer=leader.id,
-                    name=member.server.name or None,
+                    name=_unless_id(state.name_of(member.server.id), member.server.id),
                     before=member.detected.state,
                     after=member.detected.state,
                     reason=member.detected.reason,
@@ -101,12 +101,12 @@ class EventRecorder:
 
     def record_override(self, kind: EntryKind, override: Override, name: str) -> None:
         """Record that an override was set, was cleared or has expired. ``name`` is the name of the member."""
-        known = name if name != override.peer else None
+        known = _unless_id(name, override.peer)
         self._record([self._entry(kind, peer=override.peer, name=known, override=override)])
 
     def _of(self, transition: Transition, now: float) -> Entry:
         before, after, evidence = transition.before, transition.after, transition.evidence
-        name = transition.server.name or None
+        name = _unless_id(transition.name, transition.peer)
         if before is None:
             return self._entry(EntryKind.JOINED, peer=transition.peer, name=name)
         return self._entry(
@@ -124,7 +124,7 @@ class EventRecorder:
         return self._entry(
             kind,
             peer=problem.peer or None,
-            name=problem.name if problem.name != problem.peer else None,
+            name=_unless_id(problem.name, problem.peer),
             check=problem.check.name,
             summary=problem.summary,
             **fields,
@@ -159,3 +159,7 @@ def _log_fields(entry: Entry) -> dict[str, object]:
             "author": entry.override.author,
         }
     return {name: value for name, value in fields.items() if value is not None}
+
+
+def _unless_id(name: str, peer: str) -> str | None:
+    return name if name not in {"", peer} else None

@@ -289,7 +289,7 @@ def cluster_view(
     runbook: str = f"http://127.0.0.1{DEFAULT_LISTEN}{RUNBOOK_PATH}",
 ) -> ClusterView:
     """Return the view at the observed time ``now`` and the Unix time ``wall``. Members are sorted by name."""
-    names, checks = state.names(), health or HealthChecks()
+    names, checks = dict(state.names()), health or HealthChecks()
     verdict = checks.verdict(state, now)
     mutes = {
         mute.override.peer: OverrideView(IGNORE, mute.override.reason, mute.author, mute.until - now)

@@ -9,7 +9,7 @@ from pathlib import PurePosixPath
 from typing import Final, TypeAlias
 
 from raft_exporter.cluster.evidence import Suffrage
-from raft_exporter.cluster.names import listed, readable
+from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import REASONS
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.about import About
@@ -207,7 +207,7 @@ def _profile(node: NodeView) -> Profile:
 
 
 def _name(member: MemberView) -> str:
-    return one_line(readable(member.name, member.address))
+    return one_line(member.name)
 
 
 def _names(members: Iterable[MemberView]) -> str:

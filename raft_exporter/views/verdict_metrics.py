@@ -63,7 +63,7 @@ class VerdictMetrics:
             words = titles[key], texts[key], *_in_two_labels(problem.step)
             yield (*_about(problem.check, problem.peer, short(problem.name)), *words), weight
         for problem in self._health.outvoted(now) if witness >= Witness.FEW_REPORTS else ():
-            name = short(self._state.unique_name(problem.peer))
+            name = short(problem.peer and self._state.name_of(problem.peer))
             yield (*_about(problem.check, problem.peer, name), "", "", "", ""), _DISSENT
 
     def _override(self, peer: str) -> str:

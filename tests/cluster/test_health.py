@@ -181,7 +181,7 @@ def test_a_node_that_was_removed_is_a_problem(story):
         "quorum_at_risk",
         "node_removed n1",
     ]
-    assert names_all(story.summaries()[0], "n1", "not a member")
+    assert names_all(story.summaries()[1], "n1", "not a member")
 
 
 def test_a_node_that_is_down_is_no_missing_leader_and_no_source_that_is_down(story):

@@ -140,10 +140,10 @@ def test_a_member_whose_probe_is_open_is_not_ready(story):
     assert advice(story, "n2").reasons[0] == "n3 has not answered the last probe."
 
 
-def test_a_member_names_itself_and_keeps_the_name(story):
+def test_the_names_in_a_report_are_kept(story):
     named = Configuration((N1, Server("n2", N2.address, name="x"), Server("n3", N3.address, name="c.global")))
     story.detect(witness("n3", configuration=named), Configuration((N1, N2, N3)))
-    assert story.table.names() == {"n1": "n1", "n2": "n2", "n3": "c.global"}
+    assert story.table.names() == {"n1": "n1", "n2": "x", "n3": "c.global"}
 
 
 def busy(story, until, n3):

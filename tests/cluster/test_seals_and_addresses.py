@@ -4,7 +4,6 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Role, ServerOpinion, StatusLost, expires_soon
-from raft_exporter.cluster.names import listed, readable
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.about import About
 from raft_exporter.health.restart import restart_advice
@@ -179,20 +178,20 @@ def test_a_removed_server_is_not_told_to_unseal():
     assert "unseal" not in f"{found.title} {found.text} {found.step}".lower()
 
 
-@pytest.mark.parametrize(("name", "shown"), [("consul-3", "consul-3"), ("", "10.0.0.3:7000")])
-def test_a_notification_has_no_uuid_but_its_labels_stay(name, shown):
+@pytest.mark.parametrize(("name", "shown"), [("consul-3", "consul-3"), ("", "10.0.0.3")])
+def test_a_notification_has_no_uuid(name, shown):
     story = Story(N1, N2, Server(UUID, N3.address, name=name))
     story.run(10, status(), *ALL[:2], probe(UUID))
     story.run(40, status(), *ALL[:2], refused(UUID))
     for each in story.verdict().problems:
         assert shown in each.title
         assert UUID not in f"{each.title} {each.text} {each.step}"
-    assert alert(story, "peer_offline").name == (name or UUID)
+    assert alert(story, "peer_offline").name == shown
     advice = restart_advice(story.table, story.health, UUID, story.now)
-    assert (advice.name, advice.readable_name) == (name or UUID, shown)
+    assert (advice.id, advice.name) == (UUID, shown)
 
 
-@pytest.mark.parametrize(("name", "shown"), [("consul-1", "consul-1"), ("", N1.address)])
+@pytest.mark.parametrize(("name", "shown"), [("consul-1", "consul-1"), ("", "10.0.0.1 ")])
 def test_a_server_outside_of_the_configuration_is_named_as_it_names_itself(name, shown):
     story = Story(N2, N3, node=Server(UUID, N1.address))
     story.run(130, status(), ServerOpinion(name=name), *ALL[1:], every=1)
@@ -220,4 +219,3 @@ def test_a_step_says_once_where_a_member_is(addresses, located):
 
 def test_a_name_stays_text():
     assert About(["{start} {0}"]).step("Ping {member}.") == "Ping {start} {0}."
-    assert (readable("", UUID), readable(), listed("abc")) == (UUID, "", "a, b and c")

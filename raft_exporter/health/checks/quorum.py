@@ -390,7 +390,8 @@ def _quorum_at_risk(seen: Seen) -> Iterator[Finding]:
 
 def _departed(seen: Seen, voters: int) -> str:
     """Return the names of the voters that have left, unless the cluster is meant to be this small."""
-    return "" if seen.sidecar.expected_voters == voters else listed(seen.trends.departures.names)
+    expected = seen.sidecar.expected_voters
+    return "" if expected is not None and expected <= voters else listed(seen.trends.departures.names)
 
 
 def _missing_voters(seen: Seen, missing: Mapping[str, Absence], beyond_tolerance: int) -> Finding:

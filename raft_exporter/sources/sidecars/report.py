@@ -24,6 +24,7 @@ from raft_exporter.cluster.evidence import (
     Server,
     Suffrage,
 )
+from raft_exporter.cluster.names import HOST_NAME
 from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS, MAX_TEXT, Override
 from raft_exporter.runtime.errors import ReportError
@@ -204,6 +205,8 @@ class ReportDocument(Struct):
     overrides: msgspec.Raw = msgspec.field(default_factory=lambda: _NO_OVERRIDES)
     """These are decoded only if the report or ``overrides_proof`` authenticates them."""
     overrides_proof: str = ""
+    host_names: Annotated[dict[str, str], Meta(max_length=MAX_ENTRIES)] = {}
+    """The name of each member's host or pod, by member id."""
     sidecars: dict[str, msgspec.Raw] = {}
     """Other programs expect this field. Sidecars exchange no addresses."""
 
@@ -265,6 +268,7 @@ def encode(
         assessment=None if report.assessment is None else _encode_assessment(report.assessment),
         muted=[_Muted(*mute) for mute in report.muted[:MAX_ENTRIES]],
         muted_if_refused=[_Muted(*mute) for mute in muted_if_refused[:MAX_ENTRIES]],
+        host_names={peer: name for peer, name in report.host_names[:MAX_ENTRIES] if is_text(peer, _MAX_ID)},
         overrides=encoded,
         overrides_proof="" if token is None else prove_overrides(bytes(encoded), token),
     )
@@ -314,6 +318,9 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
         leader=node.leader,
         commit_seconds=node.commit_seconds,
         server_version=version_or_empty(node.server_version),
+        host_names=tuple(
+            (peer, name) for peer, name in document.host_names.items() if HOST_NAME.fullmatch(name)
+        ),
     )
     return Message(
         report=_with_assessment(report, document.assessment),

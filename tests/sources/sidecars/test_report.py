@@ -81,6 +81,7 @@ REPORT = Report(
         unverified=(UnverifiedProblem("leader_unresponsive", "n1", "audit", ("n1",), ("n1",), "n1"),),
         resolved=(("peer_offline", "n3"),),
     ),
+    host_names=(("n1", "vault1"),),
 )
 MESSAGE = Message(REPORT, (OVERRIDE,))
 WRITTEN = encode(REPORT, (OVERRIDE,), TOKEN)
@@ -174,6 +175,7 @@ BODY = {
     },
     "muted": [{"id": "n3", "seconds": 60.0}],
     "muted_if_refused": [],
+    "host_names": {"n1": "vault1"},
     "overrides": [
         {
             "set_at": WALL - 60,
