@@ -66,7 +66,7 @@ def disturb(exam):
     # The reboot of an impaired server would end some faults, and a hung disk prevents it.
     servers = exam.working() if disturbance is host_reboots else exam.cluster.servers
     servers = [server for server in servers if exam.cluster.sidecars[server.id].running]
-    if disturbance and servers and emergencies.ongoing(exam.history, time.time()):
+    if exam.has_disturbances and disturbance and servers and emergencies.ongoing(exam.history, time.time()):
         with disturbance(exam, exam.random.choice(servers)):
             time.sleep(_WATCHED_FOR)
 

@@ -20,6 +20,8 @@ _ALERT_LATENCY = 12.0
 class Examination:
     """Records each action in the history, so that the judge knows what was promised."""
 
+    has_disturbances = True
+
     def __init__(self, cluster, writer, monitor, history, timeline):
         self.cluster, self.writer, self.monitor = cluster, writer, monitor
         self.history, self.timeline = history, timeline
