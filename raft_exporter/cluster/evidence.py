@@ -61,6 +61,23 @@ class Outcome(StrEnum):
     LOCAL_ERROR = "local_error"
 
 
+class Sign(StrEnum):
+    """An observation that shows why a member fails. It has no text, so it can't carry a secret."""
+
+    UNRESOLVED = "unresolved"
+    """The host name in its address does not resolve."""
+    EXPIRED = "expired"
+    """Its certificate has expired."""
+    CERTIFICATE_LACKS_NAME = "certificate_lacks_name"
+    OTHER_CA = "other_ca"
+    NO_NEW_CONNECTIONS = "no_new_connections"
+    REMOVED = "removed"
+    """It regards itself as removed from the cluster."""
+    REPLACED = "replaced"
+    """A voter has joined since it failed."""
+    NEEDS_SNAPSHOT = "needs_snapshot"
+
+
 class ObservationKind(StrEnum):
     """The kinds of observations that hashicorp/raft sends (``raft.NewObserver``)."""
 
@@ -300,8 +317,8 @@ class ProbeResult(Struct, frozen=True, tag=True):
     host (an answer, a refusal or a TCP acknowledgement), None without one. ``waiting`` is how long a
     request that was sent has had no answer. ``certificate_left`` is the time until the member's certificate
     expires. All are in seconds. ``other_id`` is the id in the answer if another node answered.
-    ``answered_id`` is the id in the answer of a member that is only known by its address. If the probe failed
-    because the certificate has expired, ``certificate_left`` is 0. ``sealed``: its sidecar has no report,
+    ``answered_id`` is the id in the answer of a member that is only known by its address. ``sign`` is why the
+    probe failed, if the error shows that. ``sealed``: its sidecar has no report,
     because the member has been sealed since that sidecar started. ``new_ip``: this is the first result
     since its host name has led to a different IP address.
     """
@@ -321,6 +338,7 @@ class ProbeResult(Struct, frozen=True, tag=True):
     sealed: bool = False
     certificate_lifetime: float | None = None
     new_ip: bool = False
+    sign: Sign | None = None
 
 
 class ReportedMember(Struct, frozen=True):
@@ -403,8 +421,8 @@ class Assessment(Struct, frozen=True):
     overrides: tuple[ReportedOverride, ...] = ()
     reserved: str | None = ""
     """The member for which it has reserved the next restart. None: it accepts any member."""
-    api_expired: bool = False
-    """The API of its node has a certificate that has expired."""
+    signs: tuple[tuple[str, str], ...] = ()
+    """Each member for which it observes a :class:`Sign`, with that sign."""
     leaderless: bool = False
     """Its node runs, and has no leader."""
     applies_nothing: bool = False

@@ -16,6 +16,7 @@ from raft_exporter.cluster.evidence import (
     ProbeResult,
     ReportedMember,
     Server,
+    Sign,
     Suffrage,
 )
 from raft_exporter.cluster.facts import MemberEvidence, probe_unanswered
@@ -100,6 +101,8 @@ class Member:
         self.abandoned = False
         """Whether a recovery with ``peers.json`` removed it. Its old data can form a second cluster."""
         self.removed_at = NEVER
+        self.is_replaced = False
+        """Whether a voter has joined since it failed."""
         self.detected = Detected.unknown(now)
         self.returned_at = now
         """When it last became online after at least T in other states."""
@@ -129,6 +132,8 @@ class Member:
         """When its certificate expires. None if it has none, or if it is unknown."""
         self.evidence = MemberEvidence(armed_at=now, grace_until=self.grace_until, contact_at=contact_at)
         """What this sidecar knows by itself. :meth:`detect` adds the rest."""
+        self.probe_sign: Sign | None = None
+        """Why the last probe failed, if that is known."""
         self.other_id = ""
         """The id of another node that answers at its address."""
         self.sidecar_at = NEVER
@@ -191,6 +196,7 @@ class Member:
             failures=tuple(now - at for at in self._failures),
             flapping=self.is_flapping(now),
             host_name=self.host_name,
+            is_replaced=self.is_replaced,
         )
 
     def restore(self, remembered: RememberedMember, age: float, now: float) -> None:
@@ -209,6 +215,7 @@ class Member:
             down=offline or remembered.down,
             restored=offline,
         )
+        self.is_replaced = remembered.is_replaced
         # Earlier versions stored only whether it was flapping.
         failures = remembered.failures or (0.0,) * _FLAPPING * remembered.flapping
         self._failures.extend(now - age - failure_age for failure_age in failures)
@@ -294,8 +301,7 @@ class Member:
         if result.outcome is not Outcome.REFUSED:
             self._connected_at = max(self._connected_at, host_at)
         self.other_id = result.other_id
-        if result.outcome is Outcome.BAD_ANSWER and result.certificate_left is not None:
-            self.certificate_end = at + result.certificate_left
+        self.probe_sign = result.sign
         if result.new_ip and self._probe_failed:  # a new IP without a failure is only round-robin DNS
             self.moved_at = at
         self._probe_failed = result.outcome is not Outcome.OK
@@ -338,6 +344,7 @@ class Member:
         before, self.detected = self.detected, detect(evidence, thresholds, self.detected, now)
         if self.detected.state is before.state:
             return None
+        self.is_replaced &= self.detected.state is not State.ONLINE
         if (before.state, self.detected.state) != (State.RECOVERING, State.OFFLINE):  # still the same failure
             self.transitions[self.detected.state] += 1
         if self.detected.down and not before.down:

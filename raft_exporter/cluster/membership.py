@@ -99,6 +99,7 @@ class Members(dict[str, Member]):
         after their removal.
         """
         wanted = {server.id: self._named(server) for server in servers}
+        voters_before = self.voters
         self._remove_others(wanted, own, left, thresholds, now)
         joined = [] if grace is None else [peer for peer in wanted if peer not in self]
         for peer, server in wanted.items():
@@ -110,6 +111,9 @@ class Members(dict[str, Member]):
                 self._reports.forget(peer)
             else:
                 self[peer].server = server
+        if grace is not None and not set(voters_before).issuperset(self.voters):
+            for voter in voters_before:
+                voter.is_replaced |= voter.has_failed(thresholds, now)
         self._update_names()
         self.changes += [
             Transition(wanted[peer], None, self[peer].detected, name=self.names[peer]) for peer in joined

@@ -28,6 +28,7 @@ class RememberedMember(Struct, frozen=True):
     flapping: bool = False
     mutes: tuple[Mute, ...] = ()
     host_name: str = ""
+    is_replaced: bool = False
 
 
 class Memory(Struct, frozen=True):

@@ -1,8 +1,11 @@
 # The words of the first steps and of the recovery plan, for each system. health/profile.py describes the keys.
 # {member} stands for one or more members. {it}, {they}, {its}, {is} and {has} follow their number.
+# {id} is the id of the first one. {id_kind} is "address" if only its address is known, else "id".
 # `when` has the words that depend on the kind of seal, or that apply since a version.
 vault: &vault
   has_seal: true
+  raft_uses_api_certificate: false
+  remove_peer: run vault operator raft remove-peer {id} on another server
   start: Start {member}, and unseal {it} if necessary. If that fails, read the end of the server log.
   unseal: Unseal {member}, or restart {it} if the cluster uses auto-unseal.
   unseal_too: Unseal those that are sealed.
@@ -33,9 +36,11 @@ vault: &vault
 
 openbao:
   <<: *vault
+  remove_peer: run bao operator raft remove-peer {id} on another server
   when: *seals
 
 consul:
+  remove_peer: run consul operator raft remove-peer -{id_kind}={id} on another server
   trailing_logs: Raise raft_trailing_logs on the leader, and run consul reload there.
   gossip_port: the gossip port (8301 by default)
   list_gossip: Run consul members on each server.
@@ -46,6 +51,7 @@ consul:
   released_steps: {snapshot_loop: snapshot_loop_consul}
 
 nomad:
+  remove_peer: run nomad operator raft remove-peer -peer-{id_kind}={id} on another server
   trailing_logs: Raise server.raft_trailing_logs on the leader, and send the leader SIGHUP.
   gossip_port: the gossip port (4648 by default)
   list_gossip: Run nomad server members on each server.
@@ -56,6 +62,8 @@ nomad:
   released_steps: {snapshot_loop: snapshot_loop_nomad}
 
 rqlite:
+  raft_uses_api_certificate: false
+  remove_peer: run .remove {id} in the rqlite shell
   trailing_logs: "Reduce the write load until {they} {has} caught up. Then raise -raft-snap on all nodes: it takes effect at their next restart."
   peers_file: raft/peers.json in its data directory
   non_voter_setting: the flag -raft-non-voter

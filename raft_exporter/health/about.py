@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Collection, Sequence
 from itertools import islice
 from typing import Final
@@ -10,6 +11,7 @@ from msgspec import Struct
 from msgspec.structs import asdict
 
 from raft_exporter.cluster.addresses import host_of
+from raft_exporter.cluster.evidence import Server
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.profile import GO_SERVICE, Profile
@@ -18,6 +20,7 @@ from raft_exporter.health.trends import SidecarStatus
 _ONE: Final = {"it": "it", "they": "it", "its": "its", "is": "is", "has": "has", "keeps": "keeps"}
 _SEVERAL: Final = {"it": "them", "they": "they", "its": "their", "is": "are", "has": "have", "keeps": "keep"}
 _ANY_OTHER: Final = "any other voter"
+_ANY_SERVER: Final = Server("ID", "")
 _MOST_OTHERS: Final = 2
 """More other voters than these are not listed."""
 
@@ -32,6 +35,8 @@ class About(Struct, frozen=True):
     profile: Profile = GO_SERVICE
     is_name: bool = True
     """Otherwise, it is a description such as "a voter", which gets a capital letter in a title."""
+    server: Server = _ANY_SERVER
+    """The first member, for a command. ``{one}`` is its name, and ``{id}`` its id."""
 
     @classmethod
     def of(cls, state: ClusterState, sidecar: SidecarStatus, peers: Collection[str]) -> About:
@@ -51,6 +56,7 @@ class About(Struct, frozen=True):
             if 0 < len(others) <= _MOST_OTHERS
             else _ANY_OTHER,
             sidecar.profile,
+            server=first.server if (first := state.members.get(next(iter(names)))) else _ANY_SERVER,
         )
 
     def text(self, template: str) -> str:
@@ -67,7 +73,15 @@ class About(Struct, frozen=True):
             template = template.replace(f"{{{key}}}", str(words))
         grammar = _SEVERAL if len(self.names) > 1 else _ONE
         template = " ".join(template.replace("{member}", "{first}", 1).split())
-        return template.format(first=listed(first), member=listed(self.names), others=self.others, **grammar)
+        return template.format(
+            first=listed(first),
+            member=listed(self.names),
+            others=self.others,
+            one=first[0],
+            id=shlex.quote(self.server.id),
+            id_kind="address" if self.server.id == self.server.address else "id",
+            **grammar,
+        )
 
 
 def _located(state: ClusterState, peer: str, name: str, hosts: Sequence[str]) -> str:

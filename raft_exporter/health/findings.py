@@ -13,6 +13,7 @@ from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.needs import LEADERS_REPORT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS, WRITES_UNKNOWN
 from raft_exporter.health.problem import Phase, Problem
+from raft_exporter.health.settling import Settling
 
 _START: Final = 60.0
 """Seconds after which a cluster is no longer starting, even if not all voters were online yet."""
@@ -44,6 +45,7 @@ class Findings:
         """Whether the cluster has had time to start. Until then, problems stay pending."""
         self._true: dict[Key, tuple[Finding, float, float]] = {}
         """Each condition that was true lately, with the first and the last time."""
+        self._settling = Settling()
         self._cold_at = dict.fromkeys(BY_NAME, NEVER)
         """When each check was last warming up."""
         self._whole_at = NEVER
@@ -115,6 +117,7 @@ class Findings:
                 self.firing[key] = _problem(key, finding, Phase.FIRING, since, wait)
             elif check.evident:
                 self.pending[key] = _problem(key, finding, Phase.PENDING, since, wait + finding.hold)
+        self.firing = self._settling.settled(self.firing, fired, seen)
 
     def _update_unsure(self, seen: Seen) -> None:
         if self._is_warming_up(seen):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.state import ClusterState
@@ -11,6 +12,7 @@ from raft_exporter.cluster.states import State
 
 _OPINION_AGE: Final = 35.0
 """Seconds after the return of a member in which the leader's autopilot may still describe the time before."""
+_BAD_CERTIFICATE: Final = (Sign.EXPIRED, Sign.OTHER_CA, Sign.CERTIFICATE_LACKS_NAME)
 _MISSED: Final = ("failed", "not_following")
 """The absences in the report of the leader's sidecar that say that the leader does not reach a voter."""
 
@@ -52,11 +54,27 @@ def _missed_by(leader: str, state: ClusterState, now: float) -> list[str]:
             peer
             for peer, member in state.members.items()
             if _is_out_of_reach(state, member, now)
+            or _returned_with_bad_certificate(state, member, now)
             or (peer in unhealthy and not _has_just_returned(member, now))
         ]
     received = state.reports.credible(state.thresholds, now).get(leader)
     voters = received.assessment.voters if received and received.report.leads else ()
     return [voter.peer for voter in voters if voter.absence in _MISSED and not voter.takes_part]
+
+
+def _returned_with_bad_certificate(state: ClusterState, member: Member, now: float) -> bool:
+    """Return whether a member has been unknown since it stopped, because its sidecar rejects its certificate.
+
+    The other servers probably do so too, unless the leader's autopilot regards it as healthy.
+    """
+    if member.detected.state is not State.UNKNOWN or not member.failed_since(member.evidence.reported_at):
+        return False
+    peer = member.server.id
+    received = state.reports.own_report(peer, state.thresholds, now)
+    is_bad = received is not None and any(
+        (peer, sign) in received.assessment.signs for sign in _BAD_CERTIFICATE
+    )
+    return is_bad and (peer, True) not in state.recent_opinion(now).autopilot
 
 
 def _has_just_returned(member: Member, now: float) -> bool:

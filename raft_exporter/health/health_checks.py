@@ -25,6 +25,7 @@ from raft_exporter.health.maintenance import Maintenance, muted_members, own_ove
 from raft_exporter.health.notify import Notices, loss_by_isolation, notices_of
 from raft_exporter.health.problem import Problem
 from raft_exporter.health.published import Published, Witness, alert_ends_at, witness_of
+from raft_exporter.health.signs import Signs, all_signs, own_signs
 from raft_exporter.health.status import HealthStatus, status_of
 from raft_exporter.health.trends import SidecarStatus, Trends
 from raft_exporter.health.verdict import Verdict, judge
@@ -122,6 +123,10 @@ class HealthChecks:
     def voters(self, state: ClusterState, now: float) -> dict[str, Voter]:
         """Return the standing of each voter for this sidecar alone."""
         return voters_of(state, self.log, self._troubles(state, now), now)
+
+    def signs(self, state: ClusterState, now: float) -> Signs:
+        """Return the signs of causes that any sidecar observes."""
+        return all_signs(state, self.sidecar, self._trends, now)
 
     def verdict(self, state: ClusterState, now: float) -> Verdict:
         """Return what the sidecars together know about the cluster at the observed time ``now``."""
@@ -269,7 +274,7 @@ class HealthChecks:
             reserved=self.maintenance.reserved,
             restarted=self.maintenance.restarted,
             uptime=now - state.started_at,
-            api_expired=self.sidecar.api_expired,
+            signs=tuple(own_signs(state, self.sidecar, self._trends, now)),
             applies_nothing=applies_nothing(state, self._trends, now),
         )
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Collection, Iterator
+from itertools import groupby, pairwise
 from typing import Final
 
 from raft_exporter.cluster.leadership import leadership
@@ -17,6 +18,14 @@ CAUGHT_UP: Final = 3.0
 
 CATCH_UP_TIME: Final = 75.0
 """Seconds that a member gets to catch up, besides those for its restart. 500 MB at 100 Mbit/s take 40."""
+
+TRAILING_LOGS: Final = 10_240
+"""The entries that a leader keeps after a snapshot, unless the server reports its setting."""
+
+_BATCH: Final = 64
+"""The entries that the leader sends at once (``MaxAppendEntries``)."""
+_STANDSTILL: Final = 6
+"""Seconds. Some followers report their logs only every 5 s."""
 
 _SAMPLES: Final = 60
 """Seconds over which a follower has to catch up with the leader."""
@@ -37,6 +46,8 @@ class LogHistory:
         self._away_at: dict[str, float] = {}
         """When each member was last down or new, or began to install a snapshot, until it has caught up."""
         self._catching_up: set[str] = set()
+        self.needing_snapshot: set[str] = set()
+        """The ``returning`` members that have reported a snapshot, or whose logs show one."""
         self.behind: dict[str, float | None] = {}
         """The seconds that each member was behind the leader at its last report, at most 60.
 
@@ -58,6 +69,24 @@ class LogHistory:
             self.behind[peer] = behind if leader_is_known else None
             if away_at > NEVER and not _has_caught_up(member, behind, away_at, now, leads=peer == leader):
                 self._add_returning(member, behind, away_at, now)
+        self.needing_snapshot = {peer for peer in self.returning if self._needs_snapshot(state, peer)}
+
+    def _needs_snapshot(self, state: ClusterState, peer: str) -> bool:
+        member, status = state.members[peer], state.node.status
+        if _is_away(member):
+            return False
+        if _installs(member) or peer in self.needing_snapshot or self._has_jumped(peer):
+            return True
+        index = 0 if member.last_log_index is None and member.grace_until > NEVER else member.last_log_index
+        if index is None or not self._samples or (status is not None and status.snapshot_index == 0):
+            return False
+        return self._samples[-1][1] - index > (state.node.opinion.trailing_logs or TRAILING_LOGS)
+
+    def _has_jumped(self, peer: str) -> bool:
+        """Return whether a log stood still, grew by many entries at once, and stood still again."""
+        indexes = (logs[peer] for at, _, logs in self._samples if peer in logs and at > self._away_at[peer])
+        runs = [(index, len(list(run)) > _STANDSTILL) for index, run in groupby(indexes)]
+        return any(stood and stands and new - old > _BATCH for (old, stood), (new, stands) in pairwise(runs))
 
     def _add_sample(self, state: ClusterState, leader: str | None, now: float) -> None:
         term = _newest_term(state, now)

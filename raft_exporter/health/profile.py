@@ -16,6 +16,8 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
 
     has_seal: bool = False
     """A server is sealed when it starts, and the leader serves clients only after it has become active."""
+    raft_uses_api_certificate: bool = True
+    """The Raft port usually has the same certificate as the API."""
     start: str = "Start {member}. If that fails, read the end of the server log."
     unseal: str = "Unseal {member}."
     """How to get a sealed server back."""
@@ -25,6 +27,8 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     """What a server needs after each start."""
     trailing_logs: str = "Raise TrailingLogs on the leader (raft.ReloadConfig)."
     """How to keep more log entries after a snapshot."""
+    remove_peer: str = "remove the id {id} from the Raft configuration"
+    """How to remove a dead member."""
     gossip_port: str = "the gossip port"
     list_gossip: str = "List the gossip members on each server."
     peers_file: str = (

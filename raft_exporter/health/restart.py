@@ -8,6 +8,7 @@ from typing import Final
 
 from msgspec import Struct
 
+from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason
@@ -18,14 +19,13 @@ from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.needs import LEADERS_REPORT, LOGS
 from raft_exporter.health.checks.node import SEAL_FAILING
 from raft_exporter.health.health_checks import HealthChecks
+from raft_exporter.health.logs import CATCH_UP_TIME, TRAILING_LOGS
 from raft_exporter.health.notify import worded
 from raft_exporter.health.problem import Problem
 from raft_exporter.health.status import ALONE, JUST_WOKEN, REMOVED
 from raft_exporter.health.verdict import Verdict
 from raft_exporter.health.voters import UNSEEN_LOG, Absence, Quorum, Standing
 
-_TRAILING_LOGS: Final = 10_240
-"""The log entries that hashicorp/raft keeps after a snapshot (``Config.TrailingLogs``)."""
 _NO_RESERVATION: Final = (
     "Reports are turned off, so nothing is reserved. Make sure that no other server restarts."
 )
@@ -74,7 +74,7 @@ class _Restart:
         """Return the answer."""
         state, peer, uses_reports = self.state, self.peer, self.health.sidecar.uses_reports
         reasons, not_reserved, first = tuple(self._reasons()), self._why_not_reserved(), self._first
-        kept, growth = state.node.opinion.trailing_logs or _TRAILING_LOGS, self.health.log.growth
+        kept, growth = state.node.opinion.trailing_logs or TRAILING_LOGS, self.health.log.growth
         return RestartAdvice(
             id=peer,
             name=state.name_of(peer),
@@ -128,9 +128,8 @@ class _Restart:
             yield from self._others_come_first()
         if not self.verdict.vote.is_down(self.peer):
             yield from self._seal()
-        if self._installs_snapshot():
-            name = self.state.name_of(self.peer)
-            yield f"{name} is probably installing a snapshot. A restart would make it start over."
+        if snapshot := self._snapshot():
+            yield f"{self.state.name_of(self.peer)} {snapshot}"
         elif self.state.members[self.peer].is_voter and not self._is_unused():
             yield from self._cluster_needs_it()
 
@@ -169,7 +168,20 @@ class _Restart:
         elif self.health.sidecar.auto_unseal and LEADERS_REPORT in self.health.findings.blind:
             yield "Only the leader's sidecar knows whether auto-unseal works, and it sends no report."
 
-    def _installs_snapshot(self) -> bool:
+    def _snapshot(self) -> str:
+        """Return why the member may be installing a snapshot, or an empty text."""
+        log = self.health.log
+        if not self._is_catching_up():
+            return ""
+        if (self.peer, Sign.NEEDS_SNAPSHOT) in self.health.signs(self.state, self.now):
+            return "is probably installing a snapshot. A restart would make it start over."
+        if self.peer not in log.returning or log.returns_for(self.peer, self.now) <= CATCH_UP_TIME:
+            return (
+                "has not caught up yet. If it is installing a snapshot, a restart would make it start over."
+            )
+        return ""
+
+    def _is_catching_up(self) -> bool:
         member, voter = self.state.members[self.peer], self.verdict.voters.get(self.peer)
         if voter is not None:
             return (

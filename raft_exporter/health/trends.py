@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from itertools import pairwise
 from typing import Final
 
 from msgspec import Struct
 
-from raft_exporter.cluster.evidence import Timer
+from raft_exporter.cluster.evidence import Sign, Timer
 from raft_exporter.cluster.state import ClusterState
+from raft_exporter.health.certificates import Certificate, CertificateHistory
 from raft_exporter.health.departures import Departures
 from raft_exporter.health.logs import LogHistory
 from raft_exporter.health.profile import GO_SERVICE, Profile
@@ -43,8 +45,8 @@ _LITTLE_DISK: Final = 256 * 2**20
 _DISK_HOURS: Final = 12.0
 """Bytes and hours until the disk is full, below which this is a problem."""
 
-_MIN_SPAN: Final = 600.0
-"""Seconds after which the rate at which the disk fills up is known."""
+_FEWEST_SAMPLES: Final = 11
+"""The rate at which the disk fills up is known after ten minutes."""
 
 _CHURN: Final = 900.0
 """Seconds in which leader changes are counted."""
@@ -67,8 +69,10 @@ class SidecarStatus(Struct, frozen=True):
     """The free bytes of the node's data directory."""
     data_bytes: Mapping[str, int] = {}
     """The size of each part of the node's Raft data."""
-    api_certificate_unix_end: float | None = None
-    """The Unix time at which the certificate of the node's API expires."""
+    api_certificate: Certificate | None = None
+    api_sign: Sign | None = None
+    """What the node's API shows about a fault of the server."""
+    unix_time: float = 0.0
     node_error: str = ""
     """Why the API of the node does not report its state, or an empty text."""
     refused_token: str = ""
@@ -105,11 +109,6 @@ class SidecarStatus(Struct, frozen=True):
     def is_sealed(self) -> bool:
         """Whether the server answers that it is sealed."""
         return self.node_failure in SEALED_FAILURES
-
-    @property
-    def api_expired(self) -> bool:
-        """Whether the certificate of the API of the node has expired. The words are those of OpenSSL."""
-        return self.node_failure == "tls" and "certificate has expired" in self.node_error
 
 
 class Growth:
@@ -201,6 +200,8 @@ class DiskHistory:
 
     def __init__(self) -> None:
         self._samples: deque[tuple[float, int]] = deque(maxlen=60)
+        self._rate = 0.0
+        """The bytes per second by which it shrinks."""
 
     def problem(self, free: int | None, now: float) -> str:
         """Return what is wrong, or an empty text. ``free`` is the free space in bytes."""
@@ -208,15 +209,21 @@ class DiskHistory:
             return ""
         if not self._samples or now - self._samples[-1][0] >= 60:
             self._samples.append((now, free))
+            samples = list(self._samples)
+            self._rate = max(_steady_rate(samples), _steady_rate(samples[-_FEWEST_SAMPLES:]))
         if free < _LITTLE_DISK:
             return f"Only {free // 2**20} MiB are left."
-        start, before = self._samples[0]
-        if now - start < _MIN_SPAN or free >= before:
+        if free >= self._rate * _DISK_HOURS * 3600:
             return ""
-        hours = free / (before - free) * (now - start) / 3600
-        return (
-            f"At the current rate, the disk will be full in {hours:.1f} hours." if hours < _DISK_HOURS else ""
-        )
+        return f"At the current rate, the disk will be full in {free / self._rate / 3600:.1f} hours."
+
+
+def _steady_rate(samples: Sequence[tuple[float, int]]) -> float:
+    """Return the bytes per second in the slowest third of the time, so that one large file does not count."""
+    if len(samples) < _FEWEST_SAMPLES:
+        return 0.0
+    bounds = (samples[(len(samples) - 1) * third // 3] for third in range(4))
+    return min((before - after) / (end - start) for (start, before), (end, after) in pairwise(bounds))
 
 
 class ApplyProgress:
@@ -261,6 +268,9 @@ class Trends:
         self._state_machine = ApplyProgress()
         self._commits = CommitTimes()
         self._disk = DiskHistory()
+        self.certificate_change: Sign | None = None
+        """What is new about the certificate of the node since it last had a leader."""
+        self._certificates = CertificateHistory()
 
     @property
     def usual_commit(self) -> float | None:
@@ -282,5 +292,10 @@ class Trends:
         status = state.recent_status(now)
         pending, applied = (status.fsm_pending or 0, status.applied_index or 0) if status else (0, 0)
         self.stuck_since = self._state_machine.stuck_since(pending, applied, now)
+        if sidecar.profile.raft_uses_api_certificate:
+            has_leader = status is not None and state.node.has_leader
+            self.certificate_change = self._certificates.change(
+                sidecar.api_certificate, has_leader=has_leader
+            )
         self.departures.update(state, now)
         self.log.update(state, now)

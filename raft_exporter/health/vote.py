@@ -238,6 +238,8 @@ class Vote:
         if check not in (QUORUM_LOST, QUORUM_AT_RISK):
             return []
         absent = [peer for peer, voter in voters.items() if voter.absence]
+        if check is QUORUM_AT_RISK and len(self._voters.difference(absent)) < majority(len(self._voters)):
+            return []  # the report is from before the last failure. The ledger knows what it was about.
         return absent or sorted(set().union(*broken_links(self._state, self._voters, self.now)))
 
     def _reporters(self, keys: Callable[[ReceivedReport], Iterable[Key]]) -> dict[Key, set[str]]:

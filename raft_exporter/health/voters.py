@@ -101,7 +101,7 @@ _COUNTS: Final = Voter(Standing.COUNTS, takes_part=True)
 UNSEEN_LOG: Final = Voter(Standing.UNKNOWN, "has a log that the sidecar can't see", takes_part=True)
 _UNREACHABLE: Final = Voter(Standing.AT_RISK, "works, but this node can't connect to it", takes_part=True)
 _NOT_FOLLOWING: Final = Voter(Standing.AT_RISK, "has no contact with the leader", Absence.NOT_FOLLOWING)
-_PROBABLY_SNAPSHOT: Final = "is back, but is probably still installing a snapshot"
+_NOT_CAUGHT_UP: Final = "is back, but has not caught up yet"
 
 
 def voters_of(state: ClusterState, log: LogHistory, troubles: Troubles, now: float) -> dict[str, Voter]:
@@ -175,7 +175,7 @@ def _voter(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
         return Voter(voter.standing, voter.why, Absence.REPEATED, voter.takes_part)
     if voter.absence is None and log.is_catching_up(peer):
         standing = Standing.AT_RISK if voter in {_COUNTS, UNSEEN_LOG} else voter.standing
-        return Voter(standing, "is back, but has not caught up yet", Absence.CATCHING_UP)
+        return Voter(standing, _NOT_CAUGHT_UP, Absence.CATCHING_UP)
     return voter
 
 
@@ -199,7 +199,7 @@ def _failure(
     elif detected.reason is Reason.INSTALLING_SNAPSHOT:
         why, absence = "is installing a snapshot", Absence.CATCHING_UP
     elif peer in log.returning and (detected.reason is Reason.MAIN_LOOP_SILENT or without_entries):
-        why, absence = _PROBABLY_SNAPSHOT, Absence.CATCHING_UP
+        why, absence = _NOT_CAUGHT_UP, Absence.CATCHING_UP
     elif detected.state is not State.STALLED:
         if not without_entries:
             return None

@@ -35,10 +35,6 @@ class TlsError(WireError):
     """A failed TLS handshake or connection, such as an untrusted certificate or an alert."""
 
 
-class ExpiredError(TlsError):
-    """The certificate of the other side has expired."""
-
-
 class _CountedError(RaftExporterError):
     """An error that a metric counts. ``reason`` is the label of the counter."""
 

@@ -11,12 +11,13 @@ from typing import Final
 import aiohttp
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Evidence, NodeStatus, Role, StatusLost, TelemetryHeard
+from raft_exporter.cluster.evidence import Evidence, NodeStatus, Role, Sign, StatusLost, TelemetryHeard
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config import Config
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.config.schema import ApiKind, NodeConfig
+from raft_exporter.health.certificates import Certificate
 from raft_exporter.health.checks import needs
 from raft_exporter.health.profile import Profile
 from raft_exporter.runtime.errors import NodeError, StartError
@@ -181,9 +182,14 @@ class NodeSources:
         return None if self._api is None else self._api.keeper.ends_in
 
     @property
-    def certificate_end(self) -> float | None:
-        """The Unix time at which the certificate of the node's API expires, if that is known."""
-        return None if self._api is None else self._api.certificate_end
+    def certificate(self) -> Certificate | None:
+        """The certificate of the node's API, if it is known."""
+        return None if self._api is None else self._api.new_connections.certificate
+
+    @property
+    def sign(self) -> Sign | None:
+        """What the node's API shows about a fault of the server."""
+        return None if self._api is None else self._api.sign
 
     @property
     def backing_off(self) -> str:
@@ -284,7 +290,7 @@ class NodeSources:
             )
             self._clients.start("node API", self._api.run)
             self._clients.start("token", self._api.keep_token)
-            self._clients.start("certificate", self._api.watch_certificate)
+            self._clients.start("new connections", self._api.test_new_connections)
         if prometheus.url is not None:
             token = TokenFile(api.token_file)
             self._prometheus = PrometheusTelemetry(

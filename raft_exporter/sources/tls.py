@@ -5,14 +5,25 @@ from __future__ import annotations
 import contextlib
 import ssl
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Any, Final
 
+from raft_exporter.cluster.evidence import Sign
 from raft_exporter.config.schema import TlsConfig
-from raft_exporter.runtime.errors import ExpiredError, NodeError, TlsError, system_reason
+from raft_exporter.health.certificates import Certificate
+from raft_exporter.runtime.errors import NodeError, TlsError, system_reason
 
 _PIECE: Final = 64 * 1024
-_EXPIRED: Final = 10
-"""X509_V_ERR_CERT_HAS_EXPIRED of OpenSSL."""
+_SIGNS: Final = {
+    2: Sign.OTHER_CA,  # UNABLE_TO_GET_ISSUER_CERT
+    7: Sign.OTHER_CA,  # CERT_SIGNATURE_FAILURE: the other CA has the same name
+    10: Sign.EXPIRED,  # CERT_HAS_EXPIRED
+    18: Sign.OTHER_CA,  # DEPTH_ZERO_SELF_SIGNED_CERT
+    19: Sign.OTHER_CA,  # SELF_SIGNED_CERT_IN_CHAIN
+    20: Sign.OTHER_CA,  # UNABLE_TO_GET_ISSUER_CERT_LOCALLY
+    62: Sign.CERTIFICATE_LACKS_NAME,  # HOSTNAME_MISMATCH
+    64: Sign.CERTIFICATE_LACKS_NAME,  # IP_ADDRESS_MISMATCH
+}
+"""The meaning of OpenSSL's X509_V_ERR codes."""
 
 
 def tls_context(tls: TlsConfig) -> ssl.SSLContext:
@@ -38,21 +49,24 @@ def tls_context(tls: TlsConfig) -> ssl.SSLContext:
     return context
 
 
-class Validity(NamedTuple):
-    """The Unix times between which a certificate is valid."""
-
-    start: float
-    end: float
-
-
-def validity(connection: ssl.SSLObject) -> Validity | None:
-    """Return the validity of the certificate of the other side. None if it is not verified."""
-    found = connection.getpeercert()
-    return (
-        Validity(*(ssl.cert_time_to_seconds(str(found[each])) for each in ("notBefore", "notAfter")))
-        if found
-        else None
+def certificate_of(connection: ssl.SSLObject) -> Certificate | None:
+    """Return the certificate of the other side. None if it is not verified."""
+    fields: dict[str, Any] | None = connection.getpeercert()
+    if not fields:
+        return None
+    return Certificate(
+        unix_start=ssl.cert_time_to_seconds(fields["notBefore"]),
+        unix_end=ssl.cert_time_to_seconds(fields["notAfter"]),
+        issuer=str(fields["issuer"]),
+        dns_names=frozenset(name for kind, name in fields.get("subjectAltName", ()) if kind == "DNS"),
     )
+
+
+def sign_of(error: BaseException | None) -> Sign | None:
+    """Return what the error of a connection, or the error behind it, shows about the server's certificate."""
+    if error is None:
+        return None
+    return _SIGNS.get(getattr(error, "verify_code", 0)) or sign_of(error.__cause__)
 
 
 def _no_passphrase() -> str:
@@ -75,9 +89,9 @@ class TlsLayer:
         """Whether the other side ended TLS."""
 
     @property
-    def validity(self) -> Validity | None:
-        """The validity of the certificate of the other side. None if it is not verified."""
-        return validity(self._tls) if self.established else None
+    def certificate(self) -> Certificate | None:
+        """The certificate of the other side. None if it is not verified."""
+        return certificate_of(self._tls) if self.established else None
 
     def begin(self) -> None:
         """Begin the handshake."""
@@ -98,8 +112,7 @@ class TlsLayer:
         except ssl.SSLWantReadError:
             pass
         except ssl.SSLError as error:
-            is_expired = getattr(error, "verify_code", None) == _EXPIRED
-            raise (ExpiredError if is_expired else TlsError)(_reason(error)) from error
+            raise TlsError(_reason(error)) from error
         return bytes(decrypted)
 
     def send(self, data: bytes) -> None:

@@ -6,6 +6,8 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from msgspec import Struct
 
+from raft_exporter.cluster.addresses import host_of
+from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.facts import probe_unanswered
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.member import Member, age
@@ -32,6 +34,12 @@ from raft_exporter.views.wording import duration
 
 _MAX_LAG = 0.5
 """Seconds by which the event loop can be late without a warning."""
+_PROBE_SIGNS = {
+    Sign.UNRESOLVED: ("{host} does not resolve on this host", "check its DNS record, and the resolver"),
+    Sign.EXPIRED: ("its certificate has expired", "renew it before any server restarts"),
+    Sign.OTHER_CA: ("its certificate is from another CA", "compare it with probe.tls.ca_file"),
+    Sign.CERTIFICATE_LACKS_NAME: ("its certificate lacks a name", "compare it with probe.tls.server_name"),
+}
 _MAX_PROBE_AGE = 5.0
 """Seconds."""
 
@@ -262,8 +270,9 @@ def _raft_port(
         return Check(name, True, f"last answer {duration(answer_age)} ago")
     if now - member.evidence.vouched_at < _MAX_PROBE_AGE:
         return Check(name, True, "open for members only; its own sidecar reports its state")
-    if member.evidence.bad_answers and (member.certificate_end or now) < now:
-        return Check(name, False, "its certificate has expired", "renew it before any server restarts")
+    if member.probe_sign:
+        text, hint = _PROBE_SIGNS[member.probe_sign]
+        return Check(name, False, text.format(host=host_of(member.server.address)), hint)
     return _failed_port(name, member, around, thresholds)
 
 
@@ -279,7 +288,12 @@ def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds
         cause = "stopped or sealed" if profile_of(around.kind).has_seal else "stopped"
         return Check(name, False, "refuses connections", f"the server is {cause}, or a firewall rejects it")
     if probe_unanswered(known, thresholds):
-        return Check(name, False, "its host answers, but Raft does not")
+        return Check(
+            name,
+            False,
+            "its host answers, but Raft does not",
+            "read its log: it may be hung, or have too many open files",
+        )
     return Check(name, False, "no answer", "check that its host is up, and reachable from here")
 
 

@@ -167,7 +167,7 @@ class Exposition:
         yield metrics.NODE_VERSION, [((version,), 1)] if version else []
         is_known = sidecar.profile.has_seal and (is_up or sidecar.is_sealed)
         yield metrics.NODE_SEALED, _one(sidecar.is_sealed if is_known else None)
-        ends = {"api": sidecar.api_certificate_unix_end}
+        ends = {"api": sidecar.api_certificate.unix_end if sidecar.api_certificate else None}
         if own and own.certificate_end and now - own.answered_at < state.thresholds.suspect_after:
             ends["raft"] = round(self._wall() + own.certificate_end - now)
         yield metrics.NODE_CERTIFICATE_EXPIRY, [((port,), end) for port, end in ends.items() if end]

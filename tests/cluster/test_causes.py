@@ -11,6 +11,7 @@ from raft_exporter.cluster.evidence import (
     RequestServed,
     Role,
     ServerOpinion,
+    Sign,
     StatusLost,
     Suffrage,
     Timed,
@@ -43,7 +44,7 @@ from tests.cluster.story import (
 TWO = (probe("n1"), probe("n2"))
 ALL = (*TWO, probe("n3"))
 CLOSES = probe("n3", Outcome.BAD_ANSWER)
-EXPIRED = probe("n3", Outcome.BAD_ANSWER, certificate_left=0.0)
+EXPIRED = probe("n3", Outcome.BAD_ANSWER, sign=Sign.EXPIRED)
 
 
 def leading(**more):

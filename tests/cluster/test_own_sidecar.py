@@ -205,8 +205,9 @@ def test_a_voter_that_installs_a_snapshot_is_missing_and_has_time_for_it(evidenc
         assert "quorum_at_risk" not in story.names()
     busy(story, 125.0, lambda _: evidence)
     risk, warning = story.summaries()
-    assert all(names_all(each, "n3", "snapshot") for each in (risk, warning))
-    assert {each.cause.name for each in story.health.active} == {"snapshot_loop"}
+    has_sign = evidence[1].installing_snapshot
+    assert all(names_all(each, "n3", "snapshot" if has_sign else "not caught up") for each in (risk, warning))
+    assert {each.cause.name for each in story.health.active} == {"snapshot" if has_sign else "behind"}
     busy(story, 130.0, level)
     assert (story.names(), advice(story, "n2").safe) == (set(), True)
 

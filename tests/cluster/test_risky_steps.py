@@ -13,7 +13,9 @@ from raft_exporter.health.recovery import Remedy
 from raft_exporter.views.recovery import advice
 from tests.cluster.sidecars import Sidecars
 
-RISKY = re.compile(r"\b(restart|kill|stop|remove|move|empty|wipe|delete|replace)\b", re.IGNORECASE)
+RISKY = re.compile(
+    r"\b(restart|kill|stop|remove|remove_peer|move|empty|wipe|delete|replace)\b", re.IGNORECASE
+)
 WARNINGS = re.compile(
     r"(do not|never) [^.:]*|restart no server|\b(a|the next|if you) restart|a normal stop|OOM kill",
     re.IGNORECASE,
@@ -39,6 +41,7 @@ STEPS = {
     "loopback": ("the Raft configuration has the address", "While all other voters are healthy"),
     "moved": ("the operator can't restore the address", "If you can't"),
     "removed": ("the server itself reports its removal", "If it should be a member"),
+    "replaced": ("the operator knows that the host is gone", "If {one} is gone for good"),
     "abandoned": ("a recovery has removed the member", "The cluster was recovered without"),
 }
 

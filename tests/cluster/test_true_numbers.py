@@ -17,6 +17,7 @@ from raft_exporter.cluster.evidence import (
     Timed,
     Timer,
 )
+from raft_exporter.health.certificates import Certificate
 from raft_exporter.health.profile import Profile
 from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.views.cluster_view import cluster_view
@@ -166,7 +167,7 @@ def test_a_server_is_sealed_only_if_it_says_so(story, has_seal, failure, sealed)
 
 def test_the_certificates_and_the_data_of_the_server_are_exported(story):
     name = "raft_node_certificate_expiry_timestamp_seconds"
-    story.sidecar = SidecarStatus(api_certificate_unix_end=WALL + 50, data_bytes={"log": 7})
+    story.sidecar = SidecarStatus(api_certificate=Certificate(0, WALL + 50), data_bytes={"log": 7})
     story.run(5.0, status(), probe("n1", certificate_left=90.0))
     assert (number(story, name, port="api"), number(story, name, port="raft")) == (WALL + 50, WALL + 90)
     assert number(story, "raft_node_data_bytes", part="log") == 7

@@ -440,16 +440,6 @@ def test_evidence_from_before_a_pause_of_the_sidecar_releases_no_member():
 
 
 @pytest.mark.parametrize(
-    ("error", "cause"), [("certificate has expired", "expired"), ("self-signed certificate", "refused")]
-)
-def test_all_sidecars_name_an_expired_certificate_that_only_one_can_see(error, cause):
-    sidecars = Sidecars()
-    sidecars.dead = {"n3"}
-    sidecars["n3"].sidecar = SidecarStatus(node_failure="tls", node_error=f"not trusted ({error})")
-    assert {each.problems[-1].cause.name for each in sidecars.run(20).verdicts()} == {cause}
-
-
-@pytest.mark.parametrize(
     ("asked", "stopped", "followed"),
     [("n2", set(), ""), ("n1", {"n2"}, "n2")],
     ids=["itself", "its follower"],

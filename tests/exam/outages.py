@@ -63,7 +63,7 @@ def outage(exam, what, words, *impaired):
         exam.cluster.until_healthy()
 
 
-def _rejoin(exam, server):
+def rejoin(exam, server):
     """Let a server join with an empty data directory, and with its usual settings."""
     cluster = exam.cluster
     exam.say(f"stop {server.name}, and let it join with an empty data directory")
@@ -102,7 +102,7 @@ def second_cluster(exam):
             start_together([server]) if server.has_seal else server.start()
             named()
             server.stop(patience=30)
-        _rejoin(exam, server)
+        rejoin(exam, server)
     exam.writer.add(server)
 
 
@@ -257,7 +257,7 @@ def same_id_twice(exam):
         with cluster.running(twin):
             require("it joins", lambda: joined(twin))
             named()
-        _rejoin(exam, server)
+        rejoin(exam, server)
 
 
 def shrink_to_one(exam):
@@ -294,12 +294,15 @@ def address_changes(exam):
     exam.add_servers(exam.cluster.variant.voters - 1)
 
 
-def member_moves(exam):
+def member_moves(exam, *, at_once=False):
     """A follower returns with its data at a new address. It forwards writes, but gets no entries."""
     cluster, server = exam.cluster, exam.follower()
     member = rf"({server.name}|{re.escape(server.host)}(:\d+)?)"
     words = rf"{member} is running at a new address.*Its new address is \d.*old address back"
     with outage(exam, f"{server.name} moves to a new address", words, server) as named:
+        if at_once:  # like a pod: the others see its port close
+            server.stop(patience=30)
+            time.sleep(2)
         with cluster.moved(server) as sidecar:
             named()
             if not within(_NAMED_WITHIN, lambda: "'address_changed'" in str(sidecar.view())):
@@ -380,7 +383,7 @@ def loopback_address(exam):
         server.transfer_leadership(others[0])
         require("another leader", lambda: any(each.leads() for each in others))
         server.stands_at = server.host
-        _rejoin(exam, server)
+        rejoin(exam, server)
     exam.expect_data(began)
 
 
@@ -446,7 +449,7 @@ def rebuild_server(exam):
     with outage(exam, f"{server.name} dies with its data", "Start ", server) as named:
         server.kill()
         named()
-        _rejoin(exam, server)
+        rejoin(exam, server)
 
 
 def address_of_load_balancer(exam):

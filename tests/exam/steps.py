@@ -5,7 +5,18 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import zip_longest
 
-from tests.exam import advice, auto_unseal, disturbances, faults, incidents, judge, outages, recovery, routine
+from tests.exam import (
+    advice,
+    auto_unseal,
+    disturbances,
+    faults,
+    half_working,
+    incidents,
+    judge,
+    outages,
+    recovery,
+    routine,
+)
 from tests.exam.patch_day import patch_day
 from tests.exam.rolling_restart import rolling_restart
 
@@ -109,6 +120,16 @@ STEPS = {
     ),
     "same-id-twice": Kind(outages.same_id_twice, needs="has_seal unseal_keys"),
     "member-moves": Kind(outages.member_moves, needs="has_seal"),
+    "pod-moves": Kind(lambda exam: outages.member_moves(exam, at_once=True), needs="has_seal"),
+    "certificate-loses-name": Kind(half_working.certificate_loses_name, needs="gossip_port"),
+    "certificate-of-other-ca": Kind(half_working.certificate_of_other_ca),
+    "certificate-runs-out": Kind(half_working.certificate_runs_out, stops=2),
+    "no-file-descriptors": Kind(half_working.no_file_descriptors),
+    "name-does-not-resolve": Kind(half_working.name_does_not_resolve, stops=2, needs="has_seal"),
+    "regards-itself-as-removed": Kind(
+        half_working.regards_itself_as_removed, stops=2, needs="can_stay_active unseal_keys"
+    ),
+    "dead-host-replaced": Kind(half_working.dead_host_is_replaced, stops=0, needs="token no_promotions"),
     "leaders-crash": Kind(outages.leaders_crash, stops=3, needs="gossip_port"),
     "address-changes": Kind(outages.address_changes, stops=2, shrinks=True, needs="token other_raft_port"),
     "proxy-answers": Kind(outages.proxy_answers, needs="token"),

@@ -42,9 +42,15 @@ class Certificates:
         for owner in self._names:
             self._write(owner)
 
-    def expire(self, host: str) -> None:
-        """Replace the certificate of a server with one that has expired."""
-        self._write(host, not_after=datetime.now(UTC) - timedelta(minutes=1))
+    def expire(self, host: str, left: timedelta = timedelta(minutes=-1)) -> None:
+        """Replace the certificate of a server with one that has so much time left."""
+        self._write(host, not_after=datetime.now(UTC) + left)
+
+    def issue_untrusted(self, host: str) -> None:
+        """Replace the certificate of a server with one of an unknown authority."""
+        self._authorities.append(trustme.CA())
+        self._write(host)
+        self._authorities.pop()
 
     def drop_old_authorities(self) -> None:
         """Trust only the newest authority."""

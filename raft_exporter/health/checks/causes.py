@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Final
 
-from raft_exporter.cluster.addresses import differ
+from raft_exporter.cluster.addresses import differ, host_of
+from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health import progress
 from raft_exporter.health.checks.check import Cause, Seen
 from raft_exporter.health.logs import CATCH_UP_TIME
-from raft_exporter.health.voters import Absence
+from raft_exporter.health.voters import REJOIN_TIME, Absence
 
 IF_SAFE: Final = "if raft-exporter safe-to-restart allows it"
 """A first step restarts a voter that still runs only with this condition."""
@@ -66,10 +67,51 @@ EXPIRED: Final = Cause(
     "Renew and reload the certificates of all servers. A server that restarts before that can't reconnect.",
     "{member} {has} an expired certificate.",
 )
+API_EXPIRED: Final = Cause(
+    "api_expired",
+    "Renew the API certificate on {member}, and reload the server. Then check the other servers.",
+    EXPIRED.summary,
+)
+LACKS_NAME: Final = Cause(
+    "certificate_lacks_name",
+    "Compare the names in the certificate on {member} with those of a working server. Issue one with all "
+    "names, and reload the server.",
+    "{member} {has} a certificate that lacks a name.",
+)
+OTHER_CA: Final = Cause(
+    "other_ca",
+    "Give {member} a certificate from the previous CA, or add the new CA on all servers and sidecars. Then "
+    "reload them.",
+    "{member} {has} a certificate from another CA.",
+)
+UNRESOLVED: Final = Cause(
+    "unresolved",
+    "Check that {member} {is} running: a pod has a DNS record only while it exists. Then check the record "
+    "and the resolver with getent hosts.",
+    "The DNS name of {member} does not resolve.",
+)
+NO_NEW_CONNECTIONS: Final = Cause(
+    "no_new_connections",
+    "Look for too many open files in the log on {member}. If so, raise the limit with prlimit --nofile, and "
+    "find the client with ss -tn. Otherwise, check the connection limits of the host.",
+    "{member} {is} running, but {is} not accepting new connections.",
+)
+REMOVED: Final = Cause(
+    "removed",
+    "Stop {one}. If it should be a member, {remove_peer}, move its data directory to a safe place, and let "
+    "it rejoin.",
+    "{member} {is} running, but {is} marked as removed from the cluster.",
+)
+REPLACED: Final = Cause(
+    "replaced",
+    "If {one} is gone for good, {remove_peer}. Otherwise, start it.",
+    "{member} {is} offline, and may have been replaced.",
+)
 RETURNING: Final = Cause(
     "returning",
     "Wait a minute. If the problem returns, read the log on {member}.",
     "{member} {is} recovering.",
+    is_recovery=True,
 )
 FULL_DISK: Final = Cause("full_disk", "Free up disk space on {member}.", "{member} {has} a full disk.")
 CRASHES: Final = Cause(
@@ -81,6 +123,14 @@ SNAPSHOT: Final = Cause(
     "snapshot",
     "Wait until {member} {has} caught up. If you restart {it}, the snapshot transfer starts over.",
     "{member} {is} probably installing a snapshot.",
+    is_recovery=True,
+)
+BEHIND: Final = Cause(
+    "behind",
+    "Read the log on {member}. If it shows a transfer from the leader, wait. Otherwise, check the disk with "
+    "iostat -x 1, and the network to the leader.",
+    "{member} {is} back, but {has} not caught up.",
+    is_recovery=True,
 )
 SNAPSHOT_LOOP: Final = Cause(
     "snapshot_loop",
@@ -91,16 +141,29 @@ NOT_FOLLOWING: Final = Cause(
     "not_following",
     "Read the log on {member}, and what the leader logs about {it}. Check the network between them.",
     "{member} {is} not following the leader.",
+    settles_in=REJOIN_TIME,
 )
 """What is observed if nothing shows the reason."""
-SNAPSHOTS: Final = (SNAPSHOT, SNAPSHOT_LOOP)
+CATCHING_UP: Final = (BEHIND, SNAPSHOT, SNAPSHOT_LOOP)
+"""The results of :func:`why_behind`."""
+
+_BY_SIGN: Final = {
+    Sign.REMOVED: REMOVED,
+    Sign.EXPIRED: EXPIRED,
+    Sign.OTHER_CA: OTHER_CA,
+    Sign.CERTIFICATE_LACKS_NAME: LACKS_NAME,
+    Sign.NO_NEW_CONNECTIONS: NO_NEW_CONNECTIONS,
+    Sign.UNRESOLVED: UNRESOLVED,
+}
+OBSERVED: Final = (*_BY_SIGN.values(), API_EXPIRED)
+"""The results of :func:`observed`."""
 
 OFFLINE: Final = (
-    *(REFUSED, SEALED, HOST_SILENT, MOVED, FROZEN, PROXY, STRANGER, OTHER_CLUSTER, EXPIRED, RETURNING),
-    *(MAY_LEAD, FIREWALL),
+    *(REFUSED, SEALED, HOST_SILENT, MOVED, FROZEN, PROXY, STRANGER, OTHER_CLUSTER, RETURNING),
+    *(MAY_LEAD, FIREWALL, REPLACED, *OBSERVED),
 )
 """The results of :func:`why_offline`."""
-LOST: Final = (*OFFLINE, *SNAPSHOTS, FULL_DISK, CRASHES, NOT_FOLLOWING)
+LOST: Final = (*OFFLINE, *CATCHING_UP, FULL_DISK, CRASHES, NOT_FOLLOWING)
 """The results of :func:`why_lost`."""
 
 _BY_REASON: Final = {
@@ -109,6 +172,26 @@ _BY_REASON: Final = {
     Reason.PROCESS_SILENT: FROZEN,
     Reason.SILENT_FOR_ALL: HOST_SILENT,
 }
+
+
+def observed(seen: Seen, peer: str) -> Cause | None:
+    """Return the cause of which any sidecar has a sign."""
+    cause = next((cause for sign, cause in _BY_SIGN.items() if (peer, sign) in seen.signs), None)
+    is_only_api = not seen.sidecar.profile.raft_uses_api_certificate and not _raft_has_expired(seen, peer)
+    return API_EXPIRED if cause is EXPIRED and is_only_api else cause
+
+
+def details(seen: Seen, peers: Collection[str]) -> str:
+    """Return the sentences with the addresses that belong to the causes of some members."""
+    sentences = []
+    for peer in sorted(peers, key=seen.name):
+        if address := new_address(seen, peer):
+            whose = "Its" if len(peers) == 1 else f"{seen.name(peer)}'s"
+            sentences.append(f"{whose} new address is {address}.")
+        elif observers := seen.signs.get((peer, Sign.UNRESOLVED)):
+            host = host_of(seen.state.members[peer].server.address)
+            sentences.append(f"{host} does not resolve on {seen.state.names_of(observers)}.")
+    return " ".join(sentences[:2])
 
 
 def why_offline(seen: Seen, peer: str) -> Cause | None:
@@ -123,9 +206,16 @@ def why_offline(seen: Seen, peer: str) -> Cause | None:
     if state.identities.other_id(peer):
         stranger = state.identities.strangers.get(peer)
         return OTHER_CLUSTER if stranger is not None and stranger.in_other_cluster else STRANGER
-    if (member.evidence.bad_answers and has_expired(seen, peer)) or _has_expired_api(seen, peer):
-        return EXPIRED
-    return _by_probe(seen, peer)
+    cause = observed(seen, peer) or _by_probe(seen, peer)
+    return (
+        REPLACED if cause in {None, REFUSED, HOST_SILENT, UNRESOLVED} and _is_replaced(seen, peer) else cause
+    )
+
+
+def _is_replaced(seen: Seen, peer: str) -> bool:
+    """Return whether voters have joined since a member failed. Only a leader can remove it."""
+    has_quorum = seen.quorum is not None and not seen.quorum.lost
+    return has_quorum and (peer, Sign.REPLACED) in seen.signs and seen.state.members[peer].is_voter
 
 
 def _by_probe(seen: Seen, peer: str) -> Cause | None:
@@ -157,26 +247,29 @@ def may_lead(seen: Seen, peer: str) -> bool:
     return not progress.any_log_changed(seen.state, since)
 
 
-def has_expired(seen: Seen, peer: str) -> bool:
-    """Return whether the certificate of the Raft port of a member has expired."""
-    end = seen.state.members[peer].certificate_end
-    return end is not None and end <= seen.now
+def _raft_has_expired(seen: Seen, peer: str) -> bool:
+    member = seen.state.members.get(peer)
+    return member is not None and member.probe_sign is Sign.EXPIRED
 
 
-def _has_expired_api(seen: Seen, peer: str) -> bool:
-    """Return whether the API certificate of a member has expired. Only its own sidecar can see that."""
-    if peer == seen.state.node.id:
-        return seen.sidecar.api_expired
-    received = seen.state.reports.own_report(peer, seen.state.thresholds, seen.now)
-    return received is not None and received.assessment.api_expired
+def why_not_following(seen: Seen, peer: str) -> Cause:
+    """Return why a member that may be running does not follow the leader."""
+    return MOVED if new_address(seen, peer) else observed(seen, peer) or NOT_FOLLOWING
 
 
-def snapshot(seen: Seen, peer: str) -> Cause | None:
+def why_behind(seen: Seen, peer: str) -> Cause | None:
     """Return the cause for a member that stores no entries, if it has not caught up since it returned."""
     log = seen.trends.log
     if peer not in log.returning:
         return None
-    return SNAPSHOT if log.returns_for(peer, seen.now) <= CATCH_UP_TIME else SNAPSHOT_LOOP
+    if (peer, Sign.NEEDS_SNAPSHOT) not in seen.signs:
+        return observed(seen, peer) or BEHIND
+    member, back_for = seen.state.members[peer], log.returns_for(peer, seen.now)
+    if back_for <= CATCH_UP_TIME:
+        return SNAPSHOT
+    if member.log_grew_after > seen.now - back_for:  # it has completed a transfer, and is still behind
+        return SNAPSHOT_LOOP
+    return SNAPSHOT if member.detected.reason is Reason.INSTALLING_SNAPSHOT else BEHIND
 
 
 def why_lost(seen: Seen, peers: Collection[str]) -> dict[Cause | None, list[str]]:
@@ -194,9 +287,9 @@ def _why_lost(seen: Seen, peer: str) -> Cause | None:
     if (crashes or absence is Absence.REPEATED) and not seen.state.is_sealed(peer, seen.now):
         return CRASHES
     if absence is Absence.NOT_FOLLOWING:
-        return NOT_FOLLOWING
+        return why_not_following(seen, peer)
     if absence is Absence.CATCHING_UP:
-        return None if member.removed else snapshot(seen, peer)
+        return None if member.removed else why_behind(seen, peer)
     if member.detected.state in {State.OFFLINE, State.RECOVERING}:
         return why_offline(seen, peer)
     if may_lead(seen, peer):

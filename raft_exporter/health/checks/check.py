@@ -17,6 +17,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.about import About
+from raft_exporter.health.signs import Signs, all_signs
 from raft_exporter.health.trends import SidecarStatus, Trends
 from raft_exporter.health.voters import Quorum, Troubles, Voter, quorum_of
 
@@ -24,6 +25,9 @@ _FULL: Final = 2**20
 """Free bytes below which a disk is full."""
 
 _NO_TROUBLES: Final = Troubles()
+
+SETTLES_IN: Final = 10.0
+"""Seconds. While a server starts or is unsealed, it passes through several causes within this time."""
 
 NO_WRITES: Final = "No writes are possible."
 
@@ -78,6 +82,11 @@ class Seen:
     def status(self) -> NodeStatus | None:
         """The recent status of the node."""
         return self.state.recent_status(self.now)
+
+    @cached_property
+    def signs(self) -> Signs:
+        """The signs of causes that any sidecar observes."""
+        return all_signs(self.state, self.sidecar, self.trends, self.now)
 
     @cached_property
     def leader(self) -> Leadership:
@@ -151,6 +160,10 @@ class Cause(Struct, frozen=True):
     """Whether it proves that most writes fail, if its check is about that. None: if most sidecars have it."""
     urgent: bool = True
     """Whether the restart that its check asks for is the remedy."""
+    settles_in: float = SETTLES_IN
+    """Seconds for which it must last before it replaces the cause of a problem that fires."""
+    is_recovery: bool = False
+    """It is a normal part of a member's return. It replaces no cause during the time to catch up."""
 
 
 class Finding(NamedTuple):

@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health import links, progress
+from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import Cause, Finding, Seen
 
 _LOOPBACK: Final = Cause(
@@ -50,6 +52,10 @@ _NO_FORWARDING: Final = Cause(
     "Not all servers can forward requests to the leader {member}.",
 )
 CAUSES: Final = (_LOOPBACK, _ONE_WAY, _GOSSIP, _NO_FORWARDING)
+_NOT_CONNECTABLE: Final[dict[str, Cause]] = {
+    Sign.UNRESOLVED: causes.UNRESOLVED,
+    Sign.NO_NEW_CONNECTIONS: causes.NO_NEW_CONNECTIONS,
+}
 
 _UNREACHABLE_AFTER: Final = 10.0
 """Seconds for which most servers must be unable to connect to the leader, at least."""
@@ -70,6 +76,12 @@ def broken(seen: Seen) -> Iterator[Finding]:
     yield from _failed_connections(seen)
     followers = (peer for peer in failed_in_gossip(seen) if peer != seen.leader.id)
     yield from (Finding(peer=peer, raise_after=_GOSSIP_AFTER, cause=_GOSSIP) for peer in followers)
+    for peer, sign in seen.signs:
+        member = state.members.get(peer)
+        if sign in _NOT_CONNECTABLE and member and not member.detected.down:
+            yield Finding(
+                peer, hold=_RECONNECT, cause=_NOT_CONNECTABLE[sign], detail=causes.details(seen, [peer])
+            )
 
 
 def _failed_connections(seen: Seen) -> Iterator[Finding]:
@@ -89,7 +101,9 @@ def _failed_connections(seen: Seen) -> Iterator[Finding]:
 
 def _one_way(seen: Seen, peer: str) -> Finding:
     own = seen.name(seen.state.node.id or "")
-    return Finding(peer=peer, cause=_ONE_WAY, detail=f"Connections from {own} fail.")
+    return Finding(
+        peer=peer, cause=causes.observed(seen, peer) or _ONE_WAY, detail=f"Connections from {own} fail."
+    )
 
 
 def unreachable_leader(seen: Seen) -> Iterator[Finding]:

@@ -57,7 +57,7 @@ def _in_state(seen: Seen, states: Collection[State]) -> Iterator[Finding]:
         elif detected.state in {State.OFFLINE, State.RECOVERING}:
             cause = causes.why_offline(seen, peer)
         elif detected.reason is Reason.MAIN_LOOP_SILENT:
-            cause = causes.snapshot(seen, peer)
+            cause = causes.why_behind(seen, peer)
         elif detected.reason is Reason.PROCESS_SILENT:
             cause = causes.FROZEN
         yield Finding(
@@ -73,8 +73,8 @@ def _in_state(seen: Seen, states: Collection[State]) -> Iterator[Finding]:
 def _detail(seen: Seen, peer: str, cause: Cause | None) -> str:
     if cause is causes.STRANGER:
         return f"That node has the id {seen.state.identities.other_id(peer)}."
-    if cause is causes.MOVED:
-        return f"Its new address is {causes.new_address(seen, peer)}."
+    if addresses := causes.details(seen, [peer]):
+        return addresses
     detected = seen.state.members[peer].detected
     why = f"Reason: {REASONS[detected.reason]}." if cause is None and detected.state is State.OFFLINE else ""
     return f"{why} {_higher_term(seen, peer)}".strip()
@@ -132,7 +132,7 @@ PEER_STALLED: Final = HealthCheck(
     subject=Subject.MEMBER,
     evident=True,
     needs=(MAIN_LOOPS,),
-    causes=(causes.FROZEN, causes.MAY_LEAD, *causes.SNAPSHOTS, _NOT_APPLYING),
+    causes=(causes.FROZEN, causes.MAY_LEAD, *causes.CATCHING_UP, *causes.OBSERVED, _NOT_APPLYING),
 )
 
 
@@ -142,7 +142,7 @@ def _replication_stalled(seen: Seen) -> Iterator[Finding]:
         exceeded_at = seen.trends.log.exceeded_at(member.last_log_index, seen.now)
         since = max(exceeded_at, member.log_changed_at, member.returned_at)
         if member.log_at - since >= _WITHOUT_ENTRIES and has_answered(seen.state, peer, seen.now):
-            cause = causes.FULL_DISK if peer in seen.troubles.full_disk else causes.snapshot(seen, peer)
+            cause = causes.FULL_DISK if peer in seen.troubles.full_disk else causes.why_behind(seen, peer)
             yield Finding(
                 peer=peer, since=since, cause=cause, detail="Its log is not growing." if cause else ""
             )
@@ -160,7 +160,7 @@ REPLICATION_STALLED: Final = HealthCheck(
     condition=_replication_stalled,
     subject=Subject.MEMBER,
     needs=(LOGS,),
-    causes=(causes.FULL_DISK, *causes.SNAPSHOTS),
+    causes=(causes.FULL_DISK, *causes.CATCHING_UP, *causes.OBSERVED),
     warm_up=2 * _WITHOUT_ENTRIES,
 )
 
@@ -251,7 +251,9 @@ def _peer_unreachable(seen: Seen) -> Iterator[Finding]:
     state = seen.state
     not_following = [peer for peer, voter in seen.voters.items() if voter.absence is Absence.NOT_FOLLOWING]
     hold = state.thresholds.join_grace + REJOIN_TIME
-    yield from (Finding(peer=peer, hold=hold, cause=causes.NOT_FOLLOWING) for peer in not_following)
+    for peer in not_following:
+        cause = causes.why_not_following(seen, peer)
+        yield Finding(peer=peer, hold=hold, cause=cause, detail=causes.details(seen, [peer]))
     asymmetric = _in_state(seen, {State.ASYMMETRIC})
     findings = [finding for finding in asymmetric if finding.peer not in state.identities.at_loopback]
     findings += connections.broken(seen)
@@ -273,7 +275,7 @@ PEER_UNREACHABLE: Final = HealthCheck(
     subject=Subject.MEMBER,
     one_sidecar=True,
     evident=True,
-    causes=(*connections.CAUSES, causes.NOT_FOLLOWING),
+    causes=(*connections.CAUSES, *causes.OBSERVED, causes.MOVED, causes.NOT_FOLLOWING),
 )
 
 
@@ -289,7 +291,7 @@ def _follower_lagging(seen: Seen) -> Iterator[Finding]:
             continue
         if member.detected.reason is Reason.INSTALLING_SNAPSHOT and tried > CATCH_UP_TIME:
             detail = f"It has been trying for {tried:.0f} s."
-            yield Finding(peer=peer, cause=causes.snapshot(seen, peer), detail=detail)
+            yield Finding(peer=peer, cause=causes.why_behind(seen, peer), detail=detail)
         elif behind > _BEHIND:
             yield Finding(peer=peer, detail=f"Its log is {behind:.0f} s behind.")
 
@@ -306,7 +308,7 @@ FOLLOWER_LAGGING: Final = HealthCheck(
     subject=Subject.MEMBER,
     one_sidecar=True,
     needs=(LOGS,),
-    causes=(causes.SNAPSHOT_LOOP,),
+    causes=causes.CATCHING_UP,
     of_leader=True,
     warm_up=65.0,
 )
@@ -352,11 +354,22 @@ LEADER_UNSTABLE: Final = HealthCheck(
 
 
 def _certificate_expiring(seen: Seen) -> Iterator[Finding]:
+    """A later finding about the same member replaces an earlier one."""
+    for peer, left, lifetime in sorted(_certificates(seen), key=lambda row: -row[1]):
+        if expires_soon(left, lifetime):
+            yield Finding(peer=peer, detail=f"It expires in {in_words(left)}.")
+    for peer in seen.state.members if seen.signs else ():
+        if (cause := causes.observed(seen, peer)) in {causes.EXPIRED, causes.API_EXPIRED}:
+            yield Finding(peer=peer, raise_after=10.0, cause=cause)
+
+
+def _certificates(seen: Seen) -> Iterator[tuple[str, float, float | None]]:
+    """Yield the member, the remaining seconds and the lifetime of each known certificate."""
     for peer, member in seen.state.members.items():
-        if causes.has_expired(seen, peer):
-            yield Finding(peer=peer, raise_after=10.0, cause=causes.EXPIRED)
-        elif (end := member.certificate_end) and expires_soon(end - seen.now, member.certificate_lifetime):
-            yield Finding(peer=peer, detail=f"It expires in {in_words(end - seen.now)}.")
+        if member.certificate_end is not None and peer not in seen.failing:
+            yield peer, member.certificate_end - seen.now, member.certificate_lifetime
+    if (own := seen.state.own) and (api := seen.sidecar.api_certificate):
+        yield own.server.id, api.unix_end - seen.sidecar.unix_time, api.lifetime
 
 
 CERTIFICATE_EXPIRING: Final = HealthCheck(
@@ -366,9 +379,11 @@ CERTIFICATE_EXPIRING: Final = HealthCheck(
     raise_after=seconds(60),
     summary="{member}'s certificate is due for renewal.",
     solved="{member}'s certificate was about to expire.",
-    step="Renew the certificate on {member}. Once it expires, the other members reject its connections.",
+    step="Renew the certificate on {member}, and reload the server. Once it expires, new connections fail.",
     condition=_certificate_expiring,
     subject=Subject.MEMBER,
     needs=(CERTIFICATES,),
-    causes=(causes.EXPIRED,),
+    causes=(causes.EXPIRED, causes.API_EXPIRED),
+    one_sidecar=True,
+    warm_up=15.0,
 )

@@ -77,7 +77,9 @@ def _terms(seen: Seen) -> bool:
 
 
 def _certificates(seen: Seen) -> bool:
-    """Return whether no port refuses the probes in a way that TLS would explain."""
+    """Return whether the API shows a certificate, or no port refuses the probes as TLS would."""
+    if seen.sidecar.api_certificate or (seen.sidecar.profile.has_seal and seen.status):
+        return True
     others = (member for member in seen.state.members.values() if not member.probes[ProbeKind.TCP].total)
     return all(
         seen.now - max(member.evidence.opaque_at, member.evidence.process_at) >= _RECENT for member in others
@@ -136,8 +138,8 @@ SNAPSHOTS: Final = Need(
 )
 CERTIFICATES: Final = Need(
     "certificates",
-    "when the certificates of the Raft ports expire",
-    "set probe.tls, which needs the key of a server (docs/security.md), or monitor them in another way",
+    "when the certificates expire",
+    "use https: in node.api.url, or set probe.tls, which needs the key of a server (docs/security.md)",
     _certificates,
 )
 DISK: Final = Need(

@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from msgspec.structs import replace
+
 from raft_exporter.cluster.addresses import differ
-from raft_exporter.cluster.evidence import Role
+from raft_exporter.cluster.evidence import Role, Sign
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import DOWN, Reason, State
 from raft_exporter.health.checks import causes
@@ -33,7 +35,7 @@ def _node_isolated(seen: Seen) -> Iterator[Finding]:
         term, before = seen.status and seen.status.term, seen.state.node.leader_term
         has_risen = term and before and term > before + 1
         risen = f"Its term has risen from {before} to {term}, so it may force an election when it returns."
-        yield Finding(detail=risen if has_risen else "")
+        yield Finding(detail=causes.details(seen, seen.failing) or (risen if has_risen else ""))
 
 
 NODE_ISOLATED: Final = HealthCheck(
@@ -218,10 +220,20 @@ _API_FAILURES: Final = {
 }
 
 
+_BAD_CERTIFICATES: Final[dict[Sign | None, Cause]] = {
+    sign: replace(cause, step=_API_FAILURES["tls"].step)
+    for sign, cause in ((Sign.OTHER_CA, causes.OTHER_CA), (Sign.CERTIFICATE_LACKS_NAME, causes.LACKS_NAME))
+}
+
+
 def _source_down(seen: Seen) -> Iterator[Finding]:
     own, down = seen.state.own, _down_sources(seen)
     is_gone = seen.state.was_removed or (own is not None and own.detected.state in DOWN)
-    if down and not is_gone:  # a server that is down or removed has an alert of its own
+    if is_gone:
+        return  # that has an alert of its own
+    if cause := _BAD_CERTIFICATES.get(seen.sidecar.api_sign):
+        yield Finding(cause=cause, detail="Its sidecar does not accept it for the API.")
+    elif down:
         cause = _API_FAILURES.get(seen.sidecar.node_failure)
         why = f" ({seen.sidecar.node_error})" if seen.sidecar.node_error else ""
         detail = f"The source is {listed([_SOURCES.get(source, source) for source in down])}{why}."
@@ -238,7 +250,7 @@ SOURCE_DOWN: Final = HealthCheck(
     step="Run raft-exporter doctor on {member}.",
     condition=_source_down,
     subject=Subject.NODE,
-    causes=tuple(_API_FAILURES.values()),
+    causes=(*_API_FAILURES.values(), *_BAD_CERTIFICATES.values()),
     ends_with_sidecar=True,
 )
 TOKEN_REFUSED: Final = HealthCheck(
@@ -289,6 +301,7 @@ def _state_unknown(seen: Seen) -> Iterator[Finding]:
         and member.detected.reason in {Reason.NO_EVIDENCE, Reason.BAD_ANSWER}
         and member.is_probed
         and not member.removed
+        and member.probe_sign is not Sign.UNRESOLVED
         and peer not in seen.state.identities.at_loopback
     }
     if unknown:
@@ -298,7 +311,12 @@ def _state_unknown(seen: Seen) -> Iterator[Finding]:
             if member.other_id
         ]
         why = f": {', '.join(others)}" if others else ""
-        yield Finding(detail=f"The state of {seen.state.names_of(unknown)} is unknown{why}.")
+        signs = (
+            f" {seen.about(peer).text(cause.summary)}"
+            for peer in unknown
+            if (cause := causes.observed(seen, peer))
+        )
+        yield Finding(detail=f"The state of {seen.state.names_of(unknown)} is unknown{why}.{next(signs, '')}")
 
 
 STATE_UNKNOWN: Final = HealthCheck(

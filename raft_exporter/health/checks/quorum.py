@@ -8,10 +8,10 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Role
+from raft_exporter.cluster.evidence import Role, Sign
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import DOWN, NEVER, Reason, State
-from raft_exporter.health import links
+from raft_exporter.health import links, progress
 from raft_exporter.health.checks import causes, connections
 from raft_exporter.health.checks.check import (
     NO_WRITES,
@@ -76,14 +76,20 @@ _NO_RESTART: Final = "Do not restart {others} until {they} {is} back."
 _INSTEAD: Final = {
     causes.MAY_LEAD: causes.FROZEN,
     causes.MOVED: replace(causes.MOVED, step=causes.OLD_ADDRESS),
+    causes.REMOVED: replace(causes.REMOVED, step="Run raft-exporter recovery-plan on another server."),
 }
 """A cluster without a quorum has no leader, and can't add or remove members."""
 _WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
     cause: _for_quorum(_INSTEAD.get(cause, cause), _KEEP_DATA)
     for cause in causes.LOST
-    if cause not in {causes.STRANGER, causes.OTHER_CLUSTER, causes.NOT_FOLLOWING}
+    if cause not in {causes.STRANGER, causes.OTHER_CLUSTER, causes.NOT_FOLLOWING, causes.REPLACED}
 }
-_AT_RISK: Final[dict[Cause | None, Cause]] = {cause: _for_quorum(cause, _NO_RESTART) for cause in causes.LOST}
+_AT_RISK: Final[dict[Cause | None, Cause]] = {
+    cause: _for_quorum(
+        cause, "Do not restart {others} until then." if cause is causes.REPLACED else _NO_RESTART
+    )
+    for cause in causes.LOST
+}
 
 
 def _quorum_lost(seen: Seen) -> Iterator[Finding]:
@@ -93,11 +99,12 @@ def _quorum_lost(seen: Seen) -> Iterator[Finding]:
         present = (voter for peer, voter in lost.items() if seen.state.members[peer].is_voter)
         failed = sum(voter.absence is not Absence.CATCHING_UP for voter in present)
         found, online = causes.why_lost(seen, lost), quorum.voters_online
+        count = f"The cluster needs {quorum.quorum} of its {quorum.voters} voters, and has {online}."
         yield Finding(
             missing=_missing(seen, found),
             hold=_RESTORE if quorum.voters - failed >= quorum.quorum else 0.0,
             cause=_WITHOUT_QUORUM.get(_common(found)),
-            detail=f"The cluster needs {quorum.quorum} of its {quorum.voters} voters, and has {online}.",
+            detail=f"{count} {causes.details(seen, lost)}".strip(),
             members=tuple(lost),
         )
 
@@ -162,6 +169,9 @@ _NO_ELECTION_OR_AUDIT: Final = Cause(
     "Read the voters' logs. If elections fail, check the network between them. If a new leader does "
     "not become active, check the audit devices.",
 )
+_PREVENT_ELECTIONS: Final = tuple(
+    cause for cause in causes.OBSERVED if cause not in {causes.REMOVED, causes.API_EXPIRED}
+)
 
 
 def _no_leader(seen: Seen) -> Iterator[Finding]:
@@ -178,12 +188,20 @@ def _no_leader(seen: Seen) -> Iterator[Finding]:
     commits = seen.state.node.committed_at > seen.state.node.leader_since + _SLOW_ANSWER
     if has_seal and commits and seen.state.reports.leader(seen.state.thresholds, seen.now) is None:
         yield Finding(since=since, cause=_NOT_ACTIVE)
-    elif expired := [peer for peer in seen.voters if causes.has_expired(seen, peer)]:
-        yield Finding(since=since, cause=causes.EXPIRED, members=expired)
+    elif finding := _with_sign(seen):
+        yield finding._replace(since=since)
     elif crashing := [peer for peer in seen.voters if seen.state.members[peer].is_flapping(seen.now)]:
         yield Finding(since=since, cause=causes.CRASHES, members=crashing)
     else:
         yield Finding(since=since, cause=_NO_ELECTION_OR_AUDIT if has_seal else None)
+
+
+def _with_sign(seen: Seen) -> Finding | None:
+    """Return the voters with the first cause of which there is a sign, if that can prevent an election."""
+    for cause in _PREVENT_ELECTIONS:
+        if voters := [peer for peer in seen.voters if causes.observed(seen, peer) is cause]:
+            return Finding(cause=cause, members=voters, detail=causes.details(seen, voters))
+    return None
 
 
 NO_LEADER: Final = HealthCheck(
@@ -199,7 +217,7 @@ NO_LEADER: Final = HealthCheck(
     evident=True,
     needs=(LEADER,),
     restart=Restart.NO_OTHER,
-    causes=(_NOT_ACTIVE, _NO_ELECTION_OR_AUDIT, causes.EXPIRED, causes.CRASHES),
+    causes=(_NOT_ACTIVE, _NO_ELECTION_OR_AUDIT, *_PREVENT_ELECTIONS, causes.CRASHES),
 )
 
 
@@ -253,6 +271,13 @@ _NO_COMMITS: Final = Cause(
     "The leader {member} can't commit entries.",
     urgent=False,  # the followers can be the cause
 )
+_REFUSES_CLIENTS: Final[dict[Sign | None, Cause]] = {
+    sign: replace(cause, blocks_writes=False, urgent=False)  # existing connections still carry writes
+    for sign, cause in (
+        (Sign.NO_NEW_CONNECTIONS, causes.NO_NEW_CONNECTIONS),
+        (Sign.EXPIRED, causes.API_EXPIRED),
+    )
+}
 
 
 def _leader_unresponsive(seen: Seen) -> Iterator[Finding]:
@@ -262,7 +287,23 @@ def _leader_unresponsive(seen: Seen) -> Iterator[Finding]:
         for peer in connections.failed_in_gossip(seen)
         if peer == seen.leader.id
     )
-    return islice(chain(connections.unreachable_leader(seen), gossip, _unserved(seen), _no_commits(seen)), 1)
+    findings = (
+        connections.unreachable_leader(seen),
+        gossip,
+        _refuses_clients(seen),
+        _unserved(seen),
+        _no_commits(seen),
+    )
+    return islice(chain(*findings), 1)
+
+
+def _refuses_clients(seen: Seen) -> Iterator[Finding]:
+    """Yield this node if it leads, and new connections to its API fail for every client."""
+    own = seen.state.node.id or ""
+    if (cause := _REFUSES_CLIENTS.get(seen.sidecar.api_sign)) and progress.leader_of_any(
+        seen.state, seen.now
+    ) == own:
+        yield Finding(peer=own, cause=cause)
 
 
 def _no_commits(seen: Seen) -> Iterator[Finding]:
@@ -311,7 +352,14 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     evident=True,
     needs=(REQUESTS,),
     restart=Restart.FIRST,
-    causes=(_AUDIT, _API_DOWN, connections.GOSSIP_OF_LEADER, connections.PORT_OF_LEADER, _NO_COMMITS),
+    causes=(
+        _AUDIT,
+        _API_DOWN,
+        connections.GOSSIP_OF_LEADER,
+        connections.PORT_OF_LEADER,
+        _NO_COMMITS,
+        *_REFUSES_CLIENTS.values(),
+    ),
     of_leader=True,
     warm_up=20.0,
     is_warm=_serves_or_follows,
@@ -411,6 +459,7 @@ def _missing_voters(seen: Seen, missing: Mapping[str, Absence], beyond_tolerance
         hold=0.0 if repeats else waits[min(beyond_tolerance, len(waits) - 1)],
         cause=_AT_RISK.get(_common(by_cause)),
         members=tuple(missing),
+        detail=causes.details(seen, missing),
     )
 
 

@@ -3,16 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from math import inf
 from typing import Final
 
 from raft_exporter.health.checks.check import Cause, Finding, Seen
 from raft_exporter.health.trends import FAULT_TOLERANT_VOTERS
+
+_PROMOTION: Final = 60.0
+"""Seconds within which an autopilot promotes a new server."""
 
 _NOT_PROMOTED: Final = Cause(
     "not_promoted",
     "Check the autopilot state for the reason. A promotion needs recent contact (last_contact_threshold) and "
     "little lag (max_trailing_logs).",
     "Autopilot is not promoting a server to voter.",
+    settles_in=_PROMOTION,
 )
 _SHRUNK: Final = Cause(
     "shrunk",
@@ -35,11 +40,15 @@ def too_small(seen: Seen) -> Iterator[Finding]:
     listed = f" Not a voter: {state.names_of(others)}." if others else ""
     count = "There is 1 voter" if voters == 1 else f"There are {voters} voters"
     cause = _NOT_PROMOTED if waiting else None
+    is_new = any(seen.now - members[peer].returned_at < _PROMOTION for peer in waiting)
+    hold = inf if is_new else 0.0
     if configured is not None:
         if 0 < voters < configured:
-            yield Finding(cause=cause, detail=f"{count} instead of {configured}.{listed}")
+            yield Finding(cause=cause, hold=hold, detail=f"{count} instead of {configured}.{listed}")
     elif waiting:
-        yield Finding(cause=cause, detail=seen.about(*waiting).text("{member} {is} still waiting."))
+        yield Finding(
+            cause=cause, hold=hold, detail=seen.about(*waiting).text("{member} {is} still waiting.")
+        )
     elif state.is_member and seen.leader.exists and arriving.isdisjoint(others):
         wait = _SHRINKING if voters >= FAULT_TOLERANT_VOTERS else None
         if reason := _why_more(voters, opinion.expected_voters or 0, seen.trends.voters.usual):

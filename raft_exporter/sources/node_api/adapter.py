@@ -149,7 +149,7 @@ class Adapter(ABC):
         needs.EXPECTED_VOTERS: Condition.EXPECTED_VOTERS,
         needs.TERMS: Condition.TOKEN,
         needs.SNAPSHOTS: Condition.TOKEN,
-        needs.CERTIFICATES: Condition.PROBE_TLS,
+        needs.CERTIFICATES: Condition.ALWAYS,
     }
     """When the sidecar sees what the health checks need. docs/systems.md has the table."""
     exports: ClassVar[dict[str, Condition]] = {

@@ -17,6 +17,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Final
 from urllib.parse import urlsplit
 
+from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.runtime.errors import NodeError, StartError, system_reason
@@ -25,7 +26,7 @@ from raft_exporter.runtime.secret import Secret, place, secret_lines
 from raft_exporter.runtime.watched_files import FileState, state_of
 from raft_exporter.sources.http import HttpAnswer, read_body
 from raft_exporter.sources.node_api.throttle import PATIENCE, Throttle
-from raft_exporter.sources.tls import tls_context
+from raft_exporter.sources.tls import sign_of, tls_context
 
 if TYPE_CHECKING:
     import aiohttp
@@ -248,6 +249,7 @@ class Poller(ABC):
         """The error of the latest poll, or an empty text."""
         self.failure = ""
         """Its reason, one of :data:`REASONS`."""
+        self.failure_sign: Sign | None = None
         inputs.up[source] = False
         for reason in reasons:
             inputs.rejected.setdefault((source, reason), 0)
@@ -274,7 +276,7 @@ class Poller(ABC):
         except NodeError as error:
             self._failed(error)
             return
-        self._failures, self.error, self.failure = 0, "", ""
+        self._failures, self.error, self.failure, self.failure_sign = 0, "", "", None
         if not self._inputs.up[self._source]:
             self._inputs.up[self._source] = True
             self._log_change(logging.INFO, "node endpoint up")
@@ -302,6 +304,7 @@ class Poller(ABC):
         self._inputs.rejected[self._source, error.reason] += 1
         self._failures += 1
         self.error, self.failure = str(error), error.reason
+        self.failure_sign = Sign.REMOVED if error.reason == "removed" else sign_of(error)
         if error.reason == "tls":
             self._context = None  # read the files again next time
         if self._inputs.up[self._source] and (error.refused or self._failures >= _DOWN_AFTER):

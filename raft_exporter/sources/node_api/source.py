@@ -5,15 +5,13 @@ from __future__ import annotations
 import asyncio
 import logging
 import re
-import time
 from collections.abc import Callable
-from math import inf
 from typing import Final
 
 import aiohttp
 from msgspec import Struct
 
-from raft_exporter.cluster.evidence import Evidence, NodeStatus, RequestServed, Role, StatusLost
+from raft_exporter.cluster.evidence import Evidence, NodeStatus, RequestServed, Role, Sign, StatusLost
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config.schema import ApiConfig, ApiKind, NodeConfig
@@ -21,9 +19,9 @@ from raft_exporter.health.checks import needs
 from raft_exporter.runtime.errors import NodeError, SealedError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.node_api import certificate
 from raft_exporter.sources.node_api.adapter import Adapter, Condition, Product
 from raft_exporter.sources.node_api.client import REASONS, TIMEOUT_SHARE, Api, Poller, TokenFile
+from raft_exporter.sources.node_api.new_connection import NewConnections
 from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.node_api.patient_request import PatientRequest
 from raft_exporter.sources.node_api.registry import SYSTEMS, class_of, detect_system, headers_of
@@ -91,8 +89,7 @@ class NodeSource(Poller):
         self._leads = False
         """Whether the node leads, and its API shows whether it serves requests."""
         self._sealed = False
-        self.certificate_end: float | None = None
-        """The Unix time at which the certificate of the API expires."""
+        self.new_connections = NewConnections(self._url, config.api.tls.server_name)
         self.token: Secret | None = None
         """The token in use: of the login, the file or the environment."""
         self.keeper = TokenKeeper(config.api.login, self._connect, lambda: self.token)
@@ -103,17 +100,21 @@ class NodeSource(Poller):
         if class_of(self.kind).renews_token:
             await self.keeper.run()
 
-    async def watch_certificate(self) -> None:
-        """Update ``certificate_end`` until cancelled: regularly, and when the API answers again."""
+    async def test_new_connections(self) -> None:
+        """Open a new connection regularly, and when the API answers again, until cancelled."""
         loop, due = asyncio.get_running_loop(), NEVER
-        while self._url.startswith("https:"):
-            if self.failure in _NO_CONNECTION or self._context is None:
-                has_expired = self.failure == "tls" and (self.certificate_end or inf) < time.time()
-                self.certificate_end, due = self.certificate_end if has_expired else None, NEVER
-            elif loop.time() >= due:
-                due, name = loop.time() + certificate.INTERVAL, self._tls.server_name
-                self.certificate_end = await certificate.read_certificate_end(self._url, self._context, name)
+        while self._url.startswith("http"):
             await asyncio.sleep(self._interval())
+            if self.failure in _NO_CONNECTION or (self._context is None and self._url.startswith("https:")):
+                self.new_connections.reset(self.failure_sign)
+                due = NEVER
+            elif loop.time() >= due and self.failure != "timeout":  # a hung server gets no more connections
+                due = loop.time() + await self.new_connections.test(self._context)
+
+    @property
+    def sign(self) -> Sign | None:
+        """What the API shows about a fault of the server."""
+        return self.failure_sign or (self.new_connections.sign if self._inputs.up[SOURCE] else None)
 
     @property
     def kind(self) -> ApiKind | None:

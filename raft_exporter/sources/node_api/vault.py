@@ -146,7 +146,6 @@ class VaultAdapter(Adapter):
         needs.DISK: Condition.DATA_DIR,
         needs.TERMS: Condition.NEVER,
         needs.SNAPSHOTS: Condition.NEVER,
-        needs.CERTIFICATES: Condition.NEVER,
     }
     exports = Adapter.exports | {
         "raft_node_sealed": Condition.ALWAYS,

@@ -8,16 +8,18 @@ no connection. Each abandoned connection costs a stuck node a file descriptor, a
 from __future__ import annotations
 
 import logging
+import socket
 from abc import ABC, abstractmethod
 from collections.abc import Callable
 from typing import Final, Generic, Protocol, TypeVar
 
-from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult
-from raft_exporter.runtime.errors import ExpiredError, TlsError, WireError
+from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, Sign
+from raft_exporter.runtime.errors import TlsError, WireError
 from raft_exporter.runtime.logs import event
 from raft_exporter.sources.member_tasks import Clock
 from raft_exporter.sources.probe.connection import R, outcome_of
 from raft_exporter.sources.probe.timing import Schedule, Timing
+from raft_exporter.sources.tls import sign_of
 
 _log = logging.getLogger(__name__)
 
@@ -153,7 +155,8 @@ class Prober(ABC, Generic[R]):
             self._connection = await self._open()
         except OSError as error:
             outcome = outcome_of(error)
-            self._report(outcome, host_age=0.0 if outcome is Outcome.REFUSED else None)
+            sign = Sign.UNRESOLVED if isinstance(error, socket.gaierror) else None
+            self._report(outcome, host_age=0.0 if outcome is Outcome.REFUSED else None, sign=sign)
             self._unanswered = 0
             return None
         if ip := self._connection.ip:
@@ -165,8 +168,7 @@ class Prober(ABC, Generic[R]):
         self._unanswered += 1
         if isinstance(error, TlsError) or self._unanswered == _LOGGED_AFTER:
             self._log_bad_answer(error)
-        left = 0.0 if isinstance(error, ExpiredError) else None
-        self._report(Outcome.BAD_ANSWER, host_age=0.0, certificate_left=left)
+        self._report(Outcome.BAD_ANSWER, host_age=0.0, sign=sign_of(error))
 
     def _log_bad_answer(self, reason: object) -> None:
         """Log each reason once, until the next valid answer."""
@@ -215,6 +217,7 @@ class Prober(ABC, Generic[R]):
         certificate_lifetime: float | None = None,
         other_id: str = "",
         answered_id: str = "",
+        sign: Sign | None = None,
     ) -> None:
         self._schedule.add(outcome, self.clock.now(), self.timing)
         if outcome is Outcome.OK:
@@ -235,6 +238,7 @@ class Prober(ABC, Generic[R]):
                 other_id=other_id,
                 answered_id=answered_id,
                 new_ip=self._has_new_ip,
+                sign=sign,
             )
         )
         self._has_new_ip = False

@@ -16,6 +16,7 @@ from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, expires_soon
 from raft_exporter.config.addresses import parse_address
+from raft_exporter.health.certificates import Certificate
 from raft_exporter.runtime.errors import ConfigError, GrpcError, WireError
 from raft_exporter.runtime.text import is_text, shown
 from raft_exporter.sources.probe.connection import Connection, connect
@@ -23,10 +24,10 @@ from raft_exporter.sources.probe.prober import Channel, Prober
 from raft_exporter.sources.probe.raft_port import PLAIN, PortProtocol
 from raft_exporter.sources.probe.timing import Timing
 from raft_exporter.sources.probe.wire import PING, PROBE, AnswerReader, RaftAnswer
-from raft_exporter.sources.tls import TlsLayer, Validity
+from raft_exporter.sources.tls import TlsLayer
 
 _MAX_ID: Final = 256
-_RENEWED_WITHIN: Final = 3600.0
+_RENEWED_WITHIN: Final = 30.0
 """Seconds after which a connection is replaced if the certificate expires soon: there may be a new one."""
 
 _FIRST_PAUSE: Final = 2.0
@@ -40,11 +41,11 @@ _CLOSED_AFTER_HANDSHAKE: Final = WireError(
 
 
 class Reply(Struct, frozen=True):
-    """An answer, its round trip in seconds, and the validity of the member's certificate."""
+    """An answer, its round trip in seconds, and the member's certificate."""
 
     answer: RaftAnswer
     round_trip: float
-    validity: Validity | None = None
+    certificate: Certificate | None = None
 
 
 class RaftConnection(Connection[Reply]):
@@ -90,7 +91,7 @@ class RaftConnection(Connection[Reply]):
             if answers[0].term == 0:
                 self._pause = min(max(2 * self._pause, _FIRST_PAUSE), _LONGEST_PAUSE)
                 self._probe_due = asyncio.get_running_loop().time() + self._pause
-            self._answer(Reply(answers[0], round_trip, None if self._tls is None else self._tls.validity))
+            self._answer(Reply(answers[0], round_trip, None if self._tls is None else self._tls.certificate))
 
     def _decrypt(self, tls: TlsLayer, data: bytes) -> bytes:
         was_established = tls.established
@@ -173,8 +174,10 @@ class RaftProber(Prober[Reply]):
             self._log_bad_answer(f"expected the id {shown(self.peer)}, got {shown(answer.id)}")
             self._report(Outcome.BAD_ANSWER, host_age=0.0, other_id=answer.id)
             return
-        valid = reply.validity
-        left, lifetime = (valid.end - time.time(), valid.end - valid.start) if valid else (None, None)
+        certificate = reply.certificate
+        left, lifetime = (
+            (certificate.unix_end - time.time(), certificate.lifetime) if certificate else (None, None)
+        )
         self._report(
             Outcome.OK,
             round_trip=reply.round_trip,

@@ -7,7 +7,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Assessment, Report, ReportedVoter
+from raft_exporter.cluster.evidence import Assessment, Report, ReportedVoter, Sign
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.checks.members import PEER_OFFLINE, PEER_STALLED, REPLICATION_STALLED
 from raft_exporter.health.checks.quorum import LEADER_STALLED, NO_LEADER
@@ -16,12 +16,13 @@ from raft_exporter.health.voters import Absence, Standing
 _LOST: Final = {check.name for check in (PEER_OFFLINE, PEER_STALLED, REPLICATION_STALLED, LEADER_STALLED)}
 
 
-def converted(report: Report) -> Report:
+def converted(report: Report, *, api_expired: bool = False) -> Report:
     """Return a report from before version 0.4.0 with a complete assessment."""
     # Before version 0.3.0, there is none. Such a sidecar must not block the restarts of an upgrade.
     sent = report.assessment or Assessment(leader=report.leader, voters=tuple(_voters(report)), reserved=None)
     assessment = replace(
         sent,
+        signs=((report.reporter, Sign.EXPIRED),) if api_expired else (),
         leaderless=not report.has_leader and (NO_LEADER.name, "") in (*report.checks, *sent.confirming),
         # After a restart, version 0.3.0 keeps an old problem pending for a minute.
         unsure=tuple(sorted({check for check, _ in sent.confirming})),

@@ -22,6 +22,7 @@ from raft_exporter.cluster.evidence import (
     ReportedMember,
     Role,
     Server,
+    Sign,
     Suffrage,
 )
 from raft_exporter.cluster.names import HOST_NAME
@@ -172,9 +173,11 @@ class _Assessment(Struct, rename={"uptime": "uptime_seconds"}):
     overrides: Annotated[list[_Override], Meta(max_length=MAX_ENTRIES)] = []
     reserved: _Name = ""
     api_expired: bool = False
+    """Version 0.3.0 has this in place of ``signs``."""
     leaderless: bool | None = None
     """Sidecars before version 0.4.0 send neither this nor the following fields."""
     applies_nothing: bool = False
+    signs: _Keys = []
     unsure: _Ids = []
     unseen: _Ids = []
     unverified: Annotated[list[_Problem], Meta(max_length=MAX_ENTRIES)] = []
@@ -265,7 +268,9 @@ def encode(
         configuration=_encode_configuration(report.configuration),
         members=members[:MAX_ENTRIES],
         checks=[_Check(*key, causes.get(key, "")) for key in report.checks[:MAX_ENTRIES]],
-        assessment=None if report.assessment is None else _encode_assessment(report.assessment),
+        assessment=None
+        if report.assessment is None
+        else _encode_assessment(report.assessment, report.reporter),
         muted=[_Muted(*mute) for mute in report.muted[:MAX_ENTRIES]],
         muted_if_refused=[_Muted(*mute) for mute in muted_if_refused[:MAX_ENTRIES]],
         host_names={peer: name for peer, name in report.host_names[:MAX_ENTRIES] if is_text(peer, _MAX_ID)},
@@ -337,10 +342,10 @@ def _with_assessment(report: Report, sent: _Assessment | None) -> Report:
         replace(sent, leaderless=bool(sent.leaderless)), Assessment, from_attributes=True
     )
     report = replace(report, assessment=assessment)
-    return converted(report) if sent.leaderless is None else report
+    return converted(report, api_expired=sent.api_expired) if sent.leaderless is None else report
 
 
-def _encode_assessment(known: Assessment) -> _Assessment:
+def _encode_assessment(known: Assessment, reporter: str) -> _Assessment:
     return _Assessment(
         leader=known.leader,
         voters=[_Voter(**asdict(voter)) for voter in known.voters if is_text(voter.peer, _MAX_ID)][
@@ -351,7 +356,8 @@ def _encode_assessment(known: Assessment) -> _Assessment:
         disabled=list(known.disabled),
         overrides=[_Override(**asdict(override)) for override in known.overrides[:MAX_ENTRIES]],
         reserved=known.reserved or "",
-        api_expired=known.api_expired,
+        api_expired=(reporter, Sign.EXPIRED) in known.signs,
+        signs=[(peer, sign) for peer, sign in known.signs if is_text(peer, _MAX_ID)][:MAX_ENTRIES],
         leaderless=known.leaderless,
         applies_nothing=known.applies_nothing,
         unsure=list(known.unsure),

@@ -142,7 +142,7 @@ async def test_the_end_of_the_certificate_is_reported_and_read_again_if_it_is_ne
 async def test_without_verification_any_certificate_is_valid():
     front = Front(always(answer()), context=server_context(certificate("n9.example", days=-1)))
     reply = await ask(front, "plain", ANY_CERTIFICATE)
-    assert (reply.answer.id, reply.validity) == ("n2", None)
+    assert (reply.answer.id, reply.certificate) == ("n2", None)
 
 
 @pytest.mark.parametrize("newest", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])

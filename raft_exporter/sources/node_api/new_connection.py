@@ -1,0 +1,77 @@
+"""Tests what a new client of the node's API gets.
+
+The connections of the polls stay open. So they keep a certificate that the server has replaced, and work when
+it accepts no more connections. A connection without a request shows both, and adds nothing to the audit log.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import ssl
+import time
+from contextlib import closing
+from typing import Final
+from urllib.parse import urlsplit
+
+from raft_exporter.cluster.evidence import Sign
+from raft_exporter.health.certificates import Certificate
+from raft_exporter.sources.tls import certificate_of, sign_of
+
+INTERVAL: Final = 30.0
+"""Seconds between two tests."""
+RETRY: Final = 5.0
+"""The same after a failure."""
+_PATIENCE: Final = 5.0
+
+
+class NewConnections:
+    """The results of the tests of one URL."""
+
+    def __init__(self, url: str, server_name: str | None) -> None:
+        self._url, self._server_name = urlsplit(url), server_name
+        self.certificate: Certificate | None = None
+        self.sign: Sign | None = None
+        """Why new connections fail. It changes only after two tests in a row with the same result."""
+        self._last_sign: Sign | None = None
+
+    async def test(self, context: ssl.SSLContext | None) -> float:
+        """Open one connection, and return the seconds until the next test is due."""
+        sign = None
+        try:
+            async with asyncio.timeout(_PATIENCE):
+                self.certificate = await self._connect(context)
+        except (TimeoutError, ConnectionRefusedError):
+            sign = Sign.NO_NEW_CONNECTIONS
+        except OSError as error:
+            sign = sign_of(error)
+            self._forget_certificate(sign)
+        if sign == self._last_sign:
+            self.sign = sign
+        self._last_sign = sign
+        return RETRY if sign or self.sign else INTERVAL
+
+    def reset(self, why: Sign | None) -> None:
+        """Forget the results, because the polls can't connect either."""
+        self.sign = self._last_sign = None
+        self._forget_certificate(why)
+
+    def _forget_certificate(self, why: Sign | None) -> None:
+        """Keep only a certificate whose expiry is the reason for the failure."""
+        has_ended = self.certificate is not None and self.certificate.unix_end < time.time()
+        if not (has_ended and why is Sign.EXPIRED):
+            self.certificate = None
+
+    async def _connect(self, context: ssl.SSLContext | None) -> Certificate | None:
+        reader, writer = await asyncio.open_connection(
+            self._url.hostname,
+            self._url.port or (443 if context else 80),
+            ssl=context,
+            server_hostname=self._server_name if context else None,
+        )
+        with closing(writer):
+            if context:
+                return certificate_of(writer.get_extra_info("ssl_object"))
+            # The kernel accepts connections by itself. Only the server closes one that has no request.
+            writer.write_eof()
+            await reader.read(1)
+            return None
