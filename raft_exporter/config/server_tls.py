@@ -199,7 +199,13 @@ def _restrict(context: ssl.SSLContext, tls: TlsServerConfig, path: str, faults: 
     if not tls.prefer_server_cipher_suites:
         context.options &= ~ssl.OP_CIPHER_SERVER_PREFERENCE
     if len(tls.curve_preferences) == 1:  # Python can't select several, but its defaults are all secure
-        context.set_ecdh_curve(_CURVES[tls.curve_preferences[0]])
+        (curve,) = tls.curve_preferences
+        try:
+            context.set_ecdh_curve(_CURVES[curve])
+        except (ssl.SSLError, ValueError):  # X25519 with the Python of Debian 12, or in FIPS mode
+            faults.add(
+                f"{path}.curve_preferences", f"expected another curve: this Python can't select {curve}"
+            )
 
 
 def _load_certificate(context: ssl.SSLContext, certificate: _Pem, key: _Pem, faults: Faults) -> None:

@@ -74,9 +74,20 @@ def test_empty_texts_count_as_missing(write):
     assert load(write(tls("cert: ''", "key: ''", "client_ca: ''", "client_auth_type: ''"))).context
 
 
-@pytest.mark.parametrize("curve", ["CurveP256", "CurveP384", "CurveP521", "X25519"])
-def test_every_curve_is_supported(write, curve):
+@pytest.mark.parametrize("curve", ["CurveP256", "CurveP384", "CurveP521"])
+def test_every_nist_curve_is_supported(write, curve):
     assert load(write(tls(f"curve_preferences: [{curve}]"))).context
+
+
+def test_x25519_is_refused_only_if_this_python_cannot_select_it(write):
+    path = write(tls("curve_preferences: [X25519]"))
+    try:
+        ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).set_ecdh_curve("X25519")
+    except ssl.SSLError:
+        (fault,) = faults_of(path)
+        assert fault.startswith("tls_server_config.curve_preferences: ")
+    else:
+        assert load(path).context
 
 
 def test_all_supported_settings_are_used(write, folder):
@@ -87,7 +98,7 @@ def test_all_supported_settings_are_used(write, folder):
   min_version: TLS13
   max_version: TLS13
   prefer_server_cipher_suites: false
-  curve_preferences: [X25519]
+  curve_preferences: [CurveP384]
 http_server_config:
   http2: false
   headers:

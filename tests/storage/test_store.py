@@ -146,7 +146,7 @@ async def test_old_events_are_deleted_with_a_log_line(path, caplog):
 
 _NO_WRITES = """
 mount -t tmpfs -o size=1m tmpfs "$1"; cp "$2"/* "$1"; cd "$4"
-if [ "$3" = full ]; then head -c 2000000 /dev/zero > "$1/fill" || :; else mount -o remount,ro "$1"; fi
+if [ "$3" = full ]; then head -c 2000000 /dev/zero > "$1/fill" || :; else mount -o remount,bind,ro "$1"; fi
 exec "$5" -c '
 import asyncio, sys
 from tests.storage.sidecar import running

@@ -7,12 +7,10 @@
 from __future__ import annotations
 
 import asyncio
-import io
 import json
 import shutil
 import subprocess
 import sys
-import tarfile
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
@@ -37,8 +35,8 @@ def extract(commit: str, home: Path) -> Path:
     archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True, check=False)
     if archive.returncode:
         raise OSError(archive.stderr.decode().strip())
-    with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as files:
-        files.extractall(home, filter="data")
+    home.mkdir(parents=True, exist_ok=True)
+    subprocess.run(["tar", "-x", "-f", "-", "-C", home], input=archive.stdout, check=True)
     return home
 
 
@@ -61,9 +59,9 @@ async def record_sidecar(package: Path, home: Path, to: Path) -> None:
 def main(commit: str) -> None:
     """Record a release."""
     to = RECORDED / commit
-    to.mkdir(exist_ok=True)
     with TemporaryDirectory() as home, TemporaryDirectory() as state:
         checkout = extract(commit, Path(home))
+        to.mkdir(exist_ok=True)
         names = subprocess.check_output([sys.executable, surface.__file__, checkout])
         (to / "surface.txt").write_bytes(names)
         shutil.copy(checkout / "docs/every-key.yml", to)
