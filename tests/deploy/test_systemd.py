@@ -9,6 +9,7 @@ import pytest
 
 FOLDER = Path(__file__).parents[2] / "deploy" / "systemd"
 NAME = "raft-exporter.service"
+PROGRAM = "/opt/raft-exporter/bin/raft-exporter"
 UNIT = FOLDER / NAME
 DROP_INS = sorted((FOLDER / f"{NAME}.d").glob("*.conf"))
 
@@ -22,12 +23,12 @@ def analyze(need, tmp_path):
     tool = need("systemd-analyze", lambda: shutil.which("systemd-analyze"))
 
     def run(text, verb, *flags, drop_ins=()):
-        there = text.replace("/opt/raft-exporter/bin/raft-exporter", "/usr/bin/env")
+        there = text.replace(PROGRAM, "/usr/bin/env")
         assert there != text
         (tmp_path / NAME).write_text(there)
         for path in drop_ins:
             (tmp_path / f"{NAME}.d").mkdir(exist_ok=True)
-            shutil.copy(path, tmp_path / f"{NAME}.d")
+            (tmp_path / f"{NAME}.d" / path.name).write_text(path.read_text().replace(PROGRAM, "/usr/bin/env"))
         command = [tool, verb, "--no-pager", *flags, str(tmp_path / NAME)]
         return subprocess.run(command, capture_output=True, text=True, check=False, timeout=30)
 
@@ -69,6 +70,12 @@ def test_the_exposure_of_the_unit_is_low(analyze):
 def test_a_reload_checks_the_file_that_the_sidecar_reads():
     (start,), (check, _) = settings(UNIT)["ExecStart"], settings(UNIT)["ExecReload"]
     assert start.replace("run --config", "check-config") == check
+
+
+def test_a_reload_with_credentials_does_not_read_them_before_the_signal():
+    check, signal = settings(UNIT)["ExecReload"]
+    commands = settings(FOLDER / f"{NAME}.d" / "credentials.conf")["ExecReload"]
+    assert commands == ["", check.replace("check-config", "check-config --syntax-only"), signal]
 
 
 def test_the_comment_of_the_drop_in_names_all_credentials():
