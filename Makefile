@@ -42,6 +42,7 @@ test: setup build/raftnode ## Run the tests (five minutes on two cores)
 
 .PHONY: test-long
 test-long: setup build/raftnode build/promtool ## Run the long tests: faults of real clusters, alerts up to the notification, data races
+	@if command -v micromamba >/dev/null; then $(MAKE) --silent build/nomad build/kubernetes; fi
 	$(PYTEST) -m slow --ignore=$(ALONE) $(ARGS)
 	$(PYTHON_BIN) -m pytest $(ALONE)
 	cd $(RAFTNODE) && go test -race . $(OBSERVER)
@@ -120,6 +121,10 @@ image: setup ## Build the container image on a base that is made here, and run i
 archive: ## Make a download that needs no Python (micromamba; two minutes)
 	scripts/archive
 
+.PHONY: packages
+packages: archive build/nfpm ## Make the archive, and a .deb and an .rpm from it (micromamba, Go)
+	scripts/packages
+
 .PHONY: docs
 docs: setup ## Generate the reference pages, the table of rules and the OpenAPI document
 	mkdir -p build
@@ -158,6 +163,12 @@ build/raftnode: setup
 
 build/nomad:
 	micromamba create --yes --quiet --prefix "$(CURDIR)/build/nomad" --channel conda-forge nomad
+
+build/kubernetes:
+	micromamba create --yes --quiet --prefix "$(CURDIR)/$@" --channel conda-forge kubernetes-client kubernetes-helm
+
+build/nfpm:
+	GOBIN="$(CURDIR)/build" go install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
 
 # For the end-to-end tests; see docs/development/rules.md.
 build/prometheus3:

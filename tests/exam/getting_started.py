@@ -17,9 +17,10 @@ def configuration(system):
 
 
 def configuration_for(server):
-    """Return the same text with the directories and the API port of a server."""
+    """Return the same text with the directories, the API port and the certificate name of a server."""
     text = re.sub(r"127\.0\.0\.1:\d+", f"127.0.0.1:{server.api_port}", configuration(server.system))
     text = text.replace("/opt/vault/data", str(server.data))
+    text = text.replace("SERVER_NAME", "127.0.0.1")
     return text.replace("/var/lib/raft-exporter", str(server.store))
 
 

@@ -13,11 +13,13 @@ from types import SimpleNamespace
 
 import hcl2
 import pytest
+import yaml
 from msgspec.structs import replace
 
 from raft_exporter.demo.cluster import Process, until
 from raft_exporter.demo.openbao import bao
 from raft_exporter.demo.receiver import Receiver
+from tests.deploy.test_packages import PACKAGE
 from tests.harness.home import Home
 from tests.harness.network import Network, inside
 from tests.systems.certificates import Certificates
@@ -31,8 +33,8 @@ HOST = Network.address(1)
 PATIENCE = 60.0
 
 
-def blocks(language):
-    return re.findall(rf"^ *```{language}\n(.*?)^ *```$", PAGE, re.MULTILINE | re.DOTALL)
+def blocks(language, page=PAGE):
+    return re.findall(rf"^ *```{language}\n(.*?)^ *```$", page, re.MULTILINE | re.DOTALL)
 
 
 def script(path, text):
@@ -45,14 +47,14 @@ class Host:
 
     def __init__(self, home):
         self.home, self.root = home, home.path
-        for name in ("opt", "usr/local/bin", "etc/systemd/system", "etc/prometheus", "var/lib/raft-exporter"):
+        for name in ("usr/bin", "etc/prometheus", "var/lib/raft-exporter"):
             (self.root / name).mkdir(parents=True)
-        self.bin = self.root / "usr/local/bin"
+        self.bin = self.root / "usr/bin"
         self.env = {"PATH": f"{self.bin}:{os.environ['PATH']}", "HOME": str(self.root)}
         for command in ("DOCTOR", "STATUS", "TEST_ALERT"):
             self.env[f"RAFT_EXPORTER_{command}_URL"] = f"unix:{self.root}/sidecar.sock"
         script(self.bin / "systemctl", "true")
-        script(self.bin / "systemd-sysusers", 'test -f "$1"')
+        script(self.bin / "systemd-sysusers", self.real('test -f "/usr/lib/sysusers.d/$1"'))
 
     def real(self, text):
         text = text.replace(', "10.0.0.2:19641", "10.0.0.3:19641"', "")
@@ -71,20 +73,26 @@ class Host:
     def serve(self, name, command):
         self.home.run(Process(name, shlex.split(self.real(command)), self.root / f"{name}.log"))
 
-    def make_archive(self):
-        """Make an archive with the files that scripts/archive adds, and the exporter of this checkout."""
-        content = self.root / "archive/raft-exporter"
+    def install_package(self):
+        """Install the files that the package lists, with the exporter of this checkout, and run its script."""
+        content = self.root / PACKAGE["contents"][0]["src"]
         (content / "bin").mkdir(parents=True)
         script(content / "bin/raft-exporter", f'exec {sys.executable} -m raft_exporter "$@"')
         (files,) = re.findall(r'\ncp -r (.+) "\$content"\n', (ROOT / "scripts/archive").read_text())
         subprocess.run(["cp", "-r", *files.split(), content], cwd=ROOT, check=True)
-        self.run("tar -czf raft-exporter-0.tar.gz -C archive raft-exporter")
+        for each in PACKAGE["contents"]:
+            copy = "ln -s" if each.get("type") == "symlink" else "cp -r"
+            self.run(f"mkdir -p {Path(each['dst']).parent}; {copy} {each['src']} {each['dst']}")
+        self.run((ROOT / PACKAGE["scripts"]["postinstall"]).read_text())
 
     def start_service(self):
         """Run the command of the installed unit, with a socket of its own."""
-        unit = (self.root / "etc/systemd/system/raft-exporter.service").read_text()
-        with (self.root / "etc/raft-exporter/raft-exporter.yml").open("a") as file:
-            file.write(f"web: {{socket: {self.root}/sidecar.sock}}\n")
+        unit = (self.root / "usr/lib/systemd/system/raft-exporter.service").read_text()
+        file = self.root / "etc/raft-exporter/raft-exporter.yml"
+        settings = yaml.safe_load(file.read_text())
+        settings["web"]["socket"] = f"{self.root}/sidecar.sock"
+        file.write_text(yaml.safe_dump(settings))
+        self.run("raft-exporter check-config /etc/raft-exporter/raft-exporter.yml")
         self.serve("sidecar", re.search(r"\nExecStart=(.+)", unit)[1].replace("%N", "raft-exporter"))
 
 
@@ -134,9 +142,8 @@ def test_the_page_delivers_a_test_alert(system, host, need, monkeypatch):
     tool = "vault" if system == "openbao" else system
     (host.bin / tool).symlink_to(program_of(system, need))
     monkeypatch.setenv("PATH", host.env["PATH"])
-    unpack, prepare, vault, consul, nomad, install, check, rules, reload, test_alert = blocks("sh")
-    host.make_archive()
-    host.run(unpack)
+    _, prepare, vault, consul, nomad, install, check, rules, reload, test_alert = blocks("sh")
+    host.install_package()
 
     # Step 4 comes early, because Prometheus needs some seconds to find its targets.
     (configuration,) = blocks("yaml")
@@ -162,10 +169,11 @@ def test_the_page_delivers_a_test_alert(system, host, need, monkeypatch):
 @pytest.mark.parametrize("path", sorted(EXAMPLES.glob("*/telemetry.hcl")), ids=lambda path: path.parent.name)
 def test_the_telemetry_keys_are_those_of_the_examples_and_go_into_the_existing_block(path):
     """Vault refuses a second block in one file, and replaces the first one with that of a later file."""
-    (keys,), text = blocks("hcl"), path.read_text()
+    page = (ROOT / "docs" / "installation.md").read_text()
+    (keys,), text = blocks("hcl", page), path.read_text()
     assert hcl2.loads(f"telemetry {{\n{keys}}}\n")["telemetry"] == hcl2.loads(text)["telemetry"]
     assert "second block" in text
-    assert "second block" in PAGE
+    assert "second block" in page
 
 
 @pytest.mark.parametrize("system", ["vault", "openbao"])

@@ -1,0 +1,24 @@
+# The .deb and the .rpm. scripts/packages unpacks the archive into build/packages, and sets the variables.
+name: raft-exporter
+version: ${VERSION}
+arch: ${ARCH}
+description: Prometheus exporter for clusters that use HashiCorp Raft
+license: Apache-2.0
+maintainer: The raft-exporter authors
+section: net
+umask: 0o022
+# The configuration and the database are not files of the package, so an upgrade can't change them.
+contents:
+  - {src: build/packages/raft-exporter, dst: /opt/raft-exporter, type: tree}
+  - {src: /opt/raft-exporter/bin/raft-exporter, dst: /usr/bin/raft-exporter, type: symlink}
+  - {src: build/packages/raft-exporter/systemd/raft-exporter.service, dst: /usr/lib/systemd/system/raft-exporter.service}
+  - {src: build/packages/raft-exporter/systemd/sysusers.d/raft-exporter.conf, dst: /usr/lib/sysusers.d/raft-exporter.conf}
+scripts:
+  postinstall: deploy/packages/postinstall
+  preremove: deploy/packages/preremove
+  postremove: deploy/packages/postremove
+overrides: # the unit needs /bin/kill
+  deb:
+    depends: [libc6 (>= 2.28), systemd, procps]
+  rpm:
+    depends: [glibc >= 2.28, systemd, util-linux]

@@ -1,0 +1,55 @@
+"""deploy/packages: run the scripts in the order and with the arguments of dpkg and rpm."""
+
+import os
+import re
+import subprocess
+from pathlib import Path
+
+import pytest
+import yaml
+
+ROOT = Path(__file__).parents[2]
+PACKAGE = yaml.safe_load((ROOT / "deploy/packages/nfpm.yaml").read_text())
+FILES = {"etc/raft-exporter/raft-exporter.yml", "var/lib/raft-exporter/raft-exporter.db"}
+STEPS = {
+    "deb upgrade": ["preremove upgrade", "postremove upgrade", "postinstall configure"],
+    "rpm upgrade": ["postinstall 2", "preremove 1", "postremove 1"],
+    "deb removal": ["preremove remove", "postremove remove"],
+    "rpm removal": ["preremove 0", "postremove 0"],
+    "deb purge": ["preremove remove", "postremove remove", "postremove purge"],
+}
+
+
+def run(root, steps):
+    """Run scripts with all paths below ``root``. Return what they tell systemctl to do with a service."""
+    printed = ""
+    for name, argument in map(str.split, steps):
+        text = (ROOT / PACKAGE["scripts"][name]).read_text().replace(" /", " ./")
+        text = text.replace("-g raft-exporter", f"-g {os.getgid()}")
+        commands = 'systemctl() { echo "$@"; }; alias systemd-sysusers=true\n'
+        printed += subprocess.check_output(["sh", "-c", commands + text, name, argument], cwd=root, text=True)
+    return re.findall(r"(\S+) raft-exporter", printed)
+
+
+@pytest.mark.parametrize(
+    ("change", "actions", "kept"),
+    [
+        ("deb upgrade", ["try-restart"], FILES),
+        ("rpm upgrade", ["try-restart"], FILES),
+        ("deb removal", ["disable", "stop"], FILES),
+        ("rpm removal", ["disable", "stop"], FILES),
+        ("deb purge", ["disable", "stop"], set()),
+    ],
+)
+def test_only_a_removal_stops_the_sidecar_and_only_a_purge_deletes_its_files(tmp_path, change, actions, kept):
+    (tmp_path / "run/systemd/system").mkdir(parents=True)
+    for name in FILES:
+        (tmp_path / name).parent.mkdir(parents=True)
+        (tmp_path / name).touch()
+    assert run(tmp_path, STEPS[change]) == actions
+    assert {name for name in FILES if (tmp_path / name).exists()} == kept
+
+
+def test_an_installation_into_an_image_needs_no_running_systemd(tmp_path):
+    assert run(tmp_path, ["postinstall configure"]) == []
+    assert (tmp_path / "etc/raft-exporter").stat().st_mode & 0o777 == 0o750
