@@ -1,9 +1,9 @@
-"""deploy/helm: lint and render the chart with Helm's library, and compare it with the other examples."""
+"""deploy/helm: lint and render the chart with Helm, and compare it with the other examples."""
 
-import importlib.util
+import json
 import re
+import subprocess
 from pathlib import Path
-from types import ModuleType
 from typing import Any
 
 import jsonschema
@@ -15,6 +15,9 @@ from raft_exporter import __version__, config
 from tests.cli.commands import printed
 from tests.deploy.published import operator_schema
 from tests.deploy.restricted import violations
+from tests.harness.programs import kubernetes_tool
+
+pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[2]
 CHART = ROOT / "deploy" / "helm" / "raft-exporter"
@@ -62,17 +65,20 @@ spec:
 
 @pytest.fixture(scope="module")
 def helm(need):
-    need("Helm's library (helm-python-sdk)", lambda: importlib.util.find_spec("helm_python"))
-    return importlib.import_module("helm_python")
+    return kubernetes_tool(need, "helm")
 
 
-def rendered(helm: ModuleType, values: Values | None = None, chart: Path = CHART) -> list[Resource]:
-    with helm.Chart.load(chart) as loaded:
-        loaded.validate_schema(values)
-        texts = loaded.render(values, name="raft", namespace="monitoring")
-    manifests = [text for path, text in sorted(texts.items()) if path.endswith(".yaml")]
-    found = [each for text in manifests for each in yaml.load_all(text, yaml.CSafeLoader)]
-    return [each for each in found if each is not None]
+class HelmError(Exception):
+    """Helm has refused a chart or its values."""
+
+
+def rendered(helm: str, values: Values | None = None, chart: Path = CHART) -> list[Resource]:
+    command = [helm, "template", "raft", str(chart), "--namespace=monitoring", "--values=-"]
+    given = json.dumps(values or {})  # in YAML, Helm reads y as true
+    result = subprocess.run(command, input=given, capture_output=True, text=True, check=False, timeout=60)
+    if result.returncode:
+        raise HelmError(result.stderr)
+    return [each for each in yaml.load_all(result.stdout, yaml.CSafeLoader) if each is not None]
 
 
 def of_kind(resources: list[Resource], kind: str) -> Resource:
@@ -99,7 +105,7 @@ def service(tmp_path):
     return chart
 
 
-def sidecar_pod(helm: ModuleType, service: Path, *, native: bool = False, **values: object) -> Resource:
+def sidecar_pod(helm: str, service: Path, *, native: bool = False, **values: object) -> Resource:
     off = {part: {"enabled": False} for part in PARTS}
     sidecar = {"image": "registry.example.org/raft-exporter:0.3.0"} | values
     given: Values = {"native": native, "sidecar": sidecar}
@@ -112,9 +118,10 @@ def test_the_chart_has_the_version_of_the_package():
 
 
 def test_helm_lint_finds_no_errors(helm):
-    report = helm.lint(CHART, strict=True, kube_version=f"v{OLDEST}.0")
-    assert report["errors"] == []
-    assert [message["error"] for message in report["messages"]] == ["icon is recommended"]
+    report = subprocess.check_output(
+        [helm, "lint", "--strict", f"--kube-version={OLDEST}.0", CHART], text=True
+    )
+    assert re.findall(r"^\[.*", report, re.MULTILINE) == ["[INFO] Chart.yaml: icon is recommended"]
 
 
 @pytest.mark.parametrize(
@@ -134,10 +141,8 @@ def test_helm_lint_finds_no_errors(helm):
     ],
 )
 def test_invalid_values_are_rejected(helm, values):
-    with helm.Chart.load(CHART) as chart:
-        chart.validate_schema({})
-        with pytest.raises(helm.HelmError):
-            chart.validate_schema(values)
+    with pytest.raises(HelmError, match="schema"):
+        rendered(helm, values)
 
 
 def test_the_resources_match_the_schemas(resources):
@@ -268,5 +273,5 @@ def test_the_sidecar_can_be_an_init_container(helm, service):
 
 
 def test_a_sidecar_without_a_configuration_is_an_error(helm, service):
-    with pytest.raises(helm.HelmError, match="config or args is required"):
+    with pytest.raises(HelmError, match="config or args is required"):
         sidecar_pod(helm, service)

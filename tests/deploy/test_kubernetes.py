@@ -1,9 +1,7 @@
 """deploy/kubernetes: build the resources with Kustomize, and validate them."""
 
 import copy
-import shutil
 import subprocess
-import sys
 from pathlib import Path
 from typing import Any
 
@@ -18,6 +16,9 @@ from raft_exporter.cli import main
 from tests.conftest import Need
 from tests.deploy.published import operator_schema
 from tests.deploy.restricted import violations
+from tests.harness.programs import kubernetes_tool
+
+pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[2]
 FOLDER = ROOT / "deploy" / "kubernetes"
@@ -29,10 +30,7 @@ Resource = dict[str, Any]
 
 
 def built(need: Need, folder: Path) -> list[Resource]:
-    kubectl = need(
-        "kubectl",
-        lambda: shutil.which("kubectl", path=Path(sys.executable).parent) or shutil.which("kubectl"),
-    )
+    kubectl = kubernetes_tool(need, "kubectl")
     result = subprocess.run(
         [kubectl, "kustomize", str(folder)], capture_output=True, text=True, check=False, timeout=60
     )
