@@ -204,7 +204,7 @@ class Hosts:
         """Replace the addresses and programs of the page with those of this test."""
         for found, real in self._real.items():
             text = text.replace(found, real)
-        text = text.replace("/opt/raft-exporter/bin/python", sys.executable)
+        text = text.replace("/usr/bin/python3", sys.executable)
         return text.replace("\nraft-exporter ", f"\n{sys.executable} -m raft_exporter ")
 
     def sh(self, number: int) -> subprocess.CompletedProcess[str]:

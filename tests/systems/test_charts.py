@@ -5,7 +5,6 @@ The environment variable CHARTS names a folder with the charts, as `helm pull --
 
 import os
 import re
-import shutil
 import subprocess
 from pathlib import Path
 
@@ -18,6 +17,7 @@ from raft_exporter.config.schema import ApiConfig
 from raft_exporter.sources.node_api.registry import tls_of
 from tests.deploy.restricted import violations
 from tests.deploy.test_restart_loop import CONTAINER
+from tests.harness.programs import kubernetes_tool
 from tests.systems.variants import EXAMPLES
 
 MANUAL = (EXAMPLES.parents[1] / "docs/kubernetes.md").read_text()
@@ -39,22 +39,29 @@ def pod_of(stateful_set):
     return stateful_set["spec"]["template"]["spec"]
 
 
-def tool(name):
-    return shutil.which(name) or pytest.skip(f"needs {name}")
-
-
-def rendered(system, values, own):
+def rendered(need, system, values, own):
     """Return the resources of a chart by kind, with the example ``values`` after the user's ``own``."""
     chart = Path(os.environ.get("CHARTS", "")) / system
     if not (chart / "Chart.yaml").is_file():
         pytest.skip(f"needs the official chart in $CHARTS/{system}")
-    command = [tool("helm"), "template", system, chart, "--namespace", system, "-f", "-", "-f", values]
+    command = [
+        kubernetes_tool(need, "helm"),
+        "template",
+        system,
+        chart,
+        "--namespace",
+        system,
+        "-f",
+        "-",
+        "-f",
+        values,
+    ]
     text = subprocess.check_output(command, input=yaml.safe_dump(own), text=True)
     return {each["kind"]: each for each in yaml.safe_load_all(text) if each}
 
 
 def check_pod(system, servers):
-    """Check the label, that each volume exists, and that the sidecar finds the data at the server's path."""
+    """Check the label, the volumes, the grace period, and that the sidecar measures the server's disk."""
     assert servers["spec"]["template"]["metadata"]["labels"]["raft-cluster"] == system
     server, sidecar = pod_of(servers)["containers"]
     assert sidecar["name"] == "raft-exporter"
@@ -62,6 +69,26 @@ def check_pod(system, servers):
     own, its = ({each["name"]: each for each in one["volumeMounts"]} for one in (sidecar, server))
     assert own.keys() <= {data, *(each["name"] for each in pod_of(servers)["volumes"])}
     assert (own[data]["mountPath"], own[data]["readOnly"]) == (its[data]["mountPath"], True)
+    assert own[data]["subPath"] != its[data].get("subPath")
+    check_hook(sidecar, pod_of(servers).get("terminationGracePeriodSeconds", 30))
+
+
+def check_hook(sidecar, grace_period):
+    """Check that the hook leaves ten seconds for its own start and for the sidecar's stop."""
+    hook = sidecar["lifecycle"]["preStop"]["exec"]["command"]
+    assert int(hook[hook.index("--wait") + 1].removesuffix("s")) + 10 <= grace_period
+
+
+@pytest.mark.parametrize("system", ["vault", "openbao"])
+def test_the_hook_fits_the_grace_period(system):
+    check_hook(
+        sidecar_of(system, "values"), example(system, "values")["server"]["terminationGracePeriodSeconds"]
+    )
+
+
+@pytest.mark.parametrize("system", ["vault", "openbao", "consul"])
+def test_the_sidecar_mounts_only_its_own_folder_of_each_volume(system):
+    assert {each.get("subPath") for each in sidecar_of(system, "values")["volumeMounts"]} == {"raft-exporter"}
 
 
 @pytest.mark.parametrize(("system", "name"), [*VALUES, ("rqlite", "sidecar")])
@@ -122,7 +149,7 @@ def test_the_documented_configuration_for_rqlite_uses_the_files_of_the_secret():
 
 
 @pytest.mark.parametrize(("system", "name"), VALUES)
-def test_each_server_pod_has_the_label_a_sidecar_and_its_volumes(system, name, tmp_path):
+def test_each_server_pod_has_the_label_a_sidecar_and_its_volumes(need, system, name, tmp_path):
     is_secure = name == "values-tls"
     own = {"global": {"tls": {"enabled": is_secure}}}
     if system != "consul":
@@ -132,25 +159,25 @@ def test_each_server_pod_has_the_label_a_sidecar_and_its_volumes(system, name, t
     values.write_text(
         (EXAMPLES / system / f"{name}.yaml").read_text().replace("# - {name: data", "- {name: data")
     )
-    check_pod(system, rendered(system, values, own)["StatefulSet"])
+    check_pod(system, rendered(need, system, values, own)["StatefulSet"])
 
 
 @pytest.mark.parametrize("system", ["vault", "openbao"])
-def test_the_documented_policy_adds_one_port_to_those_of_the_chart(system):
+def test_the_documented_policy_adds_one_port_to_those_of_the_chart(need, system):
     def ports(own):
         own["server"]["networkPolicy"]["enabled"] = True
-        policy = rendered(system, EXAMPLES / system / "values.yaml", own)["NetworkPolicy"]
+        policy = rendered(need, system, EXAMPLES / system / "values.yaml", own)["NetworkPolicy"]
         return {each["port"] for rule in policy["spec"]["ingress"] for each in rule["ports"]}
 
     assert ports(yaml.safe_load(POLICY)) == ports({"server": {"networkPolicy": {}}}) | {19641}
 
 
-def test_the_patches_and_the_policy_fit_the_chart_of_rqlite():
-    resources = rendered("rqlite", EXAMPLES / "rqlite/values.yaml", {"replicaCount": 3})
+def test_the_patches_and_the_policy_fit_the_chart_of_rqlite(need):
+    resources = rendered(need, "rqlite", EXAMPLES / "rqlite/values.yaml", {"replicaCount": 3})
     servers = resources["StatefulSet"]
     assert servers["metadata"]["name"] == "rqlite", "the documented patch adds the sidecar by this name"
     for name in ("sidecar", "sidecar-tls"):
-        command = [tool("kubectl"), "patch", "--local", "-f-", "-oyaml", "--patch-file"]
+        command = [kubernetes_tool(need, "kubectl"), "patch", "--local", "-f-", "-oyaml", "--patch-file"]
         patch = EXAMPLES / f"rqlite/{name}.yaml"
         servers = yaml.safe_load(
             subprocess.check_output([*command, patch], input=yaml.dump(servers).encode())

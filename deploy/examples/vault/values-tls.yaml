@@ -1,6 +1,7 @@
 # Instead of values.yaml, if the server has TLS. It needs the volume raft-exporter-ca: see docs/kubernetes.md.
 server:
   extraLabels: {raft-cluster: vault}
+  terminationGracePeriodSeconds: 30 # the chart's 10 s are too short for the preStop hook
   extraContainers:
     - name: raft-exporter
       image: registry.example.org/raft-exporter:0.4.0
@@ -31,5 +32,5 @@ server:
         seccompProfile: {type: RuntimeDefault}
       volumeMounts:
         - {name: home, subPath: raft-exporter, mountPath: /run/raft-exporter} # for the socket
-        - {name: data, mountPath: /vault/data, readOnly: true}
+        - {name: data, subPath: raft-exporter, mountPath: /vault/data, readOnly: true} # an empty folder, to detect a full disk
         - {name: raft-exporter-ca, mountPath: /etc/raft-exporter/ca, readOnly: true}

@@ -1,6 +1,7 @@
 # Values for the official Helm chart hashicorp/vault: a sidecar in each pod. See docs/kubernetes.md.
 server:
   extraLabels: {raft-cluster: vault}
+  terminationGracePeriodSeconds: 30 # the chart's 10 s are too short for the preStop hook
   extraContainers:
     - name: raft-exporter
       image: registry.example.org/raft-exporter:0.4.0
@@ -28,4 +29,4 @@ server:
         seccompProfile: {type: RuntimeDefault}
       volumeMounts:
         - {name: home, subPath: raft-exporter, mountPath: /run/raft-exporter} # for the socket
-        - {name: data, mountPath: /vault/data, readOnly: true}
+        - {name: data, subPath: raft-exporter, mountPath: /vault/data, readOnly: true} # an empty folder, to detect a full disk
