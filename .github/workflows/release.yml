@@ -1,4 +1,4 @@
-# Publishes a version tag such as v0.3.0: archives, Python packages, container image, Helm chart, SBOM and checksums.
+# Publishes a version tag such as v0.3.0: archives, .deb, .rpm, Python packages, container image, Helm chart, SBOM and checksums.
 name: release
 
 on:
@@ -12,7 +12,7 @@ jobs:
   check:
     uses: ./.github/workflows/ci.yml
 
-  archive:
+  packages:
     needs: check
     strategy:
       matrix:
@@ -23,14 +23,14 @@ jobs:
         with:
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
-      - run: make archive
+      - run: make packages
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: ${{ matrix.runner }}
-          path: dist/*.tar.gz
+          path: dist/*
 
   publish:
-    needs: [check, archive]
+    needs: [check, packages]
     runs-on: ubuntu-24.04
     environment: release
     permissions:
@@ -55,6 +55,10 @@ jobs:
           grep -qx "version: $version" deploy/helm/raft-exporter/Chart.yaml
           grep -qx "appVersion: $version" deploy/helm/raft-exporter/Chart.yaml
           echo "VERSION=$version" >>"$GITHUB_ENV"
+      - name: Take the release notes from the changelog
+        run: |
+          awk -v version="$VERSION" '/^## / {found = $2 == version; next} found' CHANGELOG.md >"$RUNNER_TEMP/notes.md"
+          test -s "$RUNNER_TEMP/notes.md"
       - run: make setup
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
@@ -84,4 +88,4 @@ jobs:
       - name: Publish the packages
         run: .venv/bin/uv publish --trusted-publishing always dist/*.whl "dist/raft_exporter-$VERSION.tar.gz"
       - name: Publish the release
-        run: gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes dist/*
+        run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file "$RUNNER_TEMP/notes.md" dist/*
