@@ -90,8 +90,14 @@ class Output(logging.Handler):
 
     def close(self) -> None:
         """Write the summary of suppressed messages. ``logging`` calls this at the end of the process."""
-        with contextlib.suppress(OSError):
+        try:
             self._sum_up(math.inf)
+            if sys.stderr is not None:
+                sys.stderr.flush()
+        except OSError:
+            # Python exits with code 120 if an open stream has lines that it can't write.
+            with contextlib.suppress(OSError):
+                sys.stderr.close()
         super().close()
 
     def _sum_up(self, now: float) -> None:

@@ -46,6 +46,7 @@ def in_shell(script, *before):
     return (*before, "bash", "-c", script, "bash")
 
 
+BUFFERED = ("env", "-u", "PYTHONUNBUFFERED")
 PEERS = ("--raft", "127.0.0.1:1", "--peer", "n2=127.0.0.1:2", "--peer", "n3=nowhere.invalid:7000")
 START_CASES = {
     "no node and no reachable peers": Case((), PEERS),
@@ -57,8 +58,8 @@ START_CASES = {
         ("--store", "{home}/db"),
     ),
     "no standard streams": Case(in_shell('exec "$@" <&- >&- 2>&-')),
-    "a full disk for its log": Case(in_shell('exec "$@" >/dev/full 2>/dev/full')),
-    "a closed pipe as its log": Case(in_shell('exec "$@" > >(exec true) 2>&1')),
+    "a full disk for its log": Case(in_shell('exec "$@" >/dev/full 2>/dev/full', *BUFFERED)),
+    "a closed pipe as its log": Case(in_shell('exec "$@" > >(exec true) 2>&1', *BUFFERED)),
     "a read-only disk": Case(
         in_shell('mkdir {home}/ro; mount -t tmpfs -o ro none {home}/ro; exec "$@"', "unshare", "-m"),
         ("--store", "{home}/ro/db"),
