@@ -4,7 +4,6 @@ import re
 import shutil
 import subprocess
 import sys
-import tarfile
 import zipfile
 from pathlib import Path
 
@@ -38,8 +37,7 @@ def wheel(tmp_path_factory):
 def source(tmp_path_factory):
     """Return the extracted sdist."""
     home = tmp_path_factory.mktemp("sdist")
-    with tarfile.open(build(ROOT, "sdist", home / "built")) as archive:
-        archive.extractall(home, filter="data")
+    subprocess.run(["tar", "-xzf", build(ROOT, "sdist", home / "built"), "-C", home], check=True)
     return home / SDIST
 
 

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import compileall
-import io
 import subprocess
-import tarfile
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
@@ -19,11 +17,11 @@ def baseline_source(commit: str, home: Path) -> Path:
     """Extract and compile what the benchmarks of a commit need. Return its directory."""
     source = home / "baseline"
     if not source.exists():
-        archive = output_of(
-            ["git", "archive", "--format=tar", commit, "raft_exporter", "bench", "rules", "grafana"], ROOT
-        )
-        with tarfile.open(fileobj=io.BytesIO(archive)) as files:
-            files.extractall(source, filter="data")
+        archive = str(home.absolute() / "baseline.tar")
+        folders = ("raft_exporter", "bench", "rules", "grafana")
+        home.mkdir(parents=True, exist_ok=True)
+        output_of(["git", "archive", "--prefix=baseline/", "--output", archive, commit, *folders], ROOT)
+        output_of(["tar", "-xf", archive], home)
         compileall.compile_dir(source, quiet=1)
     return source
 
