@@ -14,6 +14,8 @@ from raft_exporter import __version__
 from raft_exporter.demo.cluster import Process, free_ports, until
 from raft_exporter.runtime.packaged_files import RULE_FILES
 
+pytestmark = pytest.mark.slow  # they need the package index
+
 ROOT = Path(__file__).parents[1]
 GRAFANA = ROOT / "grafana"
 STATIC = Path("raft_exporter/web/static")
