@@ -74,7 +74,7 @@ class Host:
         self.home.run(Process(name, shlex.split(self.real(command)), self.root / f"{name}.log"))
 
     def install_package(self):
-        """Install the files that the package lists, with the exporter of this checkout, and run its script."""
+        """Install the files of the package, with the exporter of this checkout, and run its script."""
         content = self.root / PACKAGE["contents"][0]["src"]
         (content / "bin").mkdir(parents=True)
         script(content / "bin/raft-exporter", f'exec {sys.executable} -m raft_exporter "$@"')
