@@ -1,14 +1,10 @@
-"""The calculations of bench.paging and bench.comparison."""
+"""The calculations of bench.paging."""
 
 import pytest
-import yaml
 
-from bench.comparison.command import BASELINES, LATE, Verdict, classified, routed
-from bench.comparison.incidents import INCIDENTS
 from bench.shared.pages import FAULTS, PHASES, Moments, split, verdict_of_most
 from bench.shared.real_detectors import StateChange
 from raft_exporter.cluster.states import State
-from raft_exporter.demo.monitoring import alertmanager_example
 from raft_exporter.health.checks import CHECKS
 
 MOMENTS = Moments(fault=100.0, verdict=100.5, evidence=118.0, pending=120.0, firing=130.0, notified=136.0)
@@ -41,34 +37,3 @@ def test_each_page_belongs_to_a_health_check():
     alerts = {check.name: check.alert for check in CHECKS}
     for fault in FAULTS.values():
         assert {page.check: page.alert for page in fault.pages}.items() <= alerts.items()
-
-
-@pytest.mark.parametrize(
-    ("pages", "wanted", "verdict"),
-    [
-        ([], True, Verdict(0, 0, 1, 0, 0, None)),
-        ([20.0], True, Verdict(1, 0, 0, 0, 0, 20.0)),
-        ([LATE + 1], True, Verdict(0, 1, 0, 0, 0, LATE + 1)),
-        ([20.0, 30.0, 90.0], True, Verdict(1, 0, 0, 0, 2, 20.0)),
-        ([], False, Verdict(0, 0, 0, 0, 0, None)),
-        ([5.0, 7.0], False, Verdict(0, 0, 0, 2, 0, 5.0)),
-    ],
-)
-def test_pages_are_true_late_missed_false_or_duplicates(pages, wanted, verdict):
-    assert classified(pages, wanted=wanted) == verdict
-
-
-def test_each_rule_set_has_its_own_receiver():
-    sets = {
-        rule["labels"]["ruleset"]
-        for group in yaml.safe_load(BASELINES.read_text())["groups"]
-        for rule in group["rules"]
-    }
-    config = yaml.safe_load(routed(alertmanager_example("http://127.0.0.1:1"), "http://127.0.0.1:1"))
-    routes = {route["matchers"][0]: route["receiver"] for route in config["route"]["routes"]}
-    assert {routes[f'ruleset = "{name}"'] for name in sets} == sets
-    assert {"pager", "ticket", *sets} <= {receiver["name"] for receiver in config["receivers"]}
-
-
-def test_some_incidents_should_page_and_others_should_not():
-    assert {incident.pages for incident in INCIDENTS.values()} == {True, False}

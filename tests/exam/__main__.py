@@ -15,6 +15,7 @@ from math import inf
 from pathlib import Path
 
 import click
+from msgspec.structs import replace
 
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.demo.openbao import bao
@@ -24,6 +25,9 @@ from tests.exam.cluster import VARIANTS, SecuredCluster, own_mounts, variants_of
 from tests.exam.examination import Examination
 from tests.exam.history import History, Step
 from tests.exam.monitor import Monitor
+from tests.exam.other_rules.cases import INCIDENTS
+from tests.exam.other_rules.server_metrics import CONSUL_EXPORTER
+from tests.exam.other_rules.trial import Trial
 from tests.exam.post_mortem import compare_report
 from tests.exam.recovery import UnrecoveredError
 from tests.exam.timeline import Timeline
@@ -113,14 +117,14 @@ def _schedule(exam, seed, seconds):
         yield steps.take_next(left, exam.history, [each.name for each in cluster.servers], time.time())
 
 
-def _examine(run, home, chosen, seconds):
+def _examine(run, home, chosen, seconds, against):
     options, history, timeline = run.options, run.history, run.timeline
     exporter = shlex.split(options["EXPORTER"]) or [sys.executable, "-m", "raft_exporter"]
     own_mounts()
     with ExitStack() as stack:
         network = stack.enter_context(Bridge(shutil.which("ip"), home))
         enter(network.outside)
-        system, variant = options["SYSTEM"], VARIANTS[options["VARIANT"]]
+        system, variant = options["SYSTEM"], replace(VARIANTS[options["VARIANT"]], scraped=bool(against))
         cluster = SecuredCluster(system, variant, home, network=network, exporter=exporter, timeline=timeline)
         stack.enter_context(cluster)
         writer = stack.enter_context(closing(Writer(history, timeline)))
@@ -128,6 +132,10 @@ def _examine(run, home, chosen, seconds):
             writer.add(server)
         monitor = stack.enter_context(Monitor(cluster, history, timeline))
         stack.callback(_ignore_stop_signals)
+        if against:
+            trial = Trial(cluster, writer, monitor, history, timeline)
+            trial.compare(lambda: run.step(trial, *chosen), against)
+            return
         exam = Examination(cluster, writer, monitor, history, timeline)
         exam.until_reported()
         exam.expect_clean_doctor()
@@ -148,13 +156,14 @@ def _stop(number, _):
     sys.exit(128 + number)
 
 
-def _why_impossible(system):
+def _why_impossible(system, against):
     try:
         server = str(bao()) if system == "openbao" else SYSTEMS[system].program
     except DemoError as error:
         return str(error)
     programs = [(server,), ("prometheus",), ("prometheus-alertmanager", "alertmanager")]
     programs += [(each,) for each in ("ip", "tc", "iptables", "setpriv")]
+    programs += [(CONSUL_EXPORTER,)] if against and system == "consul" else []
     missing = [names[0] for names in programs if not any(map(shutil.which, names))]
     return f"needs {', '.join(missing)} on PATH" if missing else why_no_disks()
 
@@ -167,7 +176,10 @@ def _why_impossible(system):
 @click.option("--steps", "names", default="", help=f"Run these, with commas: {', '.join(steps.STEPS)}.")
 @click.option("--exporter", default="", help="The raft-exporter command to examine. Default: this checkout.")
 @click.option("--logs", type=click.Path(path_type=Path), help="Always keep the logs, in this new directory.")
-def main(*, system, seed, seconds, variant, names, exporter, logs):
+@click.option(
+    "--against", type=click.Path(path_type=Path), help="Published rules. tests.exam.other_rules sets it."
+)
+def main(*, system, seed, seconds, variant, names, exporter, logs, against):
     variants = variants_of(system)
     variant = variant or variants[0]
     if variant not in variants:
@@ -177,10 +189,14 @@ def main(*, system, seed, seconds, variant, names, exporter, logs):
     chosen, possible = names.replace(",", " ").split(), steps.possible(SYSTEMS[system], VARIANTS[variant])
     if unknown := [each for each in chosen if each not in possible]:
         raise click.UsageError(f"--steps: expected some of {', '.join(possible)}, got {', '.join(unknown)}")
+    if against and not (system in INCIDENTS and variant == variants[0] and len(chosen) == 1 and logs):
+        raise click.UsageError(
+            "--against: expected vault or consul, the default variant, one step, and --logs"
+        )
     if logs is not None and logs.exists():
         raise click.UsageError(f"--logs: expected a new directory, but {logs} exists")
     os.environ["PATH"] += ":/usr/sbin:/sbin"
-    if reason := _why_impossible(system):
+    if reason := _why_impossible(system, against):
         required = os.environ.get("CI", "").lower() in {"1", "true"} and system not in _NOT_PACKAGED
         click.echo(f"{'failed' if required else 'skipped'}: the examination of {system} {reason}", err=True)
         sys.exit(2 if required else 0)
@@ -192,7 +208,7 @@ def main(*, system, seed, seconds, variant, names, exporter, logs):
     for number in _STOP_SIGNALS:
         signal.signal(number, _stop)
     try:
-        _examine(run, home, chosen, seconds)
+        _examine(run, home, chosen, seconds, against)
     except UnrecoveredError:
         run.timeline.say("the cluster has not recovered, so the examination ends")
     except _STEP_ERRORS as error:

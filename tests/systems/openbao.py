@@ -74,7 +74,8 @@ class OpenBaoServer(Server, OpenBaoNode):
         if self.tls is not None:
             listener = {"address": f"{self.api_host}:{self.api_port}", "cluster_address": self.address}
             files = {"tls_cert_file": self.tls.cert_file, "tls_key_file": self.tls.key_file}
-            self.settings["listener"] = [{"tcp": listener | files}]
+            metrics = {"telemetry": {"unauthenticated_metrics_access": True}} if self.variant.scraped else {}
+            self.settings["listener"] = [{"tcp": listener | files | metrics}]
             others = [f"https://{host}:{self.api_port}" for host in self.hosts if host != self.host]
             self.storage |= {
                 "retry_join": [

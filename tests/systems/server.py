@@ -263,10 +263,13 @@ class Server(RaftNode):
         return SidecarProcess(self.name, SIDECAR_PORT, flags, self.home, host=self.host)
 
     def telemetry(self) -> list[Path]:
-        """Write the telemetry settings of the example, and return the file. Other variants have none."""
+        """Write the telemetry settings of the variant, and return the file if it has any."""
+        path = self.home / f"telemetry-{self.host}.hcl"
+        if self.variant.scraped:
+            path.write_text(f"telemetry {{\n  {self.prometheus_setting}\n  disable_hostname = true\n}}\n")
+            return [path]
         if not (self.variant.example and self.variant.telemetry):
             return []
-        path = self.home / f"telemetry-{self.host}.hcl"
         more = f"  {self.prometheus_setting}\n" if self.variant.prometheus else ""
         path.write_text(self.example("telemetry.hcl").replace("\ntelemetry {\n", f"\ntelemetry {{\n{more}"))
         return [path]

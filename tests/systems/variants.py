@@ -20,6 +20,7 @@ class Variant(Struct, frozen=True):
     * ``telemetry``: with ``example``, the servers send their telemetry to the sidecars.
     * ``probe_tls``: the sidecars have the key of their server, for a Raft port with TLS.
     * ``prometheus``: with ``telemetry``, the servers also export their metrics for Prometheus.
+    * ``scraped``: without ``telemetry``, Prometheus can scrape each secured server, even a standby.
     * ``auto_unseal``: the servers have a transit seal.
     * ``getting_started``: the sidecars use the files of docs/getting-started.md instead of the example, and
       the servers choose their own ids. Only the examination supports this.
@@ -33,6 +34,7 @@ class Variant(Struct, frozen=True):
     probe_tls: bool = False
     voters: int = 3
     prometheus: bool = False
+    scraped: bool = False
     auto_unseal: bool = False
     getting_started: bool = False
 

@@ -1,1 +1,0 @@
-"""The alerts of raft-exporter beside other published alert rules."""

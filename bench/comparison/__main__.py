@@ -1,5 +1,0 @@
-"""``python -m bench.comparison``."""
-
-from bench.comparison.command import main
-
-main()

@@ -1,0 +1,46 @@
+"""One step on a new cluster, which our rules and the other rules watch at the same time."""
+
+import time
+
+import msgspec
+
+from tests.exam.examination import Examination
+from tests.exam.history import Span
+from tests.exam.other_rules import score
+from tests.exam.other_rules.rule_sets import rule_sets
+from tests.exam.other_rules.server_metrics import ServerMetrics
+
+RESULT = "pages.json"
+_FAULT_LASTS = 180.0
+"""Seconds. That is enough for a rule with ``for: 2m``."""
+
+
+class Trial(Examination):
+    """Each fault lasts equally long, whichever rules page, and nothing else happens meanwhile."""
+
+    has_disturbances = False
+
+    def prolong_emergency(self):
+        time.sleep(max(self.history.steps[-1].began + _FAULT_LASTS - time.time(), 0))
+        super().prolong_emergency()
+
+    def compare(self, run_step, published):
+        """Run one step, and write the pages of all rules to the logs."""
+        sets = rule_sets(self.cluster.kind.system, published)
+        with ServerMetrics(self.cluster, sets) as metrics:
+            metrics.until_healthy()
+            self.until_reported()
+            run_step()
+            (step,) = self.history.steps
+            span = step if step.routine else Span(step.name, step.began, step.began + _FAULT_LASTS)
+            if step.ended < span.ended:  # an error has ended it
+                return
+            result = score.Result(
+                step=step.name,
+                routine=step.routine,
+                emergency=score.emergency_in(self.history, span),
+                rule_sets=[score.OURS, *sets],
+                pages=score.our_pages(self.history, span) + metrics.pages(span),
+                standing=metrics.standing(span),
+            )
+        (self.cluster.home / RESULT).write_bytes(msgspec.json.encode(result))
