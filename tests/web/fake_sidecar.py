@@ -140,7 +140,7 @@ def cluster(*members: MemberView) -> ClusterView:
             ReporterView(each.id, 0.2, isolated=False, credible=True, sees=sees) for each in members
         ),
         thresholds_seconds=_THRESHOLDS,
-        health=HealthView("ok", (), leader=own.id, has_leader=True),
+        health=HealthView("ok", (), leader=own.id, has_leader=True, headline="ok"),
         at=time.time(),
     )
 

@@ -12,6 +12,7 @@ from raft_exporter.cluster.evidence import Role, Suffrage
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.config import Config
 from raft_exporter.config.schema import ClusterConfig
+from raft_exporter.health.status import headline
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
 from raft_exporter.views.cluster_view import BlindSpot, HealthView, SightView
 from raft_exporter.views.discovery import TargetGroup
@@ -127,7 +128,8 @@ def test_the_head_names_the_system_and_is_only_healthy_without_any_problem(show)
         (HealthView("ok", (replace(offline, muted=True),)), "muted"),
         (HealthView("unknown", (), "It can't tell."), "unknown"),
     ):
-        sidecar.view = replace(THREE, health=health)
+        word = headline(health.status, health.checks, health.confirming)
+        sidecar.view = replace(THREE, health=replace(health, headline=word))
         expect(page.locator("#status")).to_have_attribute("data-severity", severity)
         expect(page.locator("#status")).to_contain_text(severity, ignore_case=True)
 
