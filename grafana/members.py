@@ -112,7 +112,8 @@ def states_over_time() -> Built:
             _NO_SIDECAR,
         ),
         Size(12, 6),
-        (member(promql.STATE_OR_NO_DATA), "{{member}}"),
+        # A rebuilt server has a new id, and continues the row of its name.
+        (f"max by (cluster, member) ({member(promql.STATE_OR_NO_DATA)})", "{{member}}"),
         mappings=states.states(),
     )
 

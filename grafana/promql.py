@@ -109,14 +109,18 @@ def observed(expression: str) -> str:
 
 
 def member(expression: str, target: str = "member") -> str:
-    """Add a label to series with ``peer``: the server name in Consul or Nomad, else the id."""
-    names = copied(copied(_seen(_INFO), "peer", target), "name", target)
+    """Add a label to series with ``peer``: the member's name at the end of the time range, if it has one."""
+    named_at_end = of("raft_peer_info", 'name!=""') + " @ end()"
+    names = copied(
+        copied(f"{named_at_end} or on (cluster, peer) {_seen(_INFO)}", "peer", target), "name", target
+    )
     return f"{expression} + on (cluster, peer) group_left ({target}) 0 * topk by (cluster, peer) (1, {names})"
 
 
 def _reporters(target: str) -> str:
-    nodes = _seen(of("raft_cluster_witness", 'raft_peer!=""'))
-    names = f"{nodes} or {SIDECAR} {TARGETS}"
+    nodes = of("raft_cluster_witness", 'raft_peer!=""')
+    # The present name comes first: another server can have had this address.
+    names = f"{nodes} or {SIDECAR} {_seen(nodes)} or {SIDECAR} {TARGETS}"
     for source in ("instance", "raft_peer", "raft_member"):
         names = copied(names, source, target)
     return f"topk by (cluster, job, instance) (1, {names})"

@@ -17,11 +17,14 @@ from raft_exporter import __version__
 from raft_exporter.cli.exit_codes import reported
 
 _CONTEXT: Final = {"auto_envvar_prefix": "RAFT_EXPORTER", "help_option_names": ["-h", "--help"]}
-_COMMANDS: Final = (
-    *("bundle", "check-config", "dashboards", "demo", "doctor", "events", "health", "healthcheck"),
-    *("maintenance", "override", "probe", "recovery-plan", "rehearse", "report", "rules", "run"),
-    *("safe-to-restart", "status", "test-alert"),
-)
+_TASKS: Final = {
+    "Set up": ("run", "check-config", "rules", "dashboards", "demo"),
+    "Check the monitoring": ("doctor", "test-alert", "healthcheck", "probe"),
+    "Handle an incident": ("health", "status", "events", "recovery-plan"),
+    "Do planned work": ("safe-to-restart", "maintenance", "override"),
+    "Review an incident": ("bundle", "report", "rehearse"),
+}
+_COMMANDS: Final = sorted(name for names in _TASKS.values() for name in names)
 
 
 class _Commands(Mapping[str, click.Command]):
@@ -46,6 +49,15 @@ class _Main(click.Group):
     def invoke(self, ctx: click.Context) -> None:
         """Run a command, and report its errors."""
         super().invoke(ctx)
+
+    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """List the commands by task."""
+        width = max(map(len, _COMMANDS))
+        for task, names in _TASKS.items():
+            with formatter.section(task):
+                formatter.write_dl(
+                    [(name.ljust(width), self.commands[name].get_short_help_str(80)) for name in names]
+                )
 
 
 @click.group(cls=_Main, commands=_Commands(), context_settings=_CONTEXT)

@@ -51,9 +51,9 @@ def bundle(client: SidecarClient, path: Path | None) -> None:
     for member, each in clients.items():
         files[member], errors = _documents(each)
         if files[member]:
-            show(f"{member}: {sum(map(len, files[member].values()))} bytes")
+            show(f"{client.name_of(member)}: {sum(map(len, files[member].values()))} bytes")
         for text in errors:
-            show(f"{member}: {text}", err=True)
+            show(f"{client.name_of(member)}: {text}", err=True)
         if errors:
             files[member][ERROR] = "".join(f"{text}\n" for text in errors).encode()
     write(path, files, now)
@@ -68,7 +68,7 @@ def _documents(client: SidecarClient) -> tuple[dict[str, bytes], list[str]]:
         try:
             documents[name] = _events(client, errors) if name == EVENTS else client.document(source)
         except ClientError as error:
-            errors.append(str(error))
+            errors.append(f"{name}: {error}")
             if error.status != HTTPStatus.NOT_FOUND:
                 break
     return documents, errors
@@ -107,5 +107,5 @@ def _page(client: SidecarClient, query: str) -> tuple[_Page, int]:
         page = msgspec.json.decode(body, type=_Page)
         msgspec.convert([each.get("id") for each in page.entries], list[int])
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
-        raise ClientError(f"{client.url}: expected events, got something else: {error}") from error
+        raise ClientError(f"expected events from {client.label}, got something else: {error}") from error
     return page, len(body)

@@ -14,6 +14,7 @@ from raft_exporter.cli.output import json_option, show, show_json, show_wrapped
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.api_responses import MAX_EVENTS, Event
+from raft_exporter.views.member_lookup import find_members, why_not_one
 from raft_exporter.views.wording import local_time
 from raft_exporter.web.client import SidecarClient
 
@@ -60,7 +61,9 @@ def _same(one: Event, other: Event) -> bool:
 
 @click.command(epilog="Example: raft-exporter events --peer n2 --follow")
 @click.option("--follow", is_flag=True, help="Keep printing new events until Ctrl-C.")
-@click.option("--peer", metavar="ID", help="Show only this member's events.")
+@click.option(
+    "--peer", metavar="MEMBER", help="Show only the events of the member with this name, id or address."
+)
 @click.option(
     "--limit",
     default=20,
@@ -76,7 +79,10 @@ def events(client: SidecarClient, *, follow: bool, peer: str | None, limit: int,
     The newest event comes last. Times are local.
     """
     follower = Follower(client, peer)
-    _print(follower.fetch(0, limit), json=as_json)
+    past = follower.fetch(0, limit)
+    _print(past, json=as_json)
+    if peer is not None and not past and not find_members(members := client.cluster().members, peer):
+        show(f"raft-exporter: warning: {why_not_one(members, peer)}", err=True)
     if follow:
         signal.signal(signal.SIGTERM, signal.default_int_handler)
         with contextlib.suppress(KeyboardInterrupt):

@@ -17,7 +17,7 @@ from urllib.parse import SplitResult, urlsplit
 import click
 
 from raft_exporter.runtime.errors import ClientError, system_reason
-from raft_exporter.runtime.unix_socket import LOCAL_URL, connect, local_url
+from raft_exporter.runtime.unix_socket import LOCAL_URL, connect, local_url, sidecar_at
 
 _PATH: Final = "/-/healthy"
 _TIMEOUT: Final = 2.0
@@ -52,17 +52,18 @@ def healthcheck(url: SplitResult) -> None:
     and 1 otherwise. To check that the sidecar has data, request /-/ready.
     """
     shown = url._replace(path=url.path.rstrip("/") + _PATH).geturl()
+    failed = f"{sidecar_at(url.geturl())} is not healthy"
     try:
         with _time_limit(_TIMEOUT):
             fault = _request(url)
     except TimeoutError as error:
-        raise ClientError(f"{shown}: no answer within {_TIMEOUT:g} s") from error
+        raise ClientError(f"{failed}: no answer within {_TIMEOUT:g} s") from error
     except http.client.HTTPException as error:
-        raise ClientError(f"{shown}: not an HTTP response; try https") from error
+        raise ClientError(f"{failed}: not an HTTP response; try https") from error
     except OSError as error:
-        raise ClientError(f"{shown}: {_reason(error)}") from error
+        raise ClientError(f"{failed}: {_reason(error)}") from error
     if fault is not None:
-        raise ClientError(f"{shown}: {fault}")
+        raise ClientError(f"{failed}: {fault}")
     click.echo(f"{shown}: ok")
 
 
@@ -92,7 +93,7 @@ def _check_status(connection: http.client.HTTPConnection, path: str) -> str | No
     with contextlib.closing(connection):
         connection.request("GET", path.rstrip("/") + _PATH, headers={"Connection": "close"})
         status = connection.getresponse().status
-    return None if status in _HEALTHY else f"expected status 200, got {status}"
+    return None if status in _HEALTHY else f'it answers "{http.client.responses.get(status, status)}"'
 
 
 def _tls_context(host: str) -> ssl.SSLContext:

@@ -74,14 +74,14 @@ def set_override(
 ) -> None:
     """Override the state of the member PEER.
 
-    PEER is its id or name. STATE is a member state such as "offline", or "ignore", which keeps the detected
-    state but mutes alerts.
+    PEER is its name, id or address. STATE is a member state such as "offline", or "ignore", which keeps the
+    detected state but mutes alerts.
     """
     answer = client.set_override(peer, state, seconds, author, reason)
     override = answer.override
     state = "ignored" if override.state == IGNORE else f"shown as {override.state}"
     until = local_time(override.expires_at)
-    show(f"{override.peer} is {state} until {until} by {override.author}: {override.reason}")
+    show(f"{client.name_of(override.peer)} is {state} until {until} by {override.author}: {override.reason}")
     if not answer.stored:
         _warn_not_stored(answer.store_error)
     with suppress(ClientError):  # the override is set, even if the other sidecars are not known
@@ -100,7 +100,6 @@ def describe_sharing(
     client: SidecarClient, override: ActiveOverride, patience: float = _EXCHANGE_SECONDS
 ) -> tuple[bool, str]:
     """Wait until the other sidecars have received an override. Return whether all have it, and a sentence."""
-    names = {member.id: member.name for member in client.cluster().members}
     asked = client.sidecars()
     asked.pop(override.node, None)
     having, end = [override.node], time.monotonic() + patience
@@ -111,11 +110,11 @@ def describe_sharing(
         if not asked or time.monotonic() >= end:
             break
         time.sleep(_INTERVAL)
-    listed = ", ".join(sorted(names.get(peer) or peer for peer in having))
+    listed = ", ".join(sorted(client.name_of(peer) for peer in having))
     sidecars = f"the sidecar{'s' if len(having) > 1 else ''} of {listed}"
     if not asked:
         return True, f"It is active at {sidecars}."
-    clocks = _wrong_clocks(client, [names.get(peer) or peer for peer in asked])
+    clocks = _wrong_clocks(client, [client.name_of(peer) for peer in asked])
     return False, f"It is active only at {sidecars}: {clocks or _SHARE}"
 
 
@@ -146,7 +145,7 @@ def _has(client: SidecarClient, override: ActiveOverride) -> bool | None:
 def clear_override(client: SidecarClient, peer: str, reason: str | None, author: str) -> None:
     """Remove the override of the member PEER."""
     answer = client.clear_override(peer, author, reason)
-    show(f"the override of {answer.peer} is cleared")
+    show(f"the override of {client.name_of(answer.peer)} is cleared")
     if not answer.stored:
         _warn_not_stored(answer.store_error)
 
@@ -162,15 +161,16 @@ def list_overrides(client: SidecarClient, as_json: bool) -> None:
     elif not (answer.overrides or answer.elsewhere):
         show("no active overrides")
     else:
-        Terminal().print(_table(answer.overrides + answer.elsewhere))
+        Terminal().print(_table(client, answer.overrides + answer.elsewhere))
         for mute in answer.elsewhere:
-            show(f"Only the sidecar of {mute.node} can clear the override of {mute.peer}: {_SHARE}")
+            holder, member = client.name_of(mute.node), client.name_of(mute.peer)
+            show(f"Only the sidecar of {holder} can clear the override of {member}: {_SHARE}")
 
 
-def _table(overrides: tuple[ActiveOverride, ...]) -> Table:
+def _table(client: SidecarClient, overrides: tuple[ActiveOverride, ...]) -> Table:
     table = plain_table("member", "state", "for", "until", "author", "reason")
     table.columns[2].justify = "right"
     for each in overrides:
         remaining, until = duration(each.expires_in_seconds), local_time(each.expires_at)
-        table.add_row(each.peer, each.state, remaining, until, each.author, each.reason)
+        table.add_row(client.name_of(each.peer), each.state, remaining, until, each.author, each.reason)
     return table

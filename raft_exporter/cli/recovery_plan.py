@@ -10,7 +10,7 @@ from raft_exporter.cli.terminal import Terminal, plain_table
 from raft_exporter.health.recovery import is_stopped, runs
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.cluster_view import ClusterView, MemberView
-from raft_exporter.views.member_lookup import find_members
+from raft_exporter.views.member_lookup import find_members, why_not_one
 from raft_exporter.views.recovery import Plan, advice, plan_of
 from raft_exporter.views.terminal.problems import Paragraph, problems
 from raft_exporter.views.wording import duration, index
@@ -56,8 +56,7 @@ def recovery_plan(client: SidecarClient, lost: tuple[str, ...]) -> None:
 def _member(view: ClusterView, name: str) -> MemberView:
     found = find_members(view.members, name)
     if len(found) != 1:
-        names = ", ".join(each.name for each in view.members)
-        raise ClientError(f"expected members of the cluster ({names}), got {name}")
+        raise ClientError(why_not_one(view.members, name))
     return found[0]
 
 

@@ -31,6 +31,7 @@ from raft_exporter.runtime.errors import StoreError
 from raft_exporter.runtime.text import shown
 from raft_exporter.storage.evidence_log import Record, read_records, write_file
 from raft_exporter.storage.stored_evidence import StoredEvidence, has_evidence
+from raft_exporter.views.member_lookup import find_members, why_not_one
 from raft_exporter.views.terminal import COLOURS
 from raft_exporter.views.wording import UNKNOWN, duration, local_time
 from raft_exporter.web.client import SidecarClient
@@ -77,7 +78,9 @@ _FILE: Final = click.Path(path_type=Path)
 @click.option(
     "--heartbeat-timeout", type=Duration(minimum=0), help="Change the HeartbeatTimeout, such as 2s."
 )
-@click.option("--peer", "peers", multiple=True, help="Show only this member. Repeatable.")
+@click.option(
+    "--peer", "peers", multiple=True, help="Show only the member with this name, id or address. Repeatable."
+)
 @json_option("RAFT_EXPORTER_REHEARSE_JSON")
 @click.option(
     "--export", type=_FILE, help="Write the evidence to a new file instead. It is compressed if named .gz."
@@ -111,7 +114,7 @@ def rehearse(
                 f"raft-exporter: --store has no effect: no evidence is read from {store}. {_PRESENT}",
                 err=True,
             )
-        source = client.url if file is None else str(file)
+        source = client.label if file is None else str(file)
         content = client.document(DOCUMENTS[EVIDENCE]) if file is None else read_evidence(file)
         records = partial(read_records, content, source)
     if export is not None:
@@ -129,11 +132,19 @@ def rehearse(
         for each in filter(None, (recorded, other)):
             each.keep_last(since)
     unused = _unused_blocks(stored)
-    result = _Result(recorded, other, settings, peers)
+    result = _Result(recorded, other, settings, [peer for name in peers for peer in _ids(recorded, name)])
     if as_json:
         show_json(result.as_json(unused))
     else:
         result.show(Terminal())
+
+
+def _ids(recorded: Replay, name: str) -> list[str]:
+    """Return the ids of the members that a name fits, and warn if it fits none."""
+    members = list(recorded.members.values())
+    if not (found := find_members(members, name)):
+        show(f"raft-exporter: warning: {why_not_one(members, name)}", err=True)
+    return [member.id for member in found] or [name]
 
 
 def _unused_blocks(stored: StoredEvidence | None) -> dict[str, int]:
@@ -228,13 +239,13 @@ class _Result:
         for each in self._timeline:
             time = f"{datetime.fromtimestamp(each.wall, UTC).astimezone():%m-%d %H:%M:%S.%f}"[:-5]
             cells = (_cell(each.recorded), _cell(each.other))[: len(columns)]
-            table.add_row(time, each.peer, *cells)
+            table.add_row(time, self._recorded.name_of(each.peer), *cells)
         return table
 
     def _summary_table(self) -> Table:
         table = _table("member", "thresholds", "changes", "offline", "total", "detected after")
         for peer, (recorded, other) in self._members.items():
-            _add_summary(table, peer, "recorded", recorded)
+            _add_summary(table, self._recorded.name_of(peer), "recorded", recorded)
             if self._other:
                 _add_summary(table, "", "changed", other)
         return table

@@ -18,6 +18,7 @@ from raft_exporter.cluster.states import Detected, State
 from raft_exporter.cluster.thresholds import Policy, Thresholds
 from raft_exporter.runtime.errors import StoreError
 from raft_exporter.storage.evidence_log import Adopted, Began, Detection, Record, Restored, Took
+from raft_exporter.views.cluster_view import MemberView, member_view
 
 _KNOWN: Final = frozenset(State) - {State.UNKNOWN}
 
@@ -69,6 +70,8 @@ class Replay:
         """The different thresholds at the beginning of a recording."""
         self._offset = 0.0
         self.changes: list[VerdictChange] = []
+        self.members: dict[str, MemberView] = {}
+        """Each member that has occurred, with its latest name, by id."""
         self.began = self.ended = 0.0
         """Unix times of the first record and of the last judgement."""
         self._settings = settings
@@ -107,6 +110,10 @@ class Replay:
         self._state, self._restored = ClusterState(thresholds, record.static, record.at), set()
         self.ended = record.wall
 
+    def name_of(self, peer: str) -> str:
+        """Return the name of a member."""
+        return self.members[peer].name if peer in self.members else peer
+
     def keep_last(self, seconds: float) -> None:
         """Keep only the changes of the last seconds."""
         self.began = max(self.began, self.ended - seconds)
@@ -128,6 +135,8 @@ class Replay:
     def _judge(self, state: ClusterState, at: float, wall: float) -> None:
         self.ended = wall
         for peer, member in state.members.items():
+            if peer not in self.members or self.members[peer].name != state.name_of(peer):
+                self.members[peer] = member_view(state, peer, state.name_of(peer), at, wall)
             if member.detected.restored and peer not in self._restored:
                 self._restored.add(peer)
                 age = member.contact_age(at)

@@ -68,6 +68,7 @@ def report(file: Path, seconds: float) -> None:
 def _load(file: Path) -> _Bundle:
     """Read a bundle, also if somebody has packed its files again."""
     found: dict[PurePosixPath, _Sidecar] = {}
+    known: dict[str, str] = {}
     index, changed_at, fault = None, 0.0, None
     for each in read(file, {CLUSTER, EVENTS, ERROR, INDEX, WRITES}):
         try:
@@ -83,7 +84,11 @@ def _load(file: Path) -> _Bundle:
             elif each.path.name == WRITES:
                 sidecar.writes = each.decoded(WritePeriods, file).periods
             elif each.path.name == CLUSTER:
-                sidecar.view = replace(each.decoded(ClusterView, file), members=(), reporters=())
+                view = each.decoded(ClusterView, file)
+                known |= {
+                    member.id: member.name for member in view.members if member.name not in {"", member.id}
+                }
+                sidecar.view = replace(view, members=(), reporters=())
                 sidecar.name = sidecar.view.node.id or sidecar.name
         except StoreError as error:
             fault = fault or error  # the checksum at the end can show a better cause
@@ -99,11 +104,18 @@ def _load(file: Path) -> _Bundle:
     folders = sorted(
         (each for each in found if each.parent in places), key=lambda each: order.get(each.name, len(order))
     )
-    names = Counter(found[folder].name for folder in folders)
-    for folder in folders:
-        if names[found[folder].name] > 1:
-            found[folder].name += f" ({folder.name})"
+    _set_names({folder: found[folder] for folder in folders}, known)
     return _Bundle([found[folder] for folder in folders], index.written_at if index else changed_at)
+
+
+def _set_names(sidecars: dict[PurePosixPath, _Sidecar], names: dict[str, str]) -> None:
+    """Replace the ids with the ``names``. A name that is not unique also gets its folder."""
+    for sidecar in sidecars.values():
+        sidecar.name = names.get(sidecar.name, sidecar.name)
+    uses = Counter(sidecar.name for sidecar in sidecars.values())
+    for folder, sidecar in sidecars.items():
+        if uses[sidecar.name] > 1:
+            sidecar.name += f" ({folder.name})"
 
 
 def _gaps(bundle: _Bundle, since: float) -> Iterator[str]:

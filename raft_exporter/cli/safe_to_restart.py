@@ -103,7 +103,7 @@ def next_advice(client: SidecarClient, members: Sequence[str]) -> RestartAdvice:
     """
     known = members or [member.id for member in client.cluster().members if not member.removed]
     if not known:
-        raise ClientError(f"{client.url}: the members of the cluster are not known yet")
+        raise ClientError(f"{client.label} does not know the members yet")
     advice = [replace(client.restart_advice(each), id=each) for each in known]
     first = [each for each in advice if each.urgent] or [each for each in advice if not each.leader] or advice
     return next((each for each in first if each.safe), first[0])

@@ -100,7 +100,7 @@ class Watcher:
     def error(self) -> Text:
         """Return why the sidecar does not respond, and since when."""
         if self._watched.error is None:
-            return Text(f"connecting to {self._client.url}", "dim")
+            return Text(f"connecting to {self._client.label}", "dim")
         return unanswered(self._watched.silent_for, self._watched.error)
 
 

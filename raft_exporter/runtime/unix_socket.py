@@ -57,3 +57,8 @@ def fault() -> OSError | None:
 def local_url() -> str:
     """Return the URL of the sidecar on this host: its socket if this user can open it, else its port."""
     return LOCAL_URL if fault() else f"unix:{SOCKET}"
+
+
+def sidecar_at(url: str) -> str:
+    """Return how an error names a sidecar. It shows only a URL that the user has chosen."""
+    return "the sidecar on this host" if url in {LOCAL_URL, f"unix:{SOCKET}"} else f"the sidecar at {url}"

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raft_exporter.cluster.override import Override
 from raft_exporter.health.writes import WritePeriod
 from raft_exporter.storage.events import Entry
+from raft_exporter.views.cluster_view import ClusterView
 from raft_exporter.views.wording import sentence
 
 MAX_EVENTS: Final = 1000
@@ -33,6 +36,12 @@ class Event(Entry, frozen=True, omit_defaults=True):
         """Create the event for an entry."""
         facts = {name: getattr(entry, name) for name in entry.__struct_fields__}
         return cls(**facts, text=sentence(entry))
+
+
+def named_events(entries: Iterable[Entry], view: ClusterView) -> tuple[Event, ...]:
+    """Return the events with the present names. A sidecar can learn a name after a member's first events."""
+    names = {member.id: member.name for member in view.members if member.name != member.id}
+    return tuple(Event.of(replace(entry, name=names.get(entry.peer or "", entry.name))) for entry in entries)
 
 
 class Events(Struct, frozen=True):

@@ -121,7 +121,7 @@ class MemberView(Struct, frozen=True):
 
     ``state`` is the state to show: that of the ``override``, or else the detected one (``judged_state``).
     ``reason`` and ``since_seconds`` belong to the detected state. ``removed`` means that the cluster removed
-    the member while it was offline. ``name`` is the id if the system has no names.
+    the member while it was offline. ``name`` is its short name, which is unique.
     """
 
     id: str

@@ -4,10 +4,15 @@ from __future__ import annotations
 
 import ipaddress
 from collections.abc import Sequence
+from typing import Final
 
 from raft_exporter.config.addresses import parse_address
 from raft_exporter.runtime.errors import ConfigError
+from raft_exporter.runtime.text import one_line, shown
 from raft_exporter.views.cluster_view import MemberView
+
+_LISTED: Final = 10
+"""The number of members that an error lists."""
 
 
 def find_members(members: Sequence[MemberView], text: str) -> list[MemberView]:
@@ -22,6 +27,21 @@ def find_members(members: Sequence[MemberView], text: str) -> list[MemberView]:
         or [each for each in members if _fits(each, text)]
     )
     return [each for each in found if not each.removed] or found
+
+
+def why_not_one(members: Sequence[MemberView], text: str) -> str:
+    """Return the error for a text that fits no member or several. It lists the choices."""
+    if found := find_members(members, text):
+        return f"{shown(text)} fits several members: {with_addresses(found)}"
+    return (
+        f"expected a member of the cluster ({with_addresses(members) or 'none is known'}), got {shown(text)}"
+    )
+
+
+def with_addresses(members: Sequence[MemberView]) -> str:
+    """Return a list of members for an error."""
+    listed = [one_line(f"{each.name} at {each.address}") for each in members[:_LISTED]]
+    return ", ".join(listed + ["..."] * (len(members) > _LISTED))
 
 
 def _fits(member: MemberView, text: str) -> bool:

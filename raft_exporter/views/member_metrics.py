@@ -46,7 +46,8 @@ class MemberMetrics:
         state, named, led_lately = self._state, self._named(now), self._led_lately(now)
         autopilot = dict(state.recent_opinion(now).autopilot)
         for peer, member in state.members.items():
-            view = member_view(state, peer, member.server.name, now, wall)
+            name = state.name_of(peer)
+            view = member_view(state, peer, member.server.name if name == peer else name, now, wall)
             _add_state(rows, view, small=small)
             _add_override(rows, peer, state.overrides.get(peer), small=small)
             _add_counters(rows, member, small=small, led_lately=led_lately)

@@ -279,7 +279,8 @@ BLIND_CHECK: Final = Metric(
 PEER_INFO: Final = Metric(
     "raft_peer_info",
     _G,
-    "1 for each member, including this node. name is the server name in Consul or Nomad. suffrage is "
+    "1 for each member, including this node. name is its short name. It can be empty if that is the id. "
+    "suffrage is "
     "voter, nonvoter, staging or removed. A removed member was offline when the cluster removed it. It is "
     "shown until it returns or is replaced, for one hour at most.",
     ("peer", "name", "address", "suffrage"),

@@ -88,8 +88,8 @@ def advice(plan: Plan, node: NodeView) -> tuple[str, list[str]]:
 
 
 def _command(*lost: MemberView) -> str:
-    ids = [member.id for member in lost]
-    arguments = ["--", *ids] if any(peer.startswith("-") for peer in ids) else ids
+    names = [member.name for member in lost]
+    arguments = ["--", *names] if any(name.startswith("-") for name in names) else names
     return f"raft-exporter recovery-plan {shlex.join(arguments)}"
 
 

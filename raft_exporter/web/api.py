@@ -28,15 +28,16 @@ from raft_exporter.views.api_responses import (
     ActiveOverride,
     ActiveOverrides,
     Checkup,
-    Event,
     Events,
     OverrideCleared,
     OverrideSet,
     WritePeriods,
+    named_events,
 )
-from raft_exporter.views.cluster_view import ClusterView, MemberView
+from raft_exporter.views.cluster_view import ClusterView
 from raft_exporter.views.discovery import TargetGroup, with_own_address
-from raft_exporter.views.member_lookup import find_members
+from raft_exporter.views.member_lookup import find_members, why_not_one, with_addresses
+from raft_exporter.views.wording import names
 from raft_exporter.web.access import REPORT, Access, came_through_socket
 from raft_exporter.web.earlier_clients import for_first_client, may_be_first_client
 
@@ -44,9 +45,6 @@ DEFAULT_EVENTS: Final = 100
 
 _QUERY: Final = re.compile(r"(https?://[^?]*)\?.*", re.IGNORECASE | re.DOTALL)
 """A URL with a query, which can contain a password."""
-
-_LISTED: Final = 10
-"""The number of members that an error lists."""
 
 _BODY_SECONDS: Final = 5.0
 """Seconds until the body of a request must be received."""
@@ -166,14 +164,14 @@ class Handlers:
         limit = _number(request, "limit", DEFAULT_EVENTS, 1, MAX_EVENTS)
         peer = request.query.get("peer")
         if peer is not None:
-            peer = self._find(peer) or peer  # the log also has events of members that left
+            peer = self._find(peer) or self._former_member(peer)
         log, before = self._parts.events, _number(request, "before", LAST_NUMBER, 0, LAST_NUMBER)
         entries, latest = log.after(after, limit, peer, before), log.after(0, 1, None)
         if "before" in request.query and len(entries) < limit:
             entries[:0] = await self._stored_events(
                 after, min(before, log.first_id), limit - len(entries), peer
             )
-        events = tuple(map(Event.of, entries))
+        events = named_events(entries, self._parts.view())
         if may_be_first_client(request):
             events = tuple(map(for_first_client, events))
         return _json(Events(events, latest[-1].id if latest else 0))
@@ -252,8 +250,8 @@ class Handlers:
     def _no_override(self, peer: str) -> str:
         holders = {mute.node for mute in self._parts.mutes() if mute.peer == peer}
         if not holders:
-            return f"{shown(peer)} has no override"
-        hosts = _listed([member for member in self._parts.view().members if member.id in holders])
+            return f"{shown(names(self._parts.view()).get(peer, peer))} has no override"
+        hosts = with_addresses([member for member in self._parts.view().members if member.id in holders])
         return (
             f"only the sidecar of {hosts or 'a former member'} has this override: end it there, or wait "
             "until it expires. If all sidecars have the same web.token_file, each one can end an override"
@@ -280,15 +278,19 @@ class Handlers:
         """Return the id of the member with this name."""
         peer = self._find(name)
         if peer is None:
-            known = _listed(self._parts.view().members) or "none is known"
-            raise web.HTTPNotFound(reason=f"expected a member of the cluster ({known}), got {shown(name)}")
+            raise web.HTTPNotFound(reason=why_not_one(self._parts.view().members, name))
         return peer
+
+    def _former_member(self, name: str) -> str:
+        """Return the id of the last member that had this name in an event. Any other text can be an id."""
+        entries = reversed(self._parts.events.after(0, LAST_NUMBER))
+        return next((entry.peer for entry in entries if entry.peer and entry.name == name), name)
 
     def _find(self, name: str) -> str | None:
         """Return the id of the only member that the name fits, or None if it fits none."""
         found = find_members(self._parts.view().members, name)
         if len(found) > 1:
-            raise web.HTTPBadRequest(reason=f"{shown(name)} fits several members: {_listed(found)}")
+            raise web.HTTPBadRequest(reason=why_not_one(found, name))
         return found[0].id if found else None
 
 
@@ -299,11 +301,6 @@ def _without_queries(value: object) -> object:
     if isinstance(value, list | tuple):
         return [_without_queries(each) for each in value]
     return _QUERY.sub(r"\1?hidden", value) if isinstance(value, str) else value
-
-
-def _listed(members: Sequence[MemberView]) -> str:
-    shown_members = [one_line(f"{each.name} at {each.address}") for each in members[:_LISTED]]
-    return ", ".join(shown_members + ["..."] * (len(members) > _LISTED))
 
 
 def _json(answer: Struct | Sequence[Struct]) -> web.Response:

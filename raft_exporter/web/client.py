@@ -5,6 +5,9 @@ from __future__ import annotations
 import base64
 import ssl
 from collections.abc import Mapping
+from functools import cached_property
+from http import HTTPStatus
+from http.client import responses
 from typing import Final, TypeAlias, TypeVar
 from urllib.parse import quote
 
@@ -36,13 +39,14 @@ from raft_exporter.views.api_responses import (
 from raft_exporter.views.cluster_view import ClusterView, HealthView
 from raft_exporter.views.discovery import TargetGroup
 from raft_exporter.views.member_lookup import find_members
+from raft_exporter.views.wording import names
 
 _TIMEOUT: Final = 5.0
 _PIECE: Final = 64 * 1024
 MAX_BODY: Final = 3 * 1024 * 1024
 """Bytes of an answer. That of a cluster with 150 members has 2 MiB."""
 _MAX_EVIDENCE: Final = 32 * 1024 * 1024
-_MAX_REASON: Final = 500
+_MAX_REASON: Final = 1500
 
 _HINT: Final = " (set RAFT_EXPORTER_TOKEN, or RAFT_EXPORTER_USER and RAFT_EXPORTER_PASSWORD)"
 _SOCKET_HINT: Final = f" (or run this as a user who may open {unix_socket.SOCKET})"
@@ -116,6 +120,8 @@ class SidecarClient:
         self, url: str, credentials: Credentials = _NO_CREDENTIALS, tls: TlsConfig = _NO_TLS
     ) -> None:
         self.url = url.rstrip("/")
+        self.label = unix_socket.sidecar_at(self.url)
+        """How an error names this sidecar."""
         self._session = requests.Session()
         self._session.trust_env = False  # ignore proxies and .netrc
         self._session.headers["User-Agent"] = f"raft-exporter/{__version__}"
@@ -136,6 +142,17 @@ class SidecarClient:
         view = self._request("GET", "cluster", _CLUSTER)
         members = tuple(each if each.name else replace(each, name=each.id) for each in view.members)
         return replace(view, members=members)
+
+    def name_of(self, peer: str) -> str:
+        """Return the name of a member, or its id if the sidecar does not give one. This never fails."""
+        return self._names.get(peer, peer)
+
+    @cached_property
+    def _names(self) -> Mapping[str, str]:
+        try:
+            return names(self.cluster())
+        except ClientError:
+            return {}
 
     def health(self) -> HealthView:
         """Return the active health checks."""
@@ -178,7 +195,7 @@ class SidecarClient:
         try:
             groups = _TARGETS.decode(self.document("/sd"))
         except (msgspec.DecodeError, UnicodeDecodeError) as error:
-            raise ClientError(f"{self.url}/sd: expected a list of sidecars: {error}") from error
+            raise ClientError(self._not_a_sidecar(str(error))) from error
         clients = {}
         for group in groups:
             peer, scheme = group.labels.get("__meta_raft_peer", ""), group.labels.get("__scheme__", "http")
@@ -226,8 +243,7 @@ class SidecarClient:
         try:
             return answer.decode(content)
         except (msgspec.DecodeError, UnicodeDecodeError) as error:
-            url = f"{self.url}/api/v1/{path}"
-            raise ClientError(f"{url}: expected a sidecar's answer, got something else: {error}") from error
+            raise ClientError(self._not_a_sidecar(str(error))) from error
 
     def _fetch(
         self,
@@ -238,7 +254,6 @@ class SidecarClient:
         body: Mapping[str, object] | None = None,
         limit: int = MAX_BODY,
     ) -> bytes:
-        url = f"{self.url}{path}"
         try:
             with self._session.request(
                 method,
@@ -249,19 +264,31 @@ class SidecarClient:
                 allow_redirects=False,
                 stream=True,
             ) as response:
-                content = _read(response, limit)
-                if response.status_code != 200:
-                    hint = self._hint(method, response.status_code)
-                    raise ClientError(
-                        f"{url}: expected status 200, got {response.status_code}{_reason(content)}{hint}",
-                        response.status_code,
-                    )
+                content = _read(response, limit, self.label)
+                if (status := response.status_code) != HTTPStatus.OK:
+                    raise ClientError(self._refusal(method, status, _reason(content)), status)
                 return content
         except OSError as error:  # those of requests are such, and it lets others through
-            failure = ClientError(f"{url}: {cause_of(error)}")
+            failure = ClientError(f"can't query {self.label}: {cause_of(error)}")
             if isinstance(error, _NO_ANSWER) and not isinstance(error, requests.exceptions.SSLError):
                 failure.add_note(_NO_ANSWER_HINT)
             raise failure from error
+
+    def _refusal(self, method: str, status: int, reason: str) -> str:
+        """Return why a request has failed. A sidecar always gives a ``reason``."""
+        phrase = responses.get(status, str(status))
+        if status in {HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN}:
+            return f"{self.label} denies access: {reason or phrase}{self._hint(method, status)}"
+        if not reason:
+            return self._not_a_sidecar(phrase)
+        if status == HTTPStatus.NOT_FOUND and reason == phrase:
+            return f"{self.label} does not know this request. Check --url, and the sidecar's version"
+        if status in {HTTPStatus.BAD_REQUEST, HTTPStatus.NOT_FOUND}:
+            return reason  # it is about an argument
+        return f"{self.label} can't answer now: {reason}"
+
+    def _not_a_sidecar(self, detail: str) -> str:
+        return f"expected the answer of {self.label}, got something else ({detail}). Check --url"
 
     def _hint(self, method: str, status: int) -> str:
         hint = _HINT if status == 401 else ""
@@ -275,15 +302,15 @@ def _reason(body: bytes) -> str:
         text = one_line(_FAULT.decode(body).error)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
         return ""
-    return f": {text[:_MAX_REASON]}"
+    return text[:_MAX_REASON]
 
 
-def _read(response: requests.Response, limit: int) -> bytes:
+def _read(response: requests.Response, limit: int, sender: str) -> bytes:
     body = bytearray()
     for piece in response.iter_content(_PIECE):
         body += piece
         if len(body) > limit:
-            raise ClientError(f"{response.url}: expected at most {limit} bytes, got more")
+            raise ClientError(f"{sender} sends too much: expected at most {limit} bytes")
     return bytes(body)
 
 

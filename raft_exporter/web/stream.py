@@ -17,7 +17,7 @@ from raft_exporter import __version__
 from raft_exporter.cluster.override import FORCED
 from raft_exporter.cluster.states import REASONS, Reason
 from raft_exporter.storage.events import Entry
-from raft_exporter.views.api_responses import Event, Events
+from raft_exporter.views.api_responses import Events, named_events
 from raft_exporter.views.cluster_view import ClusterView
 from raft_exporter.web.access import Rights
 
@@ -127,7 +127,7 @@ class PageStream:
     def _since(self, last: int) -> tuple[Events, int]:
         entries = self._events(last, SHOWN_EVENTS, None)
         latest = entries[-1].id if entries else last
-        return Events(tuple(map(Event.of, entries)), latest), latest
+        return Events(named_events(entries, self._view()) if entries else (), latest), latest
 
 
 async def _write(response: web.StreamResponse, message: bytes) -> None:

@@ -6,6 +6,7 @@ import json
 import os
 import re
 from collections.abc import Mapping
+from http.client import responses
 from typing import Final, TypeVar
 
 import msgspec
@@ -40,7 +41,9 @@ class HttpServer:
         except OSError as error:
             raise ClientError(f"{self.url}: {cause_of(error)}") from error
         if answer.status_code != 200:
-            raise ClientError(f"{self.url}{path}: expected status 200, got {answer.status_code}")
+            phrase = responses.get(answer.status_code, answer.status_code)
+            wrong = "the user and password in the URL" if answer.status_code in {401, 403} else "the URL"
+            raise ClientError(f'{self.url} answers "{phrase}" for {path}. Check {wrong}')
         return answer.text
 
     def json(self, path: str, kind: type[_T], **query: str) -> _T:

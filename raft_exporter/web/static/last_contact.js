@@ -15,15 +15,16 @@ export function drawLastContact(view) {
     `(first mark). It is offline after ${duration(gone)} (second mark) if other sidecars confirm it, otherwise after ` +
     `${duration(alone)}. The scale is not linear.`);
   updateChildren(byId("last-contact"), view.members, (member) => member.id, newBars, (group, member) => {
-    const [, process, mainLoop] = group.children;
+    const [name, process, mainLoop] = group.children;
+    setText(name, member.name);
     drawBar(process, `last contact with ${member.name}`, member.silence_seconds.any, thresholds);
     drawBar(mainLoop, `last contact with the main loop of ${member.name}`, member.silence_seconds.raft, thresholds);
   });
 }
 
-function newBars(member) {
+function newBars() {
   const group = create("div", "bars");
-  group.append(create("h3", "", member.name), newBar("process"), newBar("main loop"));
+  group.append(create("h3"), newBar("process"), newBar("main loop"));
   return group;
 }
 

@@ -13,13 +13,12 @@ import { findSidecars } from "./sidecars.js";
 import { follow } from "./stream.js";
 import { drawSummary } from "./summary.js";
 import { drawTopology } from "./topology.js";
-import { setNames, wholeDuration, withReadableName } from "./words.js";
+import { setNames, wholeDuration } from "./words.js";
 
 let reasons = {};
 let version = null;
 
-function draw(received) {
-  const view = { ...received, members: received.members.map(withReadableName) };
+function draw(view) {
   setNames(view.members);
   drawHead(view, cluster);
   drawHealth(view);

@@ -38,7 +38,7 @@ function reasonText(member, reasons) {
   ].filter(Boolean).join("; ");
 }
 
-function newRow(member) {
+function newRow() {
   const cell = (tag, className, ...children) => {
     const element = create(tag, className);
     // On narrow screens CSS changes the display of rows, and browsers then drop the table semantics.
@@ -48,7 +48,6 @@ function newRow(member) {
   };
   const button = create("button", "", "Override");
   button.type = "button";
-  button.setAttribute("aria-label", `Override ${member.name}`);
   const row = create("tr");
   row.role = "row";
   row.append(
@@ -74,7 +73,7 @@ function drawRow(row, member, history, reasons, change) {
   const known = member.judged_state !== "offline" && member.role !== "unknown";
   const suffrage = member.removed ? "removed" : member.suffrage !== "voter" && "non-voter";
   setText(role, [known && member.role, suffrage, member.own && "this node"].filter(Boolean).join(", "));
-  setText(address, member.name === member.address ? member.id : member.address);
+  setText(address, member.name === member.address ? "" : member.address);
 
   const override = member.override ?? member.muted_by;
   const [state, since] = status.children;
@@ -95,5 +94,6 @@ function drawRow(row, member, history, reasons, change) {
   setText(term, index(member.term));
   setText(logIndex, index(member.last_log_index));
   setText(version, member.server_version || "-");
+  setAttribute(button.firstElementChild, "aria-label", `Override ${member.name}`);
   button.firstElementChild.onclick = () => change.set(member.id);
 }

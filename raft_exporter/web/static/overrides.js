@@ -35,6 +35,7 @@ export function drawOverrides(view) {
     const { state, author, reason, expires_in_seconds: seconds } = member.override ?? member.muted_by;
     setText(item.firstElementChild,
       `${member.name}: ${glyph(state)} ${state} by ${author}, expires in ${wholeDuration(seconds)}: ${reason}`);
+    item.lastElementChild.ariaLabel = `Clear the override for ${member.name}`;
     item.lastElementChild.onclick = () => change.clear(member.id);
   });
 }
@@ -44,7 +45,6 @@ function newItem(member) {
   if (!member) return item;
   const button = create("button", "", "Clear");
   button.type = "button";
-  button.setAttribute("aria-label", `Clear the override for ${member.name}`);
   item.append(create("span"), button);
   return item;
 }

@@ -46,11 +46,6 @@ export function shortened(names, max) {
   });
 }
 
-const UUID = /^\w{8}(-\w{4}){3}-\w{12}$/;
-
-/** Name a member by its address if its name is a UUID, as the texts of the problems do. */
-export const withReadableName = (member) => (UUID.test(member.name) && member.address ? { ...member, name: member.address } : member);
-
 const MAX_SHORT = 16;
 let names = new Map();
 let shortNames = new Map();
