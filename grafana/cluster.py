@@ -74,7 +74,7 @@ def _voters() -> Built:
             "As the best-informed sidecars count them. Unknown while any voter's state is unknown.",
             _NO_SIDECAR,
         ),
-        Size(4, 3),
+        Size(5, 3),
         f'label_join({both}, "text", " of ", "online", "voters") or on () {unknown}',
         name="text",
     )
@@ -90,7 +90,7 @@ def _leader() -> Built:
             "The leader with the highest term. Red: it is stalled or missing, so writes are blocked.",
             _NO_SIDECAR,
         ),
-        Size(7, 3),
+        Size(6, 3),
         f'label_join({leader}, "member", "", "member", "note") '
         f"or on (cluster) 0 * {label(none, 'member', 'none')} "
         f"or on () {states.NO_DATA} * {label('vector(1)', 'member', 'no data')}",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from grafana import panels, promql, states, tables
 from grafana.panels import Built, Size, Words
-from grafana.promql import copied, informed, label, member, of, of_own_member, reporter, where
+from grafana.promql import copied, informed, label, member, of, of_own_member, where
 from grafana.tables import Column
 from raft_exporter.health.checks import CHECKS
 
@@ -58,7 +58,7 @@ def overview() -> Built:
         descending=("State",),
     )
     words = {check.name: check.name.removeprefix("peer_").replace("_", " ") for check in CHECKS}
-    words |= {"none": states.DASH, "sidecar_down": "its sidecar does not answer"}
+    words |= {"none": states.DASH, "sidecar_down": "sidecar down"}
     tables.coloured(table, "Seal", states.sealed())
     return tables.with_texts(table, "Problem", states.plain(words))
 
@@ -99,7 +99,7 @@ def connectivity() -> Built:
 
 
 def _detected_by_each() -> str:
-    return f"max by (cluster, from, to) ({reporter(member(promql.STATE_BY_SIDECAR, 'to'), 'from')})"
+    return f"max by (cluster, from, to) ({promql.from_and_to(promql.STATE_BY_SIDECAR)})"
 
 
 def states_over_time() -> Built:

@@ -279,12 +279,12 @@ def _operation(operation: str, title: str, description: str) -> list[Built]:
         panels.lines(
             Words(f"{title}, {name}", description, f"Needs writes, and {reason}"),
             Size(12, 8),
-            (each_node(expression), _BY_NODE),
+            (each_node(expression, source), _BY_NODE),
             unit="s",
         )
-        for name, expression, reason in (
-            ("mean", mean, _NEEDS_TIMERS),
-            ("99th percentile", slowest, "telemetry. rqlite has none."),
+        for name, expression, source, reason in (
+            ("mean", mean, f"rate({number}{RATE_INTERVAL}) > 0", _NEEDS_TIMERS),
+            ("99th percentile", slowest, slowest, "telemetry. rqlite has none."),
         )
     ]
 

@@ -108,27 +108,33 @@ def observed(expression: str) -> str:
     return f"({expression} and {SIDECAR} {OBSERVER})"
 
 
-def member(expression: str, target: str = "member") -> str:
-    """Add a label to series with ``peer``: the member's name at the end of the time range, if it has one."""
-    named_at_end = of("raft_peer_info", 'name!=""') + " @ end()"
-    names = copied(
-        copied(f"{named_at_end} or on (cluster, peer) {_seen(_INFO)}", "peer", target), "name", target
-    )
+# A member has one name in the whole time range: its last one.
+_LAST_NAMES: Final = f'raft_peer_info{{name!="", {_CLUSTERS}}} @ end() or on (cluster, peer) {_seen(_INFO)}'
+_NODES: Final = of("raft_cluster_witness", 'raft_peer!=""')
+# The present node comes first, because another server can have had its address.
+_LAST_NODES: Final = f"{_NODES} or {SIDECAR} {_seen(_NODES)} or {SIDECAR} {TARGETS}"
+
+
+def member(expression: str, target: str = "member", members: str = _LAST_NAMES) -> str:
+    """Add a label with the member's name to series with ``peer``."""
+    names = copied(copied(members, "peer", target), "name", target)
     return f"{expression} + on (cluster, peer) group_left ({target}) 0 * topk by (cluster, peer) (1, {names})"
 
 
-def _reporters(target: str) -> str:
-    nodes = of("raft_cluster_witness", 'raft_peer!=""')
-    # The present name comes first: another server can have had this address.
-    names = f"{nodes} or {SIDECAR} {_seen(nodes)} or {SIDECAR} {TARGETS}"
+def _reporters(target: str, nodes: str = _LAST_NODES) -> str:
     for source in ("instance", "raft_peer", "raft_member"):
-        names = copied(names, source, target)
-    return f"topk by (cluster, job, instance) (1, {names})"
+        nodes = copied(nodes, source, target)
+    return f"topk by (cluster, job, instance) (1, {nodes})"
 
 
-def reporter(expression: str, target: str = "reporter") -> str:
+def reporter(expression: str, target: str = "reporter", nodes: str = _LAST_NODES) -> str:
     """Add a label with the name of the sidecar's node, or the instance if it is unknown."""
-    return f"{expression} + {SIDECAR} group_left ({target}) 0 * {_reporters(target)}"
+    return f"{expression} + {SIDECAR} group_left ({target}) 0 * {_reporters(target, nodes)}"
+
+
+def from_and_to(expression: str) -> str:
+    """Name the sidecar and the member. The sidecar answers, so this needs no names from the past."""
+    return reporter(member(expression, "to", _INFO), "from", f"{_NODES} or {SIDECAR} {TARGETS}")
 
 
 def each_node(expression: str, source: str = "") -> str:

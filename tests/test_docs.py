@@ -266,4 +266,4 @@ def test_the_tls_example_for_three_hosts_works(tmp_path: Path, need: Need) -> No
         for file in ("prometheus.password", "token"):
             (tmp_path / file).write_text("another")
         assert hosts.sh(2).returncode != 0
-        assert "401" in hosts.sh(3).stderr
+        assert "denies access" in hosts.sh(3).stderr

@@ -103,7 +103,7 @@ def test_a_command_writes_the_files_of_the_package(command, origin, names, progr
 
 def test_the_installed_commands_work(program, tmp_path):
     assert run(program, "--version", cwd=tmp_path) == f"raft-exporter, version {__version__}\n"
-    listed = run(program, "--help", cwd=tmp_path).partition("Commands:\n")[2]
+    listed = run(program, "--help", cwd=tmp_path).partition("Set up:\n")[2]
     names = re.findall(r"^  (\S+)", listed, re.MULTILINE)
     assert {"check-config", "demo", "healthcheck", "run"} <= set(names)
     assert "--system" in run(program, "demo", "--help", cwd=tmp_path)

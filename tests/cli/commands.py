@@ -14,6 +14,8 @@ from raft_exporter.cli import main
 
 URL = "http://127.0.0.1:19641"
 API = f"{URL}/api/v1"
+NO_QUERY = "can't query the sidecar on this host"
+NO_SIDECAR = "expected the answer of the sidecar on this host, got something else"
 REFUSED = "Connection refused. Is the sidecar running? To ask another one, use --url"
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from raft_exporter.sources.node_api.registry import SYSTEMS
 from raft_exporter.views.cluster_view import HealthView
-from tests.cli.commands import API, answer, printed, run
+from tests.cli.commands import API, NO_SIDECAR, answer, printed, run
 from tests.web.fake_sidecar import offline_check
 
 PAGE = (Path(__file__).parents[2] / "docs" / "systems.md").read_text()
@@ -65,7 +65,7 @@ def test_the_checks_are_shown_also_if_the_request_for_the_problems_fails(request
     answer(requests_mock, "checkup", {"checks": [{"name": "node", "ok": True, "text": "n1"}]})
     requests_mock.get(f"{API}/health", status_code=404)
     lines = printed("doctor").splitlines()
-    assert lines[-3:] == ["ok  node  n1", "", f"unknown: {API}/health: expected status 200, got 404"]
+    assert lines[-3:] == ["ok  node  n1", "", f"unknown: {NO_SIDECAR} (Not Found). Check --url"]
 
 
 @pytest.mark.parametrize("adapter", SYSTEMS.values(), ids=list(SYSTEMS))

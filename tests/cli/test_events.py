@@ -14,7 +14,7 @@ from raft_exporter.runtime.errors import ClientError
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
 from raft_exporter.views.wording import local_time
 from raft_exporter.web.client import SidecarClient
-from tests.cli.commands import REFUSED, failure, in_terminal, printed, run
+from tests.cli.commands import NO_QUERY, REFUSED, failure, in_terminal, printed, run
 from tests.cli.conftest import AT, ctrl_c
 from tests.storage.sidecar import entry
 
@@ -76,7 +76,7 @@ def test_json_has_one_line_per_event(sidecar):
 
 def test_follow_needs_a_first_answer(sidecar):
     with sidecar.restarted():
-        assert failure("events", "--follow") == f"raft-exporter: {sidecar.url}/api/v1/events: {REFUSED}"
+        assert failure("events", "--follow") == f"raft-exporter: {NO_QUERY}: {REFUSED}"
 
 
 def test_follow_shows_each_event_once_until_ctrl_c(sidecar, clock):
@@ -109,7 +109,7 @@ def test_follow_reports_a_lost_connection_once_and_continues(sidecar, clock, res
 
         lines, errors = follow(clock, {1: lambda: down.enter_context(sidecar.restarted()), 4: back})
     assert lines == joined("n1") * 3 + (RESTARTED if restarts else joined("n2"))
-    assert errors == [f"raft-exporter: {sidecar.url}/api/v1/events: Connection refused; retrying"]
+    assert errors == [f"raft-exporter: {NO_QUERY}: Connection refused; retrying"]
 
 
 @pytest.mark.parametrize("known", [1, 2, 5])

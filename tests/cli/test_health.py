@@ -63,7 +63,7 @@ def test_lines_are_wrapped_at_the_width_of_the_terminal(requests_mock):
 
 def test_a_sidecar_that_does_not_answer_is_unknown(requests_mock):
     requests_mock.get(f"{API}/health", status_code=503)
-    assert "expected status 200, got 503" in failure("health", code=3)
+    assert "Service Unavailable" in failure("health", code=3)
 
 
 def test_invalid_credentials_are_unknown_and_no_warning():

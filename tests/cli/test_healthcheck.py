@@ -2,6 +2,7 @@
 
 import ssl
 from contextlib import suppress
+from http.client import responses
 
 import pytest
 
@@ -52,7 +53,10 @@ def test_a_response_of_a_sidecar_is_healthy(status):
 def test_an_unexpected_status_is_unhealthy(status):
     with responding(status) as where:
         error = failure("healthcheck", "--url", f"http://{where}")
-    assert error == f"raft-exporter: http://{where}/-/healthy: expected status 200, got {status}"
+    assert (
+        error
+        == f'raft-exporter: the sidecar at http://{where} is not healthy: it answers "{responses[status]}"'
+    )
 
 
 def test_the_url_can_be_set_in_the_environment_and_have_a_path():
@@ -63,7 +67,10 @@ def test_the_url_can_be_set_in_the_environment_and_have_a_path():
 
 def test_a_refused_connection_is_unhealthy():
     url = f"http://{closed_port()}"
-    assert failure("healthcheck", "--url", url) == f"raft-exporter: {url}/-/healthy: Connection refused"
+    assert (
+        failure("healthcheck", "--url", url)
+        == f"raft-exporter: the sidecar at {url} is not healthy: Connection refused"
+    )
 
 
 @pytest.mark.parametrize(
@@ -73,7 +80,7 @@ def test_a_sidecar_that_hangs_is_unhealthy(scheme, answer, monkeypatch):
     monkeypatch.setattr(healthcheck, "_TIMEOUT", 0.2)
     with answering(answer) as where:
         error = failure("healthcheck", "--url", f"{scheme}://{where}")
-    assert error.endswith("/-/healthy: no answer within 0.2 s")
+    assert error.endswith("is not healthy: no answer within 0.2 s")
 
 
 def test_the_unix_socket_can_be_used(tmp_path):
@@ -88,7 +95,9 @@ def test_certificates_are_verified_except_on_loopback_addresses(monkeypatch):
         for host in ("127.0.0.1", "localhost"):
             assert printed("healthcheck", "--url", f"https://{host}:{sidecar.port}")
         monkeypatch.setattr(healthcheck, "_is_loopback", lambda _: False)
-        assert "/-/healthy: its certificate is not trusted: " in failure("healthcheck", "--url", sidecar.url)
+        assert "is not healthy: its certificate is not trusted: " in failure(
+            "healthcheck", "--url", sidecar.url
+        )
 
 
 @pytest.mark.parametrize("version", [ssl.TLSVersion.TLSv1_3, ssl.TLSVersion.TLSv1_2])

@@ -1,6 +1,7 @@
 """What all commands have in common: help, imports, wrong usage, and options of earlier versions."""
 
 import json
+import re
 import shlex
 import subprocess
 import sys
@@ -25,9 +26,16 @@ def test_every_command_has_help():
 
 
 def test_the_list_of_commands_cuts_no_description():
-    commands = printed("--help", COLUMNS="80").partition("Commands:")[2]
+    commands = printed("--help", COLUMNS="80").partition("Set up:")[2]
     assert "status" in commands
     assert "..." not in commands
+
+
+def test_the_help_lists_each_command_once_under_its_task():
+    text = printed("--help")
+    listed = re.findall(r"^  ([a-z-]+)  ", text.partition("Set up:")[2], re.MULTILINE)
+    assert sorted(listed) == sorted(set(main.commands))
+    assert "\nDo planned work:\n  safe-to-restart " in text
 
 
 def imported_by(command):

@@ -40,7 +40,7 @@ def test_an_override_is_set_listed_and_cleared(sidecar):
 
 
 def test_the_defaults_are_one_hour_and_the_current_user(sidecar):
-    result = run("override", "set", "n2", "ignore", "--reason", "r", LOGNAME=None, USER="me")
+    result = run("override", "set", "n2", "ignore", "--reason", "r", SUDO_USER=None, LOGNAME=None, USER="me")
     assert result.stdout == f"n2 is ignored until {local_time(AT + 3600)} by me: r\n"
 
 
@@ -49,6 +49,7 @@ def test_the_author_is_the_uid_if_the_user_has_no_name(sidecar, monkeypatch, err
     def no_user():
         raise error
 
+    monkeypatch.delenv("SUDO_USER", raising=False)
     monkeypatch.setattr("getpass.getuser", no_user)
     monkeypatch.setattr("os.getuid", lambda: 4711)
     assert " by uid 4711: " in run(*SET).stdout
@@ -72,7 +73,7 @@ def test_a_rejected_change_is_a_one_line_error(requests_mock):
     url = "http://n1:1/api/v1/overrides/n2"
     requests_mock.put(url, status_code=404, json={"error": "expected a member\n\x1b[31m"})
     error = failure(*SET, RAFT_EXPORTER_OVERRIDE_SET_URL="http://n1:1/")
-    assert error == f"raft-exporter: {url}: expected status 200, got 404: expected a member\\n\\x1b[31m"
+    assert error == "raft-exporter: expected a member\\n\\x1b[31m"
 
 
 @pytest.mark.parametrize(
@@ -109,6 +110,7 @@ def test_every_id_can_be_named(sidecar, peer):
 def test_a_database_that_cannot_be_written_is_named(requests_mock):
     answer = {"peer": "n2", "stored": False, "store_error": "/db: disk is full"}
     requests_mock.delete(f"{API}/overrides/n2", json=answer)
+    requests_mock.get(f"{API}/cluster", exc=ConnectTimeout)
     assert run("override", "clear", "n2", "--author", "a").stderr.endswith(
         "its database: /db: disk is full\n"
     )
@@ -122,3 +124,8 @@ def test_a_wrong_clock_is_named_if_another_sidecar_lacks_the_override(requests_m
     wrong = {"name": "clock of n2", "ok": False, "text": "2h00m ahead of this host"}
     answer(requests_mock, "checkup", {"checks": [wrong]})
     assert "only at the sidecar of n1: the clock of n2 is 2h00m ahead of this host." in printed(*SET)
+
+
+def test_under_sudo_the_author_is_the_user_who_ran_it(sidecar):
+    assert " by ann: " in run(*SET, SUDO_USER="ann", LOGNAME="root").stdout
+    assert " by bob: " in run(*SET, "--author", "bob", SUDO_USER="ann").stdout

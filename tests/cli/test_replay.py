@@ -410,3 +410,9 @@ def test_a_missing_empty_or_invalid_file_is_a_one_line_error(tmp_path):
     assert failure("rehearse", "--file", path) == f"raft-exporter: {path}: expected evidence, got none"
     path.write_bytes(b"garbage")
     assert failure("rehearse", "--file", path)
+
+
+def test_an_unknown_member_causes_a_list_of_the_members(file):
+    assert (
+        "expected a member of the cluster (n1 at " in run("rehearse", "--file", file, "--peer", "n9").stderr
+    )

@@ -83,7 +83,7 @@ def test_it_waits_until_the_restart_is_safe(requests_mock, clock):
     assert clock.now == 162.0
     waits = result.stderr.splitlines()
     assert waits[0] == "waiting, 3m00s left: n3 is recovering."
-    assert waits[1].startswith("waiting, 2m30s left: http://127.0.0.1:19641")
+    assert waits[1].startswith("waiting, 2m30s left: expected the answer of the sidecar on this host")
 
 
 def test_it_does_not_wait_for_longer_than_allowed(requests_mock, clock):

@@ -11,7 +11,7 @@ import trustme
 from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.web.client import Credentials
-from tests.cli.commands import API, REFUSED, failure, printed, run
+from tests.cli.commands import API, NO_QUERY, NO_SIDECAR, REFUSED, failure, printed, run
 from tests.web.fake_sidecar import FakeSidecar
 from tests.web.tls import CA, server_context
 
@@ -57,19 +57,18 @@ def test_credentials_in_the_url_are_rejected(command, url):
 def test_an_unreachable_sidecar_is_a_one_line_error(sidecar, command):
     with sidecar.restarted():
         error = failure(*command.split())
-    assert error.startswith(f"raft-exporter: {sidecar.url}/api/v1/")
-    assert error.endswith(f": {REFUSED}")
+    assert error == f"raft-exporter: {NO_QUERY}: {REFUSED}"
 
 
 @pytest.mark.parametrize(
     ("reply", "message"),
     [
-        ({"status_code": 500}, "expected status 200, got 500"),
-        ({"status_code": 302, "headers": {"Location": "http://elsewhere.example/"}}, "got 302"),
-        *(
-            ({"content": body}, "expected a sidecar's answer, got something else: ")
-            for body in (b"<html>", b"{}", b'{"members": [{}]}', b"\xff")
-        ),
+        ({"status_code": 500}, f"{NO_SIDECAR} (Internal Server Error)"),
+        ({"status_code": 503, "json": {"error": "it starts"}}, "can't answer now: it starts"),
+        ({"status_code": 404, "json": {"error": "Not Found"}}, "does not know this request"),
+        ({"status_code": 401}, "denies access: Unauthorized (set RAFT_EXPORTER_TOKEN"),
+        ({"status_code": 302, "headers": {"Location": "http://elsewhere.example/"}}, f"{NO_SIDECAR} (Found)"),
+        *(({"content": body}, NO_SIDECAR) for body in (b"<html>", b"{}", b'{"members": [{}]}', b"\xff")),
         ({"content": b"abcd", "headers": {"Content-Encoding": "gzip"}}, "decompressing"),
         ({"content": b" " * 17_000_000}, "expected at most"),
         ({"exc": requests.exceptions.ReadTimeout}, "no answer within 5 s"),
@@ -79,7 +78,8 @@ def test_an_unreachable_sidecar_is_a_one_line_error(sidecar, command):
 def test_an_invalid_response_is_a_one_line_error(requests_mock, reply, message):
     requests_mock.get(f"{API}/cluster", **reply)
     error = failure("status")
-    assert error.startswith(f"raft-exporter: {API}/cluster: ")
+    assert "the sidecar on this host" in error
+    assert "/api/" not in error
     assert message in error
 
 
@@ -122,7 +122,7 @@ def test_commands_use_the_unix_socket_by_default(tmp_path, monkeypatch):
     stale = tmp_path / "stale.sock"
     unix_socket.bind(stale).close()
     error = failure("doctor", "--url", f"unix:{stale}")
-    assert error == f"raft-exporter: unix:{stale}/api/v1/checkup: {REFUSED}"
+    assert error == f"raft-exporter: can't query the sidecar on this host: {REFUSED}"
 
 
 def test_a_rejected_change_names_the_unix_socket(tmp_path, monkeypatch, requests_mock):

@@ -30,13 +30,13 @@ from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.storage.events import Entry, EntryKind
 from raft_exporter.views.api_responses import Event, Events
 from raft_exporter.views.cluster_view import ClusterView, cluster_view
-from tests.cli.commands import API, URL, answer, printed
+from tests.cli.commands import API, NO_QUERY, NO_SIDECAR, URL, answer, printed
 from tests.cli.conftest import AT, ctrl_c
 from tests.web.fake_sidecar import cluster, member
 
 ALTERNATE, MAIN, CURSOR, HOME = "\x1b[?1049h", "\x1b[?1049l", "\x1b[?25h", "\x1b[H"
 """The escape sequences for the alternate screen, the main screen, a visible cursor and its first position."""
-REFUSED = f"{API}/cluster: Connection refused"
+REFUSED = f"{NO_QUERY}: Connection refused"
 
 
 def state():
@@ -180,7 +180,7 @@ def test_the_state_is_shown_without_an_event_log(watch, requests_mock, reply):
     requests_mock.get(f"{API}/events", **reply)
     shown, _ = watch.run(terminal=True)
     assert "0 of 3 voters online" in shown
-    assert f"no event log: {API}/events" in shown
+    assert f"no event log: {NO_SIDECAR}" in shown
     assert "stale" not in shown
 
 

@@ -368,7 +368,7 @@ def test_a_test_alert_of_another_prometheus_is_not_taken_for_this_one(way, reque
 @pytest.mark.parametrize(
     ("url", "answer", "reason"),
     [
-        (f"{PROMETHEUS}/api/v1/query", {"status_code": 404}, "expected status 200, got 404"),
+        (f"{PROMETHEUS}/api/v1/query", {"status_code": 404}, 'the answer is "Not Found". Check the URL'),
         (f"{PROMETHEUS}/api/v1/query", {"text": "<html>"}, "expected JSON"),
         (f"{PROMETHEUS}/api/v1/query", {"json": {"data": None}}, "expected another answer"),
         (f"{MANAGER}/api/v2/status", {"json": []}, "expected another answer"),
@@ -382,7 +382,8 @@ def test_a_wrong_answer_is_one_line(way, requests_mock, url, answer, reason):
 
 def test_the_password_in_a_url_is_sent_but_not_shown(requests_mock):
     requests_mock.get("http://ann:hush@prometheus/api/v1/query", status_code=403)
-    assert f"{PROMETHEUS}/api/v1/query: expected" in send("--prometheus", "http://ann:hush@prometheus").stderr
+    error = send("--prometheus", "http://ann:hush@prometheus").stderr
+    assert f'{PROMETHEUS}/api/v1/query: the answer is "Forbidden". Check the user and password' in error
     assert requests_mock.last_request.headers["Authorization"] == "Basic YW5uOmh1c2g="
 
 

@@ -241,7 +241,7 @@ def test_healthy_cluster(ask, name):
     leader = ask(cluster, dashboard="raft-cluster", panel="Leader")
     assert by("member", leader) == {"n2": 1}
     states = ask(cluster, dashboard="raft-cluster", panel="State of each member")
-    assert by("peer", states) == dict.fromkeys(MEMBERS, STATE_NUMBERS["online"])
+    assert by("member", states) == dict.fromkeys(MEMBERS, STATE_NUMBERS["online"])
 
 
 @pytest.mark.parametrize("name", ["", "orders"])
@@ -426,7 +426,7 @@ def test_quorum_is_not_lost_while_any_sidecar_is_not_isolated(ask, instance, sev
 def test_the_view_of_an_isolated_node_is_only_in_the_matrix(ask):
     cluster = Cluster("orders", CUT_OFF, isolated=("n1",))
     states = ask(cluster, dashboard="raft-cluster", panel="State of each member")
-    assert by("peer", states) == {"n1": STATE_NUMBERS["offline"], "n2": 1, "n3": 1}
+    assert by("member", states) == {"n1": STATE_NUMBERS["offline"], "n2": 1, "n3": 1}
     matrix = ask(cluster, dashboard="raft-cluster", panel="What each sidecar sees")
     cells = {
         (each.labels["from"].removeprefix("sidecar of "), each.labels["to"]): each.value for each in matrix
@@ -448,7 +448,7 @@ def test_an_isolated_node_is_not_online_in_its_own_row(ask):
 def test_the_worst_known_state_is_shown(ask):
     views = {"n1": {"n3": "asymmetric", "n2": "unknown"}, "n2": {"n3": "offline"}}
     states = ask(Cluster("orders", views), dashboard="raft-cluster", panel="State of each member")
-    assert by("peer", states) == {"n1": 1, "n2": 1, "n3": STATE_NUMBERS["offline"]}
+    assert by("member", states) == {"n1": 1, "n2": 1, "n3": STATE_NUMBERS["offline"]}
 
 
 @pytest.mark.parametrize("name", ["", "orders"])
@@ -458,7 +458,7 @@ def test_ended_series_show_no_data_for_one_hour(ask, name):
     assert ask(cluster, **fleet, at="8m") == [Answer({"cluster": name or ".*"}, UNKNOWN_WRITES)]
     assert ask(cluster, **fleet, at="70m") == []
     states = ask(cluster, dashboard="raft-cluster", panel="State of each member", at="8m")
-    assert by("peer", states) == dict.fromkeys(MEMBERS, NO_DATA)
+    assert by("member", states) == dict.fromkeys(MEMBERS, NO_DATA)
     roles = ask(cluster, dashboard="raft-node", panel="Role", at="8m")
     assert by("reporter", roles) == dict.fromkeys(MEMBERS, NO_DATA)
     assert rows(ask.problems(cluster, at="8m")) == [
@@ -486,7 +486,7 @@ def test_several_clusters_are_separate_and_selectable(ask):
     assert by("cluster", ask(*clusters, **tolerances)) == {"orders": 0, "stock": 1}
     assert by("cluster", ask(*clusters, **tolerances, cluster="stock")) == {"stock": 1}
     states = ask(*clusters, dashboard="raft-cluster", panel="State of each member", cluster="orders")
-    assert by("peer", states) == {"n1": STATE_NUMBERS["offline"], "n2": 1, "n3": 1}
+    assert by("member", states) == {"n1": STATE_NUMBERS["offline"], "n2": 1, "n3": 1}
     lost = {"dashboard": "raft-fleet", "panel": "Clusters with reduced failure tolerance"}
     assert by("cluster", ask(*clusters, **lost)) == {"orders": 0}
 
@@ -649,3 +649,23 @@ def test_the_certificate_that_expires_first_is_shown(ask):
     cluster = Cluster("orders", values={of_n1(expiry, 'port="api"'): 9, of_n1(expiry, 'port="raft"'): 7})
     found = by("peer", ask(cluster, dashboard="raft-cluster", panel="Member details", ref="G"))
     assert found == pytest.approx({"n1": 7000, "n2": math.nan, "n3": math.nan}, nan_ok=True)
+
+
+ENDED = "1x50 stale _"
+BEGUN = "_x51 1"
+
+
+def test_a_sidecar_has_the_name_of_its_present_server(ask):
+    old, new = (
+        of_n1("raft_cluster_witness", f'raft_peer="{name}", raft_member="{name}"') for name in ("n1", "new")
+    )
+    cluster = Cluster("orders", values={old: ENDED, new: BEGUN})
+    assert by("reporter", ask(cluster, dashboard="raft-node", panel="Role")).keys() == {"new", "n2", "n3"}
+
+
+def test_a_rebuilt_member_has_one_row_with_its_present_name(ask):
+    old, new = (of_n1("raft_peer_info", f'peer="{peer}", name="vault3"') for peer in ("destroyed", "n3"))
+    cluster = Cluster("orders", values={old: ENDED, new: BEGUN})
+    states = ask(cluster, dashboard="raft-cluster", panel="State of each member")
+    assert len(states) == 3
+    assert by("member", states) == dict.fromkeys(("n1", "n2", "vault3"), STATE_NUMBERS["online"])

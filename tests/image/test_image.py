@@ -92,5 +92,5 @@ def test_the_container_serves_is_healthy_stops_on_sigterm_and_starts_again(engin
         assert engine("inspect", "--format={{.State.ExitCode}}", "sidecar").stdout == "0\n"
     assert shell(engine, f"ls {store}").split() == [str(store)]
     result = engine.run("healthcheck", "--url", url, options=("--rm",), check=False)
-    refused = f"raft-exporter: {url}/-/healthy: Connection refused\n"
+    refused = f"raft-exporter: the sidecar at {url} is not healthy: Connection refused\n"
     assert (result.returncode, result.stderr.endswith(refused)) == (1, True)

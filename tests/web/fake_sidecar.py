@@ -165,6 +165,7 @@ class FakeSidecar:
         self.config = Config()
         self.report: Report | None = Report("n1", ())
         self.stored = False
+        self.writes, self.mutes = [], []
         self.reload = AsyncMock(return_value=())
         self.port = 0
         self._wall, self._tls, self._socket = wall, tls, socket
@@ -192,6 +193,8 @@ class FakeSidecar:
             test_alert=lambda _: None,
             reload=self.reload,
             wall=self._wall,
+            writes=lambda: self.writes,
+            mutes=lambda: self.mutes,
         )
         return make_app(replace(parts, **changed), access or self.access)
 

@@ -11,10 +11,11 @@ from yarl import URL
 
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.facts import MemberEvidence
-from raft_exporter.cluster.override import FORCED, MAX_SECONDS
+from raft_exporter.cluster.override import FORCED, MAX_SECONDS, Override
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.config import Config, StoreConfig
 from raft_exporter.config.schema import AlertmanagerConfig, PrometheusConfig, TelemetryConfig
+from raft_exporter.health.writes import WritePeriod
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.earlier_reports import converted
@@ -435,3 +436,23 @@ def test_every_field_of_an_answer_is_documented(struct):
 def test_every_word_that_an_answer_can_have_is_documented():
     assert {str(kind) for kind in EntryKind} | set(FORCED) <= words(API)
     assert {str(role) for role in Role} <= words(API)
+
+
+async def test_the_periods_of_the_writes_are_listed(sidecar, client):
+    assert await client.get("writes") == (200, {"periods": []})
+    sidecar.writes = [WritePeriod(1.0, 5.0, work=True), WritePeriod(7.0, 9.0, work=False)]
+    periods = [{"start": 1.0, "end": 5.0, "work": True}, {"start": 7.0, "end": 9.0, "work": False}]
+    assert await client.get("writes") == (200, {"periods": periods})
+
+
+@pytest.mark.parametrize(("holder", "named"), [("a/b", "a/b at 10.0.0.1:7000"), ("n9", "a former member")])
+async def test_an_override_of_another_sidecar_is_listed_but_cannot_be_cleared(sidecar, client, holder, named):
+    sidecar.mutes = [Override(WALL, holder, "ignore", WALL + 60, "ann", "disk swap", "n2")]
+    _, listed = await client.get("overrides")
+    assert listed["overrides"] == []
+    (mute,) = listed["elsewhere"]
+    assert (mute["peer"], mute["node"], mute["expires_in_seconds"]) == ("n2", holder, 60)
+    status, answer = await client.clear("n2")
+    assert status == 404
+    assert answer["error"].startswith(f"only the sidecar of {named} has this override: end it there")
+    assert await client.clear("n1") == (404, {"error": "'n1' has no override"})

@@ -134,11 +134,15 @@ def test_the_head_names_the_system_and_is_only_healthy_without_any_problem(show)
         expect(page.locator("#status")).to_contain_text(severity, ignore_case=True)
 
 
-def test_a_member_without_a_name_is_drawn_with_its_address_and_listed_with_its_id(show):
-    unnamed = replace(member("1165ae2a-0000-4222-8333-444444444444"), address="vault-2:8201")
-    page = show(cluster(member("n1"), unnamed))[1].page
-    expect(page.locator("#drawing .name", has_text=unnamed.address)).to_be_visible()
-    expect(page.get_by_text(unnamed.id, exact=True)).to_be_visible()
+def test_a_member_is_shown_with_its_latest_name_and_not_with_its_id(show):
+    joined = replace(member("1165ae2a-0000-4222-8333-444444444444"), name="10.0.0.2")
+    sidecar, status_page = show(cluster(member("n1"), joined))
+    page = status_page.page
+    expect(page.locator("#drawing .name", has_text=joined.name)).to_be_visible()
+    sidecar.view = cluster(member("n1"), replace(joined, name="vault2"))
+    expect(page.get_by_role("button", name="Override vault2")).to_be_visible()
+    for text in (joined.id, joined.name):
+        expect(page.locator("body")).not_to_contain_text(text)
 
 
 def drawn_links(page, view):

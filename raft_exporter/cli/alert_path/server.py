@@ -43,7 +43,7 @@ class HttpServer:
         if answer.status_code != 200:
             phrase = responses.get(answer.status_code, answer.status_code)
             wrong = "the user and password in the URL" if answer.status_code in {401, 403} else "the URL"
-            raise ClientError(f'{self.url} answers "{phrase}" for {path}. Check {wrong}')
+            raise ClientError(f'{self.url}{path}: the answer is "{phrase}". Check {wrong}')
         return answer.text
 
     def json(self, path: str, kind: type[_T], **query: str) -> _T:

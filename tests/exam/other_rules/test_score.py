@@ -1,0 +1,61 @@
+"""The comparison counts in the same way for all rules, and we can lose it."""
+
+import pytest
+import yaml
+
+from tests.exam import steps
+from tests.exam.cluster import VARIANTS
+from tests.exam.history import Alert, Span
+from tests.exam.other_rules import score
+from tests.exam.other_rules.cases import INCIDENTS, ROUTINE
+from tests.exam.other_rules.rule_sets import LABEL, rule_file, rule_sets
+from tests.exam.other_rules.score import OURS, Page, Result
+from tests.exam.test_emergencies import outage
+from tests.exam.test_judge import page, ticket
+from tests.systems.cluster import SYSTEMS
+
+STEP = Span("step", 100, 280)
+
+
+def result(step, emergency, *pages, routine=False):
+    return Result(
+        step, routine, emergency, [OURS, "other"], [Page(name, "A", after) for name, after in pages]
+    )
+
+
+def test_only_the_first_page_of_each_set_counts():
+    results = [
+        result("both", "writes failed", (OURS, 20), ("other", 70), ("other", 10)),
+        result("theirs", "writes failed", ("other", 30)),
+        result("nobody", "writes failed"),
+        result("harmless", "", ("other", 5)),
+        result("restart", "", (OURS, 0), routine=True),
+    ]
+    assert score.totals(results)[1:] == [
+        [OURS, "1 of 3", "20 s", "0 of 1", "1 of 1"],
+        ["other", "2 of 3", "20 s", "1 of 1", "0 of 1"],
+    ]
+    assert score.missed_only_by_us(results) == ["theirs"]
+
+
+@pytest.mark.parametrize(("ended", "emergency"), [(120, ""), (200, "writes failed")])
+def test_the_writer_decides_whether_a_step_needs_a_page(ended, emergency):
+    assert score.emergency_in(outage(ended), STEP) == emergency
+
+
+def test_our_page_counts_only_if_it_is_delivered_during_the_fault():
+    alerts = [page("A", 120), page("Late", 290), ticket("T", 120), Alert("Unsent", 120, severity="critical")]
+    assert [each.alert for each in score.our_pages(outage(alerts=alerts), STEP)] == ["A"]
+
+
+def test_a_published_rule_only_gets_a_label(tmp_path):
+    alert, record = {"alert": "A", "expr": "r == 0", "for": "2m"}, {"record": "r", "expr": "up"}
+    (tmp_path / "vault/mixin").mkdir(parents=True)
+    (tmp_path / "vault/mixin/a.yaml").write_text(yaml.safe_dump({"groups": [{"rules": [alert, record]}]}))
+    groups = yaml.safe_load(rule_file(rule_sets("vault", tmp_path)))["groups"]
+    assert groups[-1] == {"name": "mixin", "rules": [record, alert | {"labels": {LABEL: "mixin"}}]}
+
+
+@pytest.mark.parametrize("system", INCIDENTS)
+def test_each_case_is_a_step_of_its_system(system):
+    assert {*INCIDENTS[system], *ROUTINE} <= set(steps.possible(SYSTEMS[system], VARIANTS["getting-started"]))
