@@ -82,7 +82,8 @@ def _voters() -> Built:
 
 def _leader() -> Built:
     stalled = f"group by (cluster, peer) ({of('raft_health_check', where('check', 'leader_stalled'))} == 1)"
-    leader = member(f"(0 * {label(stalled, 'note', ', stalled')} or on (cluster) {promql.LEADER})")
+    leads = f"(0 * {label(stalled, 'note', ', stalled')} or on (cluster) {promql.LEADER})"
+    leader = member(leads, members=of("raft_peer_info"))
     none = f"group by (cluster) ({of('raft_node_has_leader')} == 0)"
     return panels.number(
         Words(

@@ -52,6 +52,7 @@ def overview() -> Built:
         },
         widths={"Member": tables.NAME_WIDTH, "Seal": 85, "Version": 90},
         keys=promql.MEMBERS,
+        wrapped=("Problem",),
         first=("Member", "Role", "State", "Seal", "Problem"),
         sort_by="State",
         then_by="Member",
@@ -212,7 +213,7 @@ def last_contact() -> Built:
             _NO_SIDECAR,
         ),
         Size(12, tables.HEIGHT),
-        (promql.each_member(silence), "{{reporter}}"),
+        (promql.each_member(silence, of("raft_peer_silence_seconds")), "{{reporter}}"),
         (f"max by (cluster, threshold) ({promql.LIMITS})", "threshold for {{threshold}}"),
         unit=panels.SECONDS,
     )

@@ -108,8 +108,9 @@ def observed(expression: str) -> str:
     return f"({expression} and {SIDECAR} {OBSERVER})"
 
 
+_WITH_NAME: Final = of("raft_peer_info", 'name!=""')
 # A member has one name in the whole time range: its last one.
-_LAST_NAMES: Final = f'raft_peer_info{{name!="", {_CLUSTERS}}} @ end() or on (cluster, peer) {_seen(_INFO)}'
+_LAST_NAMES: Final = f"{_WITH_NAME} @ end() or on (cluster, peer) {_seen(_INFO)}"
 _NODES: Final = of("raft_cluster_witness", 'raft_peer!=""')
 # The present node comes first, because another server can have had its address.
 _LAST_NODES: Final = f"{_NODES} or {SIDECAR} {_seen(_NODES)} or {SIDECAR} {TARGETS}"

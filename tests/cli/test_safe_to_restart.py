@@ -37,11 +37,9 @@ def test_a_safe_restart_is_confirmed_after_two_seconds(requests_mock, clock):
     assert clock.now == 102.0
 
 
-def test_the_answer_names_a_member_without_a_name_by_its_address(requests_mock, clock):
-    advise(
-        requests_mock, "1165ae2a-0000-4222-8333-444444444444", path="vault-2", address="vault-2.internal:8201"
-    )
-    assert ask("vault-2").output.startswith("vault-2.internal:8201 ")
+def test_the_answer_has_the_name_and_the_next_member_is_spelled_as_given(requests_mock, clock):
+    advise(requests_mock, "1165ae2a-0000-4222-8333-444444444444", path="vault-2", name="vault2")
+    assert ask("vault-2").output.startswith("vault2 ")
     assert ask("--next", "vault-2").output == "vault-2\n"
 
 

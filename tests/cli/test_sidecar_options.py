@@ -122,7 +122,7 @@ def test_commands_use_the_unix_socket_by_default(tmp_path, monkeypatch):
     stale = tmp_path / "stale.sock"
     unix_socket.bind(stale).close()
     error = failure("doctor", "--url", f"unix:{stale}")
-    assert error == f"raft-exporter: can't query the sidecar on this host: {REFUSED}"
+    assert error == f"raft-exporter: can't query the sidecar at unix:{stale}: {REFUSED}"
 
 
 def test_a_rejected_change_names_the_unix_socket(tmp_path, monkeypatch, requests_mock):

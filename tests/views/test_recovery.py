@@ -209,7 +209,8 @@ def test_a_member_that_answers_is_not_lost(requests_mock, running):
 
 def test_an_unknown_member_is_an_error(requests_mock):
     result = command(requests_mock, view(member("n1")), "n9")
-    assert (result.exit_code, "expected members of the cluster (n1), got n9" in result.stderr) == (1, True)
+    assert result.exit_code == 1
+    assert f"expected a member of the cluster (n1 at {member('n1').address}), got 'n9'" in result.stderr
 
 
 def test_a_sidecar_that_does_not_know_the_members_has_no_plan(requests_mock):
