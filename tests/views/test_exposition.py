@@ -476,3 +476,10 @@ def test_a_series_that_ends_is_0_for_as_long_as_prometheus_looks_back(small, nam
     assert values() == [900]
     table.overrides.clear()
     assert [values(), values()] == [[0], []]
+
+
+def test_a_member_with_a_generated_id_has_its_short_name():
+    table, peer, address = empty(), "1165ae2a-0000-4222-8333-444444444444", "vault-2.internal:8201"
+    table.take(Configuration((Server(peer, address),)), 0.0)
+    scrape = Scrape(table, now=0.0)
+    assert scrape.value("raft_peer_info", peer=peer, name="vault-2", address=address, suffrage="voter") == 1
