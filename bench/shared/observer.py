@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from pathlib import Path
 from types import TracebackType
@@ -13,7 +13,7 @@ import click
 
 from bench.shared.pages import Page
 from raft_exporter.demo.monitoring import Watch, alertmanager_example, shipped_rules
-from raft_exporter.demo.receiver import Notification, Receiver
+from raft_exporter.demo.receiver import Receiver
 from tests.harness.cluster import Cluster
 from tests.harness.monitoring import WHOLE, Monitoring
 
@@ -53,25 +53,14 @@ class DirectNotifications:
 
 
 class Observer:
-    """Watches clusters while the context is open.
+    """Watches clusters while the context is open."""
 
-    ``more`` are additional rule files. ``route`` changes the configuration of Alertmanager.
-    """
-
-    def __init__(
-        self,
-        home: Path,
-        interval: str,
-        clusters: Mapping[str, Cluster],
-        more: Sequence[Path] = (),
-        route: Callable[[str, str], str] = lambda config, receiver: config,
-    ) -> None:
+    def __init__(self, home: Path, interval: str, clusters: Mapping[str, Cluster]) -> None:
         home.mkdir()
         targets = {name: cluster.targets for name, cluster in clusters.items()}
         self.interval = interval
         self.receiver = Receiver()
-        config = route(alertmanager_example(self.receiver.url), self.receiver.url)
-        watch = Watch(targets, [*shipped_rules(home), *more], interval, config)
+        watch = Watch(targets, shipped_rules(home), interval, alertmanager_example(self.receiver.url))
         self.monitoring = Monitoring(home, watch)
 
     def __enter__(self) -> Self:
@@ -85,16 +74,6 @@ class Observer:
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
         self._stack.close()
-
-    def pages(self, cluster: str, receiver: str) -> list[Notification]:
-        """Return the firing notifications about a cluster to a receiver, oldest first."""
-        return [
-            each
-            for each in list(self.receiver.notifications)
-            if each.receiver == receiver
-            and each.status == "firing"
-            and any(alert.labels.get("cluster") == cluster for alert in each.alerts)
-        ]
 
     def all_online(self, clusters: Sequence[str]) -> bool:
         """Return whether the rules report all voters of these clusters as online."""
