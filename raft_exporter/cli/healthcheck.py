@@ -79,7 +79,7 @@ def _request(url: SplitResult) -> str | None:
     connection = http.client.HTTPSConnection(host, url.port, context=_tls_context(host))
     try:
         return _check_status(connection, url.path)
-    except (ssl.SSLEOFError, http.client.RemoteDisconnected, ConnectionResetError, BrokenPipeError):
+    except (ssl.SSLEOFError, ssl.SSLZeroReturnError, ConnectionResetError, BrokenPipeError):
         # The server requires a client certificate: asyncio then closes the connection without an alert.
         # The event loop has to run for that.
         return None

@@ -117,6 +117,7 @@ def test_a_wrong_report_breaks_an_invariant():
     ]
 
 
+@pytest.mark.slow
 def test_random_faults_break_no_invariant():
     results = [examine(seed) for seed in range(1, 13)]
     assert not [describe(result) for result in results if result.violations]

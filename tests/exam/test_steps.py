@@ -51,7 +51,7 @@ def test_the_script_of_the_docs_gets_the_hosts():
 def test_the_default_variant_has_the_configuration_of_getting_started(system, tmp_path):
     assert VARIANTS[variants_of(system)[0]].getting_started
     config = yaml.safe_load(getting_started.configuration(system))
-    assert set(config) == {"node", "reports", "store", "web"}
+    assert set(config) == {"cluster", "node", "reports", "store", "web"}
     getting_started.write_secrets(tmp_path)
     assert (tmp_path / config["reports"]["token_file"]).read_text()
     assert (tmp_path / config["web"]["token_file"]).read_text()

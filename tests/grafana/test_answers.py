@@ -14,6 +14,8 @@ from grafana.states import ALL_ONLINE, CRITICAL_TOLERANCE, ISOLATED, NO_DATA, ST
 from raft_exporter.health.checks import BY_NAME
 from tests.grafana.queries import load, queries
 
+pytestmark = pytest.mark.slow  # they need promtool
+
 MEMBERS = ("n1", "n2", "n3")
 ALIVE = "5m"
 """How long the sidecars of a simulated cluster answer. Queries run at this time or later."""

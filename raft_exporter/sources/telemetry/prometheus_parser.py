@@ -37,14 +37,15 @@ _RAFT: Final = re.compile(
 )
 """The metrics of hashicorp/raft and its stores. A program can have its own ones with ``raft_``."""
 _NEEDED: Final = re.compile(rb"raft_(?:replication_heartbeat|rpc_processHeartbeat|state_)")
-_LABEL: Final = rb"[ \t]*+[A-Za-z_][A-Za-z0-9_]*+[ \t]*+=[ \t]*+\"(?:[^\"\\]|\\.)*+\"[ \t]*+"
+_LABEL: Final = rb"[ \t]*+[A-Za-z_][A-Za-z0-9_]*+[ \t]*+=[ \t]*+\"(?>(?:[^\"\\]|\\.)*)\"[ \t]*+"
 # Name, labels, value, timestamp, OpenMetrics exemplar. The possessive quantifiers prevent backtracking.
+# Groups are atomic instead, because Python 3.11.2 matches a possessive group incorrectly.
 _SAMPLE: Final = re.compile(
     rb"(?P<name>[^ \t{}\"#=,]++)[ \t]*+"
-    rb"(?:\{(?P<labels>(?:" + _LABEL + rb"(?:," + _LABEL + rb")*+(?:,[ \t]*+)?)?+)\})?"
+    rb"(?:\{(?P<labels>(?>" + _LABEL + rb"(?:," + _LABEL + rb")*(?:,[ \t]*+)?)?)\})?"
     rb"(?<=[ \t}])[ \t]*+(?P<value>[0-9A-Za-z.+-]++)(?:[ \t]++[0-9.eE+-]++)?[ \t]*+(?:#.*)?"
 )
-_PAIR: Final = re.compile(rb"([A-Za-z_][A-Za-z0-9_]*+)[ \t]*+=[ \t]*+\"((?:[^\"\\]|\\.)*+)\"")
+_PAIR: Final = re.compile(rb"([A-Za-z_][A-Za-z0-9_]*+)[ \t]*+=[ \t]*+\"((?>(?:[^\"\\]|\\.)*))\"")
 _ESCAPE: Final = re.compile(r"\\(.)")
 # The characters that go-metrics replaces in a name. It does not replace a ':' (nomad#10533).
 _REPLACED: Final = str.maketrans(" .=-/", "_____")
