@@ -271,9 +271,8 @@ class Sidecar:
             return []
         notices = self.health.notices(self.state, self.health.verdict(self.state, now), now)
         problems = notices.for_alertmanager(self.state)
-        members = {peer: member.server for peer, member in self.state.members.items()}
         origin = Origin(config.alertmanager, config.cluster.name, self._namespace, self._own_url())
-        return [alert(problem, members, origin, now - problem.since, wall) for problem in problems]
+        return [alert(problem, origin, now - problem.since, wall) for problem in problems]
 
     def _mutes(self) -> list[Override]:
         now, wall = self._now(), self._wall()

@@ -32,6 +32,8 @@ WITHOUT_IO = {
     "ipaddress",
     "itertools",
     "math",
+    "re",
+    "shlex",
     "typing",
 }
 

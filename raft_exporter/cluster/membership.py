@@ -98,7 +98,7 @@ class Members(dict[str, Member]):
         address of its own configuration, whatever Raft's is. The members in ``left`` may have stopped only
         after their removal.
         """
-        wanted = {server.id: self._named(server) for server in servers}
+        wanted = {server.id: self.named(server) for server in servers}
         voters_before = self.voters
         self._remove_others(wanted, own, left, thresholds, now)
         joined = [] if grace is None else [peer for peer in wanted if peer not in self]
@@ -184,7 +184,7 @@ class Members(dict[str, Member]):
         removed = [member.server for member in self.values() if member.removed]
         self.names = short_names(present, removed, self.host_names)
 
-    def _named(self, server: Server) -> Server:
+    def named(self, server: Server) -> Server:
         """Return the server with the name that is known for its id, if it has none."""
         known = self.get(server.id) or self._remembered.get(server.id)
         return server if server.name or known is None else replace(server, name=known.server.name)

@@ -186,7 +186,7 @@ class ClusterState:
             isolated=self.isolated,
             installing_snapshot=self._installing_snapshot(now),
             heartbeat_timeout=self.thresholds.unit,
-            configuration=self.configuration,
+            configuration=self._named_configuration(),
             checks=checks,
             leads=self.role(now) is Role.LEADER,
             follows=self.role(now) in {Role.FOLLOWER, Role.CANDIDATE},
@@ -199,6 +199,13 @@ class ClusterState:
             leader=self.node.leader_id if self._has_leader(now) else "",
             host_names=tuple(self.members.host_names.items()),
             server_version=self.recent_opinion(now).version,
+        )
+
+    def _named_configuration(self) -> Configuration | None:
+        """Return the configuration with all known names, even those that only a report had."""
+        known = self.configuration
+        return (
+            None if known is None else replace(known, servers=tuple(map(self.members.named, known.servers)))
         )
 
     def remember(self, now: float) -> Memory:

@@ -12,7 +12,7 @@ from raft_exporter.cluster.states import State
 
 _OPINION_AGE: Final = 35.0
 """Seconds after the return of a member in which the leader's autopilot may still describe the time before."""
-_BAD_CERTIFICATE: Final = (Sign.EXPIRED, Sign.OTHER_CA, Sign.CERTIFICATE_LACKS_NAME)
+_UNTRUSTED: Final = (Sign.OTHER_CA, Sign.CERTIFICATE_LACKS_NAME)
 _MISSED: Final = ("failed", "not_following")
 """The absences in the report of the leader's sidecar that say that the leader does not reach a voter."""
 
@@ -65,16 +65,16 @@ def _missed_by(leader: str, state: ClusterState, now: float) -> list[str]:
 def _returned_with_bad_certificate(state: ClusterState, member: Member, now: float) -> bool:
     """Return whether a member has been unknown since it stopped, because its sidecar rejects its certificate.
 
-    The other servers probably do so too, unless the leader's autopilot regards it as healthy.
+    The other servers reject an expired one too. With another fault, the sidecar's settings can be the cause,
+    so the leader's autopilot must not regard the member as healthy.
     """
-    if member.detected.state is not State.UNKNOWN or not member.failed_since(member.evidence.reported_at):
+    peer, last_seen_at = member.server.id, member.evidence.reported_at
+    if member.detected.state is not State.UNKNOWN or not member.failed_since(last_seen_at - _OPINION_AGE):
         return False
-    peer = member.server.id
     received = state.reports.own_report(peer, state.thresholds, now)
-    is_bad = received is not None and any(
-        (peer, sign) in received.assessment.signs for sign in _BAD_CERTIFICATE
-    )
-    return is_bad and (peer, True) not in state.recent_opinion(now).autopilot
+    signs = {sign for about, sign in (received.assessment.signs if received else ()) if about == peer}
+    is_healthy = (peer, True) in state.recent_opinion(now).autopilot
+    return Sign.EXPIRED in signs or (not is_healthy and not signs.isdisjoint(_UNTRUSTED))
 
 
 def _has_just_returned(member: Member, now: float) -> bool:

@@ -25,7 +25,7 @@ from raft_exporter.health.maintenance import Maintenance, muted_members, own_ove
 from raft_exporter.health.notify import Notices, loss_by_isolation, notices_of
 from raft_exporter.health.problem import Problem
 from raft_exporter.health.published import Published, Witness, alert_ends_at, witness_of
-from raft_exporter.health.signs import Signs, all_signs, own_signs
+from raft_exporter.health.signs import ObservedSigns, all_signs, own_signs
 from raft_exporter.health.status import HealthStatus, status_of
 from raft_exporter.health.trends import SidecarStatus, Trends
 from raft_exporter.health.verdict import Verdict, judge
@@ -124,7 +124,7 @@ class HealthChecks:
         """Return the standing of each voter for this sidecar alone."""
         return voters_of(state, self.log, self._troubles(state, now), now)
 
-    def signs(self, state: ClusterState, now: float) -> Signs:
+    def signs(self, state: ClusterState, now: float) -> ObservedSigns:
         """Return the signs of causes that any sidecar observes."""
         return all_signs(state, self.sidecar, self._trends, now)
 

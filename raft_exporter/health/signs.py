@@ -11,11 +11,11 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.trends import SidecarStatus, Trends
 
-Signs: TypeAlias = Mapping[tuple[str, str], Set[str]]
+ObservedSigns: TypeAlias = Mapping[tuple[str, str], Set[str]]
 """The members whose sidecars observe a sign, by the id of the affected member and that sign."""
 
 
-def all_signs(state: ClusterState, sidecar: SidecarStatus, trends: Trends, now: float) -> Signs:
+def all_signs(state: ClusterState, sidecar: SidecarStatus, trends: Trends, now: float) -> ObservedSigns:
     """Return the signs of this sidecar, and those in the recent reports."""
     signs: dict[tuple[str, str], set[str]] = {
         key: {state.node.id or ""} for key in own_signs(state, sidecar, trends, now)

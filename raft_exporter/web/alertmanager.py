@@ -10,7 +10,7 @@ import asyncio
 import base64
 import logging
 import ssl
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
@@ -19,7 +19,6 @@ from urllib.parse import urlencode
 
 import aiohttp
 
-from raft_exporter.cluster.evidence import Server
 from raft_exporter.config.alert_labels import dashboard_link
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
 from raft_exporter.health.problem import Problem
@@ -86,15 +85,13 @@ def pod_namespace(file: Path = _NAMESPACE_FILE) -> str:
         return ""
 
 
-def alert(
-    problem: Problem, members: Mapping[str, Server], origin: Origin, age: float, wall: float
-) -> dict[str, Any]:
-    """Return the alert for a problem that is ``age`` seconds old. ``members`` has the members by id."""
-    check, member = problem.check, members.get(problem.peer)
+def alert(problem: Problem, origin: Origin, age: float, wall: float) -> dict[str, Any]:
+    """Return the alert for a problem that is ``age`` seconds old."""
+    check = problem.check
     labels = {
         "alertname": check.alert,
         "check": check.name,
-        "name": (member and member.name) or problem.peer,
+        "name": problem.name or problem.peer,
         "peer": problem.peer,
         "severity": check.severity,
     }

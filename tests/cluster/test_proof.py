@@ -4,6 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Configuration, Outcome, Role, ServerOpinion, StatusLost
+from raft_exporter.health.links import failed_connections
 from raft_exporter.health.restart import restart_advice
 from raft_exporter.health.trends import SidecarStatus
 from tests.cluster.sidecars import Sidecars
@@ -239,3 +240,9 @@ def test_a_dead_voter_that_is_removed_stays_missing_if_it_returns_but_does_not_r
     sidecars.run(25).evidence |= {"n1": [smaller], "n2": [smaller]}
     sidecars.run(5).dead = set()
     assert sidecars.run(15).statuses() == {"critical"}
+
+
+def test_a_sidecar_that_has_never_connected_reports_no_broken_link():
+    story = Story()
+    story.run(20, status(), unreachable("n2"), unreachable("n3"))
+    assert failed_connections(story.table, story.now) == {}

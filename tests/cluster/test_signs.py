@@ -293,3 +293,9 @@ def test_only_steady_growth_predicts_a_full_disk(used, warns):
     disk = DiskHistory()
     problems = [disk.problem(int((9 - used(minute)) * GIB), 60.0 * minute) for minute in range(71)]
     assert (any(problems), bool(problems[-1])) == (warns, warns)
+
+
+def test_a_member_that_moved_is_not_said_to_be_behind():
+    story = after_a_crash()
+    story.take(ServerOpinion(moved=(("n3", "10.0.0.9:7000"),)))
+    assert returns(story, 30, ahead=500, log=lambda _: 14) == ["refused", "moved"]

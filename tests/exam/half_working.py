@@ -5,6 +5,7 @@ import re
 import shlex
 import subprocess
 import time
+import uuid
 from contextlib import contextmanager
 from datetime import timedelta
 
@@ -124,7 +125,7 @@ def regards_itself_as_removed(exam):
     server, began = exam.follower(), time.time()
     with outage(exam, f"{server.name} gets a new node id", "marked as removed.*remove-peer", server) as named:
         server.stop(patience=30)
-        server.storage["node_id"] = f"{server.raft_id}-new"
+        server.storage["node_id"] = str(uuid.uuid4())
         server.start()
 
         def has_given_up():
@@ -143,7 +144,7 @@ def dead_host_is_replaced(exam):
     cluster, dead, began = exam.cluster, exam.follower(), time.time()
     exam.monitor.keep_a_seed([server for server in cluster.servers if server is not dead])
     before = dead.removes_dead_servers and cluster.leader().set_autopilot({"CleanupDeadServers": False})
-    with outage(exam, f"terminate {dead.name}, and add a server", "gone for good, run", dead) as named:
+    with outage(exam, f"terminate {dead.name}, and add a server", "is unreachable", dead) as named:
         cluster.power_off(dead)
         exam.drop(dead)
         time.sleep(judge.GRACE)
@@ -157,8 +158,11 @@ def dead_host_is_replaced(exam):
 
 def _paste_removal(exam, since):
     """Run the command of the first step, with the environment of an operator."""
-    steps = " ".join(alert.description for alert in judge.new_notifications(exam.history, since))
-    command = require("a command", lambda: re.search(r"run (\w+ operator .*?) on another server", steps))[1]
+
+    def steps():
+        return " ".join(alert.latest_text for alert in judge.new_notifications(exam.history, since))
+
+    command = require("a command", lambda: re.search(r"run (\w+ operator .*?) on another server", steps()))[1]
     leader, client = exam.cluster.leader(), exam.cluster.certificates.client
     program, *arguments = shlex.split(command)
     (token,) = leader.headers.values()

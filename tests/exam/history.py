@@ -62,6 +62,8 @@ class Alert(Span):
     summary: str = ""
     description: str = ""
     notified: float = inf
+    latest_text: str = ""
+    """Its present summary and description. A repeated notification has them."""
 
 
 @dataclass

@@ -131,6 +131,8 @@ class Monitor:
         self._read_notifications()
         active = {key: self._active.get(key) or self._begin(each) for key, each in found.items()}
         for key, alert in active.items():
+            texts = found[key]["annotations"]
+            alert.latest_text = f"{texts.get('summary', '')} {texts.get('description', '')}"
             receivers = {each["name"] for each in found[key]["receivers"]}
             # Alertmanager holds a ticket back for up to five minutes. It counts when it is in that queue.
             sent = key in self._open or "ticket" in receivers

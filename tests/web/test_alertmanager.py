@@ -12,7 +12,6 @@ from aiohttp import web
 from aiohttp.test_utils import TestServer
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Server
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
 from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.quorum import QUORUM_LOST
@@ -24,7 +23,6 @@ from tests.serving import closed_port
 from tests.waiting import until
 
 OFFLINE = agreed(PEER_OFFLINE, "n3", "web-3", "web-3 is offline: the Raft port refuses connections.")
-MEMBERS = {"n3": Server(id="n3", address="10.0.0.3:7000", name="web-3")}
 ORIGIN = Origin(cluster="orders", url="http://10.0.0.1:19641")
 LOST = agreed(QUORUM_LOST)
 ALERTS = [{"labels": {}}]
@@ -66,7 +64,7 @@ async def sending(alerts, *urls, token_file=None):
 
 def test_an_alert_has_the_labels_of_the_prometheus_rules():
     problem = replace(OFFLINE, text="Writes still work.", step="Start web-3.")
-    assert alert(problem, MEMBERS, ORIGIN, age=30.0, wall=1_800_000_000.0) == {
+    assert alert(problem, ORIGIN, age=30.0, wall=1_800_000_000.0) == {
         "labels": {
             "alertname": "RaftPeerOffline",
             "check": "peer_offline",
@@ -93,9 +91,9 @@ def test_an_alert_has_the_labels_and_links_of_the_site():
         runbook_url="https://wiki.example/raft",
         grafana_url="https://grafana.example",
     )
-    found = alert(LOST, MEMBERS, Origin(config, "a&b", "shop"), age=0.0, wall=0.0)
+    found = alert(LOST, Origin(config, "a&b", "shop"), age=0.0, wall=0.0)
     added = {"raft_cluster": "a&b", "namespace": "shop", "team": "a=b", "external_cluster": "west"}
-    assert found["labels"] == alert(LOST, {}, Origin(), age=0.0, wall=0.0)["labels"] | added
+    assert found["labels"] == alert(LOST, Origin(), age=0.0, wall=0.0)["labels"] | added
     texts = found["annotations"]
     assert texts["summary"] == f"west/shop/a&b: {LOST.title}"
     assert texts["runbook_url"] == "https://wiki.example/raft#raftquorumlost"
@@ -116,16 +114,16 @@ def test_the_configuration_replaces_the_namespace_of_the_pod(labels, expected, t
 
 
 def test_an_alert_has_no_link_if_the_address_of_the_sidecar_is_unknown():
-    assert alert(LOST, {}, Origin(), age=0.0, wall=0.0)["annotations"].keys() == {"summary", "description"}
+    assert alert(LOST, Origin(), age=0.0, wall=0.0)["annotations"].keys() == {"summary", "description"}
 
 
 def test_an_alert_of_the_cluster_names_no_member():
-    labels = alert(LOST, MEMBERS, Origin(), age=0.0, wall=0.0)["labels"]
+    labels = alert(LOST, Origin(), age=0.0, wall=0.0)["labels"]
     assert labels == {"alertname": "RaftQuorumLost", "check": "quorum_lost", "severity": "critical"}
 
 
 async def test_a_new_alert_is_sent_immediately_and_once_to_each_url(server):
-    first, second = (alert(each, MEMBERS, ORIGIN, age=0.0, wall=0.0) for each in (OFFLINE, LOST))
+    first, second = (alert(each, ORIGIN, age=0.0, wall=0.0) for each in (OFFLINE, LOST))
     alerts = [first]
     async with sending(lambda: alerts, server.url, server.url):
         assert [await server.alerts.get(), await server.alerts.get()] == [[first], [first]]

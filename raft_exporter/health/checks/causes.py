@@ -260,6 +260,8 @@ def why_not_following(seen: Seen, peer: str) -> Cause:
 def why_behind(seen: Seen, peer: str) -> Cause | None:
     """Return the cause for a member that stores no entries, if it has not caught up since it returned."""
     log = seen.trends.log
+    if new_address(seen, peer):
+        return MOVED
     if peer not in log.returning:
         return None
     if (peer, Sign.NEEDS_SNAPSHOT) not in seen.signs:

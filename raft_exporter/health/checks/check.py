@@ -17,7 +17,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.about import About
-from raft_exporter.health.signs import Signs, all_signs
+from raft_exporter.health.signs import ObservedSigns, all_signs
 from raft_exporter.health.trends import SidecarStatus, Trends
 from raft_exporter.health.voters import Quorum, Troubles, Voter, quorum_of
 
@@ -84,7 +84,7 @@ class Seen:
         return self.state.recent_status(self.now)
 
     @cached_property
-    def signs(self) -> Signs:
+    def signs(self) -> ObservedSigns:
         """The signs of causes that any sidecar observes."""
         return all_signs(self.state, self.sidecar, self.trends, self.now)
 

@@ -132,7 +132,14 @@ PEER_STALLED: Final = HealthCheck(
     subject=Subject.MEMBER,
     evident=True,
     needs=(MAIN_LOOPS,),
-    causes=(causes.FROZEN, causes.MAY_LEAD, *causes.CATCHING_UP, *causes.OBSERVED, _NOT_APPLYING),
+    causes=(
+        causes.FROZEN,
+        causes.MAY_LEAD,
+        *causes.CATCHING_UP,
+        *causes.OBSERVED,
+        causes.MOVED,
+        _NOT_APPLYING,
+    ),
 )
 
 
@@ -160,7 +167,7 @@ REPLICATION_STALLED: Final = HealthCheck(
     condition=_replication_stalled,
     subject=Subject.MEMBER,
     needs=(LOGS,),
-    causes=(causes.FULL_DISK, *causes.CATCHING_UP, *causes.OBSERVED),
+    causes=(causes.FULL_DISK, *causes.CATCHING_UP, *causes.OBSERVED, causes.MOVED),
     warm_up=2 * _WITHOUT_ENTRIES,
 )
 
@@ -308,7 +315,7 @@ FOLLOWER_LAGGING: Final = HealthCheck(
     subject=Subject.MEMBER,
     one_sidecar=True,
     needs=(LOGS,),
-    causes=causes.CATCHING_UP,
+    causes=(*causes.CATCHING_UP, causes.MOVED),
     of_leader=True,
     warm_up=65.0,
 )

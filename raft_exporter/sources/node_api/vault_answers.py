@@ -328,6 +328,12 @@ async def ask_moved(api: Api, servers: Servers, running: Collection[str]) -> tup
         for address in advertised
         if all(differ(address, server.address) for server in servers.servers)
     ]
+    for address in new:  # the active node still lists a host's old address for 15 s
+        earlier = [
+            other for other, host in advertised.items() if host == advertised[address] and other not in new
+        ]
+        if len(earlier) == 1:
+            del advertised[earlier[0]]
     left = [
         server.node_id
         for server in servers.servers

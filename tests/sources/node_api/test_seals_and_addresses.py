@@ -177,7 +177,10 @@ async def test_an_older_server_with_recovery_keys_has_auto_unseal():
 
 
 def ha_status(**addresses):
-    nodes = [{"hostname": host, "cluster_address": f"https://{at}"} for host, at in addresses.items()]
+    nodes = [
+        {"hostname": host.removesuffix("_again"), "cluster_address": f"https://{at}"}
+        for host, at in addresses.items()
+    ]
     return returns({"nodes": [*nodes, {"hostname": "a", "cluster_address": "https://127.0.0.1:28301"}]})
 
 
@@ -189,8 +192,20 @@ def ha_status(**addresses):
         ({"b": "192.0.2.2:1", "c": "192.0.2.3:1"}, "1s", {}),
         ({"b": "127.0.0.1:28302", "c": "127.0.0.1:28303"}, "1s", {}),
         ({"b": "127.0.0.1:28302", "removed": "192.0.2.9:1"}, "2m", {}),
+        (
+            {"b": "127.0.0.1:28302", "c": "127.0.0.1:28303", "c_again": "192.0.2.3:1"},
+            "1s",
+            {"n3": "192.0.2.3:1"},
+        ),
     ],
-    ids=["one", "two with their names", "two without", "behind a firewall", "dead, beside a removed server"],
+    ids=[
+        "one",
+        "two with their names",
+        "two without",
+        "behind a firewall",
+        "dead, beside a removed server",
+        "within seconds",
+    ],
 )
 async def test_the_active_vault_shows_a_member_that_runs_at_a_new_address(advertised, contact, moved):
     node, adapter = vault.standby(autopilot=returns(vault.autopilot(n3=contact))), VaultAdapter()
