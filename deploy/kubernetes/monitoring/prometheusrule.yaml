@@ -24,7 +24,7 @@ spec:
         count by (cluster, namespace, check, peer) (instance:raft_health_check:last unless on (cluster, namespace, job, instance) (instance:raft_voteless_sidecar:max or instance:raft_target_down:group)) / on (cluster, namespace) group_left () max by (cluster, namespace) (cluster:raft_shared_label:votes or on (cluster, namespace) cluster:raft_voting_sidecar:count > 0)
     - record: cluster:raft_health_check:ratio
       expr: |
-        max by (cluster, namespace, check, peer) (label_replace(cluster:raft_all_isolated:group, "check", "quorum_lost", "", "") or instance:raft_health_check:last{check!~"quorum_.+|no_leader|writes_unknown|(leader|peer|replication)_stalled|peer_(offline|flapping)|voters_missing|term_too_high|leader_unstable|certificate_expiring"} ^ 0 or cluster:raft_health_check:share) unless on (cluster, namespace, peer) instance_peer:raft_override_expiry:last
+        max by (cluster, namespace, check, peer) (label_replace(cluster:raft_all_isolated:group, "check", "quorum_lost", "", "") or instance:raft_health_check:last{check!~"quorum_.+|no_leader|writes_unknown|(leader|peer|replication)_stalled|peer_(offline|flapping)|voters_missing|term_too_high|leader_unstable"} ^ 0 or cluster:raft_health_check:share) unless on (cluster, namespace, peer) instance_peer:raft_override_expiry:last
     - record: cluster:raft_health_check:active
       expr: |
         cluster:raft_health_check:ratio > 0.5 or cluster:raft_health_check:ratio >= 0.25 and max_over_time(cluster:raft_health_check:ratio[1m]) > 0.5
