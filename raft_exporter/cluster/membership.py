@@ -7,7 +7,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Server
+from raft_exporter.cluster.evidence import Server, Sign
 from raft_exporter.cluster.member import Member, Transition
 from raft_exporter.cluster.names import short_names
 from raft_exporter.cluster.quorum import majority
@@ -66,6 +66,12 @@ class Members(dict[str, Member]):
             if server.name and (member := self.get(server.id)) and not member.server.name:
                 member.server = replace(member.server, name=server.name)
                 self._update_names()
+
+    def add_replacements(self, signs: Sequence[tuple[str, str]]) -> None:
+        """Learn from another sidecar which offline members were replaced. That of the new host can't know."""
+        for peer, sign in signs:
+            if sign == Sign.REPLACED and peer in self:
+                self[peer].is_replaced |= self[peer].detected.state is State.OFFLINE
 
     def restore(self, memory: Memory, age: float, now: float) -> None:
         """Restore the members that were stored ``age`` seconds ago, now or when they join later."""
@@ -142,7 +148,7 @@ class Members(dict[str, Member]):
                 stays = (
                     (failed or self._was_cut_off(member, wanted))
                     if recovered
-                    else (failed and peer not in left)
+                    else (failed and peer not in left and not member.is_replaced)
                 )
                 if stays and peer != own:
                     member.voters_before_removal, member.abandoned, member.removed_at = voters, recovered, now

@@ -435,6 +435,7 @@ class ClusterState:
             if log := report.log:
                 reporter.add_own_log(log.index, log.term, now - report.age - log.age)
             self._take_names(report)
+            self.members.add_replacements(report.assessment.signs if report.assessment else ())
             self._update_remaining_members(now)
 
     def _take_other_report(self, other: OtherReport, now: float) -> None:

@@ -452,6 +452,7 @@ def member_view(state: ClusterState, peer: str, name: str, now: float, wall: flo
     """Return the view of the member with this id and name."""
     member, override = state.members[peer], state.overrides.get(peer)
     detected, evidence, heard_at = member.detected, member.evidence, readings.heard_at(member)
+    heard_at = max(heard_at, evidence.opaque_at)  # a process that closes the probes may still store entries
     return MemberView(
         id=peer,
         name=name,

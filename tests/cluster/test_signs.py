@@ -11,6 +11,7 @@ from raft_exporter.cluster.evidence import (
     Outcome,
     ProbeKind,
     Report,
+    ReportedLog,
     Server,
     ServerOpinion,
     Sign,
@@ -21,6 +22,7 @@ from raft_exporter.health.about import About
 from raft_exporter.health.certificates import Certificate
 from raft_exporter.health.checks.causes import REPLACED
 from raft_exporter.health.trends import DiskHistory, SidecarStatus
+from raft_exporter.views.cluster_view import member_view
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import (
     FIVE,
@@ -299,3 +301,21 @@ def test_a_member_that_moved_is_not_said_to_be_behind():
     story = after_a_crash()
     story.take(ServerOpinion(moved=(("n3", "10.0.0.9:7000"),)))
     assert returns(story, 30, ahead=500, log=lambda _: 14) == ["refused", "moved"]
+
+
+def test_the_removal_of_a_replaced_member_ends_its_alerts_at_a_new_sidecar_too():
+    story, working = Story(*FIVE[:4]), (leading(), probe("n1"), probe("n2"), probe("n4"))
+    story.run(70, *working, unreachable("n3"))
+    story.take(Report("n2", (), assessment=Assessment(signs=(("n3", Sign.REPLACED),))))
+    story.take(Configuration((N1, N2, FIVE[3]), 2))
+    story.run(80, *working)
+    assert causes(story) == {}
+
+
+def test_a_running_member_that_no_source_reports_has_no_log_index():
+    story = Story()
+    own = Report("n3", (), log=ReportedLog(10, 0.0))
+    story.run(5, leading(), probe("n3", Outcome.BAD_ANSWER), own)
+    assert member_view(story.table, "n3", "n3", story.now, 0.0).last_log_index == 10
+    story.run(45, leading(), probe("n3", Outcome.BAD_ANSWER))
+    assert member_view(story.table, "n3", "n3", story.now, 0.0).last_log_index is None
