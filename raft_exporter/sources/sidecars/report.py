@@ -171,7 +171,7 @@ class _Assessment(Struct, rename={"uptime": "uptime_seconds"}):
     blind: _Ids = []
     disabled: _Ids = []
     overrides: Annotated[list[_Override], Meta(max_length=MAX_ENTRIES)] = []
-    reserved: _Name = ""
+    reserved: _Name | None = ""
     api_expired: bool = False
     """Version 0.3.0 has this in place of ``signs``."""
     leaderless: bool | None = None
@@ -324,7 +324,9 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
         commit_seconds=node.commit_seconds,
         server_version=version_or_empty(node.server_version),
         host_names=tuple(
-            (peer, name) for peer, name in document.host_names.items() if HOST_NAME.fullmatch(name)
+            (peer, name)
+            for peer, name in document.host_names.items()
+            if HOST_NAME.fullmatch(name) and is_text(peer, _MAX_ID)
         ),
     )
     return Message(
@@ -338,6 +340,8 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
 def _with_assessment(report: Report, sent: _Assessment | None) -> Report:
     if sent is None:
         return converted(report)
+    in_problems = (peer for problem in sent.unverified for peer in (*problem.members, *problem.sidecars))
+    _check_ids(*{*(voter.peer for voter in sent.voters), *dict(sent.signs), *sent.unseen, *in_problems})
     assessment = msgspec.convert(
         replace(sent, leaderless=bool(sent.leaderless)), Assessment, from_attributes=True
     )
@@ -355,7 +359,7 @@ def _encode_assessment(known: Assessment, reporter: str) -> _Assessment:
         blind=list(known.blind),
         disabled=list(known.disabled),
         overrides=[_Override(**asdict(override)) for override in known.overrides[:MAX_ENTRIES]],
-        reserved=known.reserved or "",
+        reserved=known.reserved,
         api_expired=(reporter, Sign.EXPIRED) in known.signs,
         signs=[(peer, sign) for peer, sign in known.signs if is_text(peer, _MAX_ID)][:MAX_ENTRIES],
         leaderless=known.leaderless,

@@ -4,7 +4,7 @@ import json
 
 import msgspec
 import pytest
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
@@ -422,6 +422,9 @@ def test_every_report_can_be_encoded_and_decoded(report, overrides):
     gone=st.integers(min_value=0, max_value=20),
     new=st.binary(max_size=8) | st.sampled_from([b"null", b"-1", b"1e999", b'"\\ud800"', b"[", b"9" * 5000]),
 )
+@example(at=WRITTEN.index(b"assessment"), gone=0, new=b" ")
+@example(at=WRITTEN.index(b'n1","expired'), gone=0, new=b"\x7f")
+@example(at=WRITTEN.index(b'n1":"vault1'), gone=2, new=b"")
 def test_mutated_bytes_are_a_report_or_a_report_error(at, gone, new):
     mutated = WRITTEN[:at] + new + WRITTEN[at + gone :]
     try:
