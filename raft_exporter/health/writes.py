@@ -97,8 +97,19 @@ def impact(periods: Sequence[WritePeriod], since: float, until: float) -> Impact
         for work in (True, False)
     )
     blocked = without(failing, working)
-    unknown = without([(since, until)], union([*blocked, *without(working, failing)]))
-    return Impact(blocked, [(start, end) for start, end in unknown if end - start > _MAX_GAP])
+    # A leader that fails again within seconds may never have served a client.
+    proven = [
+        (start, end)
+        for start, end in without(working, failing)
+        if end - start > 2 * _MAX_GAP or start - since <= _MAX_GAP or until - end <= _MAX_GAP
+    ]
+    unknown, edges = (
+        without([(since, until)], union([*blocked, *proven])),
+        {at for span in blocked for at in span},
+    )
+    return Impact(
+        blocked, [(start, end) for start, end in unknown if end - start > _MAX_GAP or {start, end} <= edges]
+    )
 
 
 def union(spans: Iterable[Span]) -> list[Span]:

@@ -186,9 +186,10 @@ def test_a_member_that_denies_it_is_not_the_leader():
     assert {verdict.leader for verdict in sidecars.run(1).verdicts()} == {None}
 
 
-def test_writes_need_a_leader_that_takes_part(story):
+@pytest.mark.parametrize("result", [unreachable, closes])
+def test_writes_need_a_leader_that_takes_part(story, result):
     story.run(5.0, status(), probe("n1"), probe("n2"), probe("n3"))
-    story.run(9.0, status(contact=None), probe("n1"), unreachable("n2"), probe("n3"))
+    story.run(9.0, status(contact=None), probe("n1"), result("n2"), probe("n3"))
     assert (story.verdict().leader, story.verdict().pending, story.verdict().writes) == ("n2", (), None)
 
 

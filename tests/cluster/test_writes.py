@@ -66,3 +66,15 @@ def test_spans_behave_like_sets_of_seconds(first, second):
         return {second for start, end in spans for second in range(start, end)}
 
     assert seconds(without(union(first), union(second))) == seconds(first) - seconds(second)
+
+
+def test_a_leader_that_lasts_seconds_does_not_interrupt_an_outage():
+    spans = (
+        (0, 100, True),
+        (102, 110, False),
+        (111, 114, True),
+        (116, 120, False),
+        (123, 130, False),
+        (131, 200, True),
+    )
+    assert impact([WritePeriod(*span) for span in spans], 0, 200).unknown == [(110, 116), (120, 123)]

@@ -116,6 +116,8 @@ class History:
     readbacks: list[Readback] = field(default_factory=list)
     absences: list[Span] = field(default_factory=list)
     """The times in which the examination stopped or impaired a server."""
+    crashes: list[Span] = field(default_factory=list)
+    """Each kill of a server that crashes several times in one absence."""
     broken_links: list[Span] = field(default_factory=list)
     """The times in which two followers could not reach each other, and so could not elect each other."""
     maintenances: list[Span] = field(default_factory=list)

@@ -62,7 +62,7 @@ def is_about_the_past(history, alert, now):
     if alert.name == _CHURN:
         return any(each.ended > since for each in history.steps)
     if alert.name in {_FLAPPING, _AT_RISK}:
-        names = [each.name for each in _away(history, now) if each.overlaps(since, now)]
+        names = [each.name for each in (*_away(history, now), *history.crashes) if each.overlaps(since, now)]
         flaps = any(names.count(name) >= FLAPS for name in names)
         return flaps and any(each.name == _FLAPPING and each.ended > alert.began for each in history.alerts)
     return False

@@ -324,6 +324,7 @@ def leaders_crash(exam):
         while not named() and time.time() - began < 2 * _NAMED_WITHIN:
             for server in (each for each in cluster.servers if each.leads(0.2)):
                 server.kill()
+                exam.history.crashes.append(Span(server.name, time.time(), time.time()))
                 time.sleep(2)
                 server.start()
         if not named():
