@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import re
+import ssl
 from collections.abc import Callable
 from typing import Final
 
@@ -26,6 +27,7 @@ from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.node_api.patient_request import PatientRequest
 from raft_exporter.sources.node_api.registry import SYSTEMS, class_of, detect_system, headers_of
 from raft_exporter.sources.node_api.vault_token import TokenKeeper
+from raft_exporter.sources.tls import tls_context
 
 _log = logging.getLogger(__name__)
 
@@ -109,7 +111,16 @@ class NodeSource(Poller):
                 self.new_connections.reset(self.failure_sign)
                 due = NEVER
             elif loop.time() >= due and self.failure != "timeout":  # a hung server gets no more connections
-                due = loop.time() + await self.new_connections.test(self._context)
+                due = loop.time() + await self.new_connections.test(await self._present_context())
+
+    async def _present_context(self) -> ssl.SSLContext | None:
+        """Return the TLS settings of a new client. The polls read changed files only after a failure."""
+        if self._context is None or not self._tls.ca_file:
+            return self._context
+        try:
+            return await asyncio.to_thread(tls_context, self._tls)
+        except NodeError:
+            return self._context
 
     @property
     def sign(self) -> Sign | None:

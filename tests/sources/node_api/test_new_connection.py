@@ -107,3 +107,14 @@ async def test_a_server_that_accepts_no_connection_needs_two_tests_in_each_direc
     async with await asyncio.start_server(lambda _, writer: writer.close(), sock=listener):
         await twice(PATIENCE)
     assert signs == [None, Sign.NO_NEW_CONNECTIONS, Sign.NO_NEW_CONNECTIONS, None]
+
+
+async def test_a_new_ca_in_the_file_is_trusted_although_the_old_connection_stays(tmp_path, monkeypatch):
+    monkeypatch.setattr(reader, "INTERVAL", 0.0)
+    monkeypatch.setattr(reader, "RETRY", 0.0)
+    context, tls, new_ca = server_context(), client_config(tmp_path), trustme.CA()
+    async with watched(context, tls) as (source, _):
+        certificate(days=90, ca=new_ca).configure_cert(context)
+        await until(lambda: source.sign is Sign.OTHER_CA)
+        new_ca.cert_pem.write_to_path(tls.ca_file)
+        await until(lambda: (source.sign, days_left(source)) == (None, 90))
