@@ -48,7 +48,7 @@ web:
   config_file: /etc/raft-exporter/web.yml # TLS, client certificates, passwords
   token_file: /etc/raft-exporter/token # the token for changes over TCP
 observer:
-  listen: ["unix:/run/raft-exporter/observer.sock"] # or tcp:127.0.0.1:19642; [] disables it
+  listen: ["unix:/run/raft-exporter/observer.sock"] # or tcp:127.0.0.1:19640; [] disables it
 telemetry: # the metrics of the node (go-metrics)
   listen: ["udp:127.0.0.1:8125"] # statsd or dogstatsd packets; or unixgram:/path
   relay: udp:127.0.0.1:8126 # a statsd server that gets a copy

@@ -315,7 +315,7 @@ class ObserverConfig(Struct, frozen=True):
     listen: Annotated[
         tuple[ObserverListen, ...] | None,
         Meta(
-            description="'unix:/path' or 'tcp:127.0.0.1:19642'. Only loopback hosts are allowed, because the "
+            description="'unix:/path' or 'tcp:127.0.0.1:19640'. Only loopback hosts are allowed, because the "
             "connection has no authentication. An empty list disables it. Default: "
             f"'{DEFAULT_OBSERVER_SOCKET}', if possible and if 'node.api.url' is not set."
         ),
