@@ -22,7 +22,7 @@ class Target(NamedTuple):
     node: str
     raised: bool
     is_outside: bool
-    """Its node knows that it is no member of any cluster, so the rules give it no vote."""
+    """Its node knows that it is not a member of any cluster, so the rules give it no vote."""
 
 
 class ScrapeFinding(NamedTuple):
