@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from math import inf
 from typing import Final
 
@@ -32,27 +32,33 @@ _SHRINKING: Final = 600.0
 def too_small(seen: Seen) -> Iterator[Finding]:
     """Compare the voters with the setting. Without one, use what the servers expect, and the usual size."""
     state, configured = seen.state, seen.sidecar.expected_voters
-    members, opinion, voters = state.members, state.node.opinion, len(state.members.voters)
-    others = [peer for peer, member in members.items() if not member.is_voter]
+    opinion, voters = state.node.opinion, len(state.members.voters)
+    non_voters = [peer for peer, member in state.members.items() if not member.is_voter]
     # These members are on their way in or out, or have an alert of their own.
     arriving = {*seen.failing, *seen.trends.log.returning, *state.overrides}
-    waiting = [peer for peer in others if peer in opinion.future_voters and peer not in arriving]
-    listed = f" Not a voter: {state.names_of(others)}." if others else ""
-    count = "There is 1 voter" if voters == 1 else f"There are {voters} voters"
-    cause = _NOT_PROMOTED if waiting else None
-    is_new = any(seen.now - members[peer].returned_at < _PROMOTION for peer in waiting)
-    hold = inf if is_new else 0.0
+    waiting = [peer for peer in non_voters if peer in opinion.future_voters and peer not in arriving]
     if configured is not None:
         if 0 < voters < configured:
-            yield Finding(cause=cause, hold=hold, detail=f"{count} instead of {configured}.{listed}")
+            yield _after_promotion(seen, waiting, _count(seen, f" instead of {configured}", non_voters))
     elif waiting:
-        yield Finding(
-            cause=cause, hold=hold, detail=seen.about(*waiting).text("{member} {is} still waiting.")
-        )
-    elif state.is_member and seen.leader.exists and arriving.isdisjoint(others):
+        yield _after_promotion(seen, waiting, seen.about(*waiting).text("{member} {is} still waiting."))
+    elif state.is_member and seen.leader.exists and arriving.isdisjoint(non_voters):
         wait = _SHRINKING if voters >= FAULT_TOLERANT_VOTERS else None
         if reason := _why_more(voters, opinion.expected_voters or 0, seen.trends.voters.usual):
-            yield Finding(raise_after=wait, cause=_SHRUNK, detail=f"{count}, but {reason}.{listed}")
+            yield Finding(raise_after=wait, cause=_SHRUNK, detail=_count(seen, f", but {reason}", non_voters))
+
+
+def _after_promotion(seen: Seen, waiting: Sequence[str], detail: str) -> Finding:
+    """Return a finding that stays pending until autopilot has had time to promote the waiting servers."""
+    is_new = any(seen.now - seen.state.members[peer].returned_at < _PROMOTION for peer in waiting)
+    return Finding(cause=_NOT_PROMOTED if waiting else None, hold=inf if is_new else 0.0, detail=detail)
+
+
+def _count(seen: Seen, expectation: str, non_voters: Sequence[str]) -> str:
+    voters = len(seen.state.members.voters)
+    count = "There is 1 voter" if voters == 1 else f"There are {voters} voters"
+    names = f" Not a voter: {seen.state.names_of(non_voters)}." if non_voters else ""
+    return f"{count}{expectation}.{names}"
 
 
 def _why_more(voters: int, bootstrap_expect: int, usual: int) -> str:
