@@ -156,8 +156,7 @@ def _members() -> Built:
         Words(
             "Member details",
             "State since and last contact: the latest of all informed sidecars. Certificate: the first to "
-            "expire of those that the member's sidecar verifies. Autopilot: what the active Vault or OpenBao "
-            "node reports.",
+            "expire of those that the member's sidecar verifies. Autopilot: what the leader reports.",
             _NO_SIDECAR,
         ),
         Size(24, tables.HEIGHT),

@@ -61,10 +61,17 @@ def _of_verdict() -> str:
     return f'label_join({rows}, "problem", "", "problem", "advice")'
 
 
+def _with_names(rows: str) -> str:
+    """Add the label ``name`` to the alerts that have only the id of their member."""
+    members = copied(copied(of("raft_cluster_peer"), "raft_peer", "peer"), "raft_member", "name")
+    names = f"topk by (cluster, peer) (1, group by (cluster, peer, name) ({members}))"
+    return f"({rows} * on (cluster, peer) group_left (name) {names} or ignoring (name) {rows})"
+
+
 def _of_prometheus() -> str:
     """Return the alerts that the sidecars can't know. If none answers: those of their last verdict."""
-    last = alerts('check!=""')
-    rows = f"{_WITHOUT_CHECK} and on (cluster) {ANSWERING} or {last} unless on (cluster) {ANSWERING}"
+    named, last = _with_names(_WITHOUT_CHECK), alerts('check!=""')
+    rows = f"{named} and on (cluster) {ANSWERING} or {last} unless on (cluster) {ANSWERING}"
     rows = label(rows, "runbook", _ALL_ALERTS)
     for name in OF_PROMETHEUS:
         rows = f'label_replace({rows}, "runbook", "{name.lower()}", "alertname", "{name}")'

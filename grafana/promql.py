@@ -95,7 +95,7 @@ ITSELF: Final = copied(f"group by (cluster, job, instance, id) ({of('raft_node_i
 
 
 def of_own_member(expression: str) -> str:
-    """Add the label ``peer`` to series about the node of a sidecar. Nodes that are no members are omitted."""
+    """Add the label ``peer`` to series about the node of a sidecar. It omits nodes that are not members."""
     return f"({expression} * {SIDECAR} group_left (peer) {ITSELF} and on (cluster, peer) {_INFO})"
 
 

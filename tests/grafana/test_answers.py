@@ -302,6 +302,17 @@ def test_problems_are_those_of_the_verdict(ask, cluster, expected):
     assert sections(ask.problems(cluster)) == expected
 
 
+@pytest.mark.parametrize("dashboard", ["raft-cluster", "raft-fleet"])
+@pytest.mark.parametrize(("peer", "shown"), [('peer="n3"', "web-n3"), ("", "10.0.0.3:19641")])
+def test_a_sidecar_that_is_down_has_the_name_of_its_member(ask, dashboard, peer, shown):
+    down = firing("RaftExporterDown", "warning", f'job="raft", instance="10.0.0.3:19641", {peer}')
+    names = [
+        of_node(node, "raft_cluster_peer", 'raft_peer="n3", raft_member="web-n3"') for node in ("n1", "n2")
+    ]
+    rows = ask.problems(Cluster("orders", more=(down, *names)), dashboard=dashboard)
+    assert [row["problem"] for row in rows] == [f"RaftExporterDown {shown}"]
+
+
 @pytest.mark.parametrize(
     "cluster",
     [
