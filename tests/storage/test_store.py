@@ -18,6 +18,7 @@ from pathlib import Path
 import pytest
 
 from raft_exporter.config import StoreConfig
+from raft_exporter.health.writes import WritePeriod
 from raft_exporter.runtime.errors import StoreError
 from raft_exporter.storage import database
 from raft_exporter.storage import store as store_module
@@ -101,6 +102,13 @@ def test_members_and_overrides_are_replaced(filled):
     stored = stored_in(filled)
     assert (stored.memory, stored.memory_at) == (memory("n5", node=None), WALL)
     assert stored.overrides == (override("n6"),)
+
+
+def test_the_periods_of_writes_are_replaced_and_keep_their_order(filled):
+    periods = (WritePeriod(WALL - 90, WALL - 30, True), WritePeriod(WALL - 25, WALL, False))
+    for writes in (periods[:1], periods, ()):
+        database.write(filled, Stored(writes=writes), StoreConfig())
+    assert stored_in(filled).writes == periods
 
 
 def test_stored_members_are_kept_while_no_member_is_known(filled):
