@@ -43,7 +43,7 @@ type Config struct {
 	NodeID string
 	// Address is the Raft address of this node, as in the Raft configuration. Required.
 	Address string
-	// Socket is the address of the sidecar: "unix:/path" or "tcp:127.0.0.1:19642". Only
+	// Socket is the address of the sidecar: "unix:/path" or "tcp:127.0.0.1:19640". Only
 	// loopback addresses are allowed, because the stream is not encrypted. The default is
 	// DefaultSocket.
 	Socket string

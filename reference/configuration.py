@@ -125,7 +125,7 @@ def _section(name: str, cls: type[Struct]) -> str:
     if cls is Policy:
         head[2] = (
             "The thresholds of [the failure detector](development/architecture.md#how-a-state-is-detected).\n"
-            "[Measurements](development/measurements.md#mistakes) has the reasons for the defaults."
+            "[Measurements](development/measurements.md#mistakes) has the results with the defaults."
         )
     columns = ["| key | description | value | default | flag |", "|---|---|---|---|---|"]
     return "\n".join([*head, *columns, *_rows(name, cls)]) + "\n\n"

@@ -109,7 +109,7 @@ class OverrideService:
     def update(self, *, members_known: bool, finished: Collection[tuple[str, float]] = ()) -> None:
         """End expired overrides. If the members are known, remove the overrides of members that have left.
 
-        ``finished`` has the member and the ``set_at`` of override maintenance that is over.
+        ``finished`` has the member and the ``set_at`` of each maintenance that is over.
         """
         self._end_expired()
         self._state.mutes.finish(finished)

@@ -172,7 +172,7 @@ class SecuredCluster(SystemCluster):
 
     @contextmanager
     def running(self, server):
-        """Run a server that is no member, without a sidecar."""
+        """Run a server that is not a member, without a sidecar."""
         for disk in server.disks:
             disk.mount()
         server.start()
@@ -270,7 +270,7 @@ class SecuredCluster(SystemCluster):
         return self.servers
 
     def new_server(self):
-        """Return a server on a new host. It is no member, and does not run."""
+        """Return a server on a new host. It is not a member, and does not run."""
         number = self.network.add_host()
         secured = Secured(self.on_host(number), self.certificates)
         server = self.kind(self.network.address(number), (), self.home, self.variant, secured)
