@@ -36,6 +36,7 @@ PARTS: Final = {
     "peer_flapping": ("peer_offline", "source_down"),
     "peer_offline": ("peer_stalled", "peer_unreachable", *_LAGGING, "term_too_high", "source_down"),
     "peer_stalled": ("peer_unreachable", *_LAGGING, "source_down"),
+    "peer_unreachable": ("source_down",),
     "replication_stalled": ("follower_lagging",),
     "disk_full": ("disk_full_soon",),
 }

@@ -25,6 +25,7 @@ from raft_exporter.health.checks.check import (
 )
 from raft_exporter.health.checks.needs import DISK, SNAPSHOTS
 from raft_exporter.health.trends import CLOCK_DIFFERENCE
+from raft_exporter.health.voters import Absence
 
 _UNSAVED: Final = 100_000
 """Log entries since the last snapshot: more than ten times what hashicorp/raft and its products expect."""
@@ -288,22 +289,27 @@ TOKEN_EXPIRING: Final = HealthCheck(
 )
 
 
+def _is_unexplained(seen: Seen, peer: str) -> bool:
+    """Return whether the probes leave a member unknown, and no other check is about that member."""
+    member = seen.state.members[peer]
+    return (
+        member.detected.state is State.UNKNOWN
+        and member.detected.reason in {Reason.NO_EVIDENCE, Reason.BAD_ANSWER}
+        and member.is_probed
+        and not member.removed
+        and member.probe_sign is not Sign.UNRESOLVED
+        and peer not in seen.state.identities.at_loopback
+        and not (peer in seen.voters and seen.voters[peer].absence is Absence.NOT_FOLLOWING)
+    )
+
+
 def _state_unknown(seen: Seen) -> Iterator[Finding]:
     if _down_sources(seen) or seen.state.was_removed or seen.state.node.opinion.has_no_members:
         return  # another check names the cause
     if not seen.state.knows_members:
         yield Finding(detail="It does not know the members of the cluster.")
         return
-    unknown = {
-        peer: member
-        for peer, member in seen.failing.items()
-        if member.detected.state is State.UNKNOWN
-        and member.detected.reason in {Reason.NO_EVIDENCE, Reason.BAD_ANSWER}
-        and member.is_probed
-        and not member.removed
-        and member.probe_sign is not Sign.UNRESOLVED
-        and peer not in seen.state.identities.at_loopback
-    }
+    unknown = {peer: member for peer, member in seen.failing.items() if _is_unexplained(seen, peer)}
     if unknown:
         others = [
             f"{seen.name(peer)} answers as {member.other_id}"
