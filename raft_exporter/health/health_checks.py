@@ -148,7 +148,14 @@ class HealthChecks:
         """Return the state of the cluster in one word."""
         failed = self.errors.keys() - self.sidecar.disabled
         return status_of(
-            state, self.sidecar, verdict, notices, now, failed_checks=failed, was_well=self._was_well
+            state,
+            self.sidecar,
+            verdict,
+            notices,
+            now,
+            failed_checks=failed,
+            was_well=self._was_well,
+            has_unproven_leader=self._trends.elections.has_unproven_leader(now),
         )
 
     def witness(self, state: ClusterState, verdict: Verdict) -> Witness:

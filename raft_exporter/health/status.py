@@ -25,6 +25,9 @@ MUTED: Final = "muted"
 REMOVED: Final = "The cluster has removed this node. Ask the sidecar of a member, and stop this one."
 ALONE: Final = "finds no working majority, and too few other sidecars report"
 JUST_WOKEN: Final = "This sidecar has just started, or was paused or cut off. Ask again in a few seconds."
+_UNPROVEN_LEADER: Final = (
+    "This node has only just found a leader after an outage. Ask again in a few seconds."
+)
 
 
 class _Listed(Protocol):
@@ -57,10 +60,13 @@ def status_of(
     *,
     failed_checks: Collection[str],
     was_well: bool,
+    has_unproven_leader: bool,
 ) -> HealthStatus:
     """Return the status. ``was_well``: the sidecar saw no critical problem before those that are pending."""
     severities = _severities(sidecar, notices)
     about_writes = next(_doubts_about_writes(state, sidecar, verdict, notices, now), None)
+    if has_unproven_leader and not about_writes:
+        about_writes = Doubt(_UNPROVEN_LEADER)
     doubt = about_writes or next(
         _other_doubts(state, verdict, notices, now, failed_checks, was_well=was_well), None
     )

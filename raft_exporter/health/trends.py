@@ -10,9 +10,11 @@ from typing import Final
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Sign, Timer
+from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.certificates import Certificate, CertificateHistory
 from raft_exporter.health.departures import Departures
+from raft_exporter.health.elections import Elections
 from raft_exporter.health.logs import LogHistory
 from raft_exporter.health.profile import GO_SERVICE, Profile
 
@@ -253,6 +255,7 @@ class Trends:
         self.log = LogHistory()
         self.leader_changes = 0
         """How often the leader changed in the last 15 minutes."""
+        self.elections = Elections()
         self.voters = VoterCounts()
         self.departures = Departures()
         self.dropped = 0
@@ -297,5 +300,6 @@ class Trends:
             self.certificate_change = self._certificates.change(
                 sidecar.api_certificate, has_leader=has_leader
             )
+        self.elections.update(leadership(state, now), now)
         self.departures.update(state, now)
         self.log.update(state, now)

@@ -65,6 +65,14 @@ def test_the_leaders_opinion_counts_only_against_a_voter_that_no_sidecar_sees(is
     assert sidecars.run(55).statuses() == {expected}
 
 
+def test_a_missing_voter_that_no_sidecar_sees_raises_no_ticket_about_the_others():
+    sidecars = Sidecars()
+    sidecars.stopped, sidecars.blocked = {"n3"}, {("n1", "n3"): closes, ("n2", "n3"): closes}
+    sidecars.restart("n1", store=True).restart("n2", store=True)
+    sidecars.evidence["n1"] = [ServerOpinion(autopilot=(("n3", False),))]
+    assert sidecars.run(75).answers() == {AT_RISK}
+
+
 def test_a_voter_whose_own_sidecar_sees_the_leader_is_not_missing():
     sidecars = Sidecars()
     sidecars.evidence["n1"] = [ServerOpinion(autopilot=(("n3", False),))]
@@ -247,3 +255,41 @@ def test_a_sidecar_that_has_never_connected_reports_no_broken_link():
     story = Story()
     story.run(20, status(), unreachable("n2"), unreachable("n3"))
     assert failed_connections(story.table, story.now) == {}
+
+
+def elect(sidecars, leader, *, after, lasts):
+    sidecars.leader = ""
+    sidecars.run(after).leader = leader
+    return sidecars.run(lasts)
+
+
+@pytest.mark.parametrize("size", [3, 5])
+@pytest.mark.parametrize("leaders", [("n2", "n3", "n1"), ("n1", "n1", "n1")])
+def test_leaders_that_last_only_seconds_page_and_are_not_ok(size, leaders):
+    sidecars = Sidecars(size)
+    for leader in leaders * 3:
+        elect(sidecars, leader, after=3, lasts=2)
+    assert sidecars.statuses() == {"unknown"}
+    assert exported(sidecars["n2"]) == {"no_leader"}
+    assert sidecars["n2"].health.published.series["no_leader", ""].problem.cause.name == "short_lived"
+    assert sidecars.run(4).statuses() <= {"ok", "warning"}
+
+
+@pytest.mark.parametrize(("after", "lasts"), [(3, 8), (0.5, 2)])
+def test_failovers_and_quick_transfers_do_not_add_up_to_a_page(after, lasts):
+    sidecars = Sidecars()
+    for leader in ("n2", "n3", "n1") * 3:
+        assert not exported(elect(sidecars, leader, after=after, lasts=lasts)["n2"])
+
+
+@pytest.mark.parametrize(("outage", "at_first"), [(4, "ok"), (30, "unknown")])
+def test_after_an_outage_a_leader_must_last_until_the_status_is_ok(outage, at_first):
+    sidecars = elect(Sidecars(), "n2", after=outage, lasts=3)
+    assert sidecars.statuses() == {at_first}
+    assert sidecars.run(3).statuses() == {"ok"}
+
+
+def test_one_more_election_after_an_outage_is_no_new_problem():
+    sidecars = elect(Sidecars(), "n2", after=60, lasts=3)
+    sidecars.leader = ""
+    assert sidecars.run(3).answers() == {(None, None)}

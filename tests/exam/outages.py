@@ -5,6 +5,7 @@ import re
 import sys
 import time
 from contextlib import ExitStack, contextmanager
+from math import inf
 
 import yaml
 
@@ -316,8 +317,11 @@ def leaders_crash(exam):
     cluster, began = exam.cluster, time.time()
 
     def named():
-        found = judge.new_notifications(exam.history, began)
-        return any(re.search("keeps? going offline", each.summary) for each in found)
+        """A page can precede the second crash. Its later text and a ticket must then name the cause."""
+        notified = [alert for alert in exam.history.alerts if began <= alert.began and alert.notified < inf]
+        sent = " ".join(alert.summary for alert in notified)
+        pages = " ".join(alert.latest_text for alert in notified if alert.severity == "critical")
+        return all(re.search("keeps? going offline", text) for text in (sent, pages))
 
     exam.say("each new leader crashes")
     with exam.away(*cluster.servers):

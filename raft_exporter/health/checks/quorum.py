@@ -169,6 +169,11 @@ _NO_ELECTION_OR_AUDIT: Final = Cause(
     "Read the voters' logs. If elections fail, check the network between them. If a new leader does "
     "not become active, check the audit devices.",
 )
+_SHORT_LIVED: Final = Cause(
+    "short_lived",
+    "Look for a panic or an OOM kill in the voters' logs. If there is none, check CPU, disks and network.",
+    "New leaders last only seconds.",
+)
 _PREVENT_ELECTIONS: Final = tuple(
     cause for cause in causes.OBSERVED if cause not in {causes.REMOVED, causes.API_EXPIRED}
 )
@@ -184,16 +189,27 @@ def _no_leader(seen: Seen) -> Iterator[Finding]:
         since = seen.state.node.leader_since  # the heartbeats of a leader that is not active serve no client
     if since is None:
         return
+    finding = _why_no_leader(seen)
+    yield finding._replace(since=since, raise_after=0.0 if _leaders_keep_failing(seen) else None)
+
+
+def _leaders_keep_failing(seen: Seen) -> bool:
+    return seen.leader.exists is False and seen.trends.elections.keep_failing
+
+
+def _why_no_leader(seen: Seen) -> Finding:
+    state, has_seal = seen.state, seen.sidecar.profile.has_seal
     # The last entries of the old leader can be committed after this node has lost it.
-    commits = seen.state.node.committed_at > seen.state.node.leader_since + _SLOW_ANSWER
-    if has_seal and commits and seen.state.reports.leader(seen.state.thresholds, seen.now) is None:
-        yield Finding(since=since, cause=_NOT_ACTIVE)
-    elif finding := _with_sign(seen):
-        yield finding._replace(since=since)
-    elif crashing := [peer for peer in seen.voters if seen.state.members[peer].is_flapping(seen.now)]:
-        yield Finding(since=since, cause=causes.CRASHES, members=crashing)
-    else:
-        yield Finding(since=since, cause=_NO_ELECTION_OR_AUDIT if has_seal else None)
+    commits = state.node.committed_at > state.node.leader_since + _SLOW_ANSWER
+    if has_seal and commits and state.reports.leader(state.thresholds, seen.now) is None:
+        return Finding(cause=_NOT_ACTIVE)
+    if finding := _with_sign(seen):
+        return finding
+    if crashing := [peer for peer in seen.voters if state.members[peer].is_flapping(seen.now)]:
+        return Finding(cause=causes.CRASHES, members=crashing)
+    if has_seal:
+        return Finding(cause=_NO_ELECTION_OR_AUDIT)
+    return Finding(cause=_SHORT_LIVED if _leaders_keep_failing(seen) else None)
 
 
 def _with_sign(seen: Seen) -> Finding | None:
@@ -217,7 +233,7 @@ NO_LEADER: Final = HealthCheck(
     evident=True,
     needs=(LEADER,),
     restart=Restart.NO_OTHER,
-    causes=(_NOT_ACTIVE, _NO_ELECTION_OR_AUDIT, *_PREVENT_ELECTIONS, causes.CRASHES),
+    causes=(_NOT_ACTIVE, _NO_ELECTION_OR_AUDIT, *_PREVENT_ELECTIONS, causes.CRASHES, _SHORT_LIVED),
 )
 
 
