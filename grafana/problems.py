@@ -17,8 +17,9 @@ from raft_exporter.cli.site_dashboards import RUNBOOK_LINK
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Severity
 
+_SIDECAR_DOWN: Final = "RaftExporterDown"
 OF_PROMETHEUS: Final = (
-    "RaftExporterDown",
+    _SIDECAR_DOWN,
     "RaftExporterOutdated",
     "RaftNoReporters",
     "RaftOverrideTooOld",
@@ -61,21 +62,27 @@ def _of_verdict() -> str:
     return f'label_join({rows}, "problem", "", "problem", "advice")'
 
 
-def _with_names(rows: str) -> str:
-    """Add the label ``name`` to the alerts that have only the id of their member."""
-    members = copied(copied(of("raft_cluster_peer"), "raft_peer", "peer"), "raft_member", "name")
-    names = f"topk by (cluster, peer) (1, group by (cluster, peer, name) ({members}))"
-    return f"({rows} * on (cluster, peer) group_left (name) {names} or ignoring (name) {rows})"
+def _sidecars_down() -> str:
+    """Return RaftExporterDown with the member's name. The alert has only its id, or only the instance."""
+    down = alerts(promql.where("alertname", _SIDECAR_DOWN))
+    members = copied(of("raft_cluster_peer"), "raft_peer", "peer")
+    named = f"{down} * on (cluster, peer) group_left (raft_member) topk by (cluster, peer) (1, {members})"
+    rows = f"({named} or ignoring (raft_member) {down}) and on (cluster) {ANSWERING}"
+    return _with_member(label(rows, "runbook", _SIDECAR_DOWN.lower()), "raft_member")
 
 
 def _of_prometheus() -> str:
     """Return the alerts that the sidecars can't know. If none answers: those of their last verdict."""
-    named, last = _with_names(_WITHOUT_CHECK), alerts('check!=""')
-    rows = f"{named} and on (cluster) {ANSWERING} or {last} unless on (cluster) {ANSWERING}"
+    others, last = alerts('check=""', f'alertname!="{_SIDECAR_DOWN}"'), alerts('check!=""')
+    rows = f"{others} and on (cluster) {ANSWERING} or {last} unless on (cluster) {ANSWERING}"
     rows = label(rows, "runbook", _ALL_ALERTS)
     for name in OF_PROMETHEUS:
         rows = f'label_replace({rows}, "runbook", "{name.lower()}", "alertname", "{name}")'
-    rows = copied(copied(rows, "instance", "member"), "name", "member")
+    return _with_member(rows, "name")
+
+
+def _with_member(rows: str, name_label: str) -> str:
+    rows = copied(copied(rows, "instance", "member"), name_label, "member")
     return f'label_join({rows}, "problem", " ", "alertname", "member")'
 
 
@@ -124,7 +131,7 @@ def problems(size: Size, *, one_cluster: bool = False) -> table.Panel:
         size,
         *(
             Column(f"group by (cluster, severity, problem, runbook) ({promql.named(rows)})", "")
-            for rows in (_of_verdict(), _of_prometheus(), _silent(), _unknown(), _fine())
+            for rows in (_of_verdict(), _of_prometheus(), _silent(), _unknown(), _fine(), _sidecars_down())
         ),
         labels={
             "severity": "Severity",
