@@ -9,6 +9,8 @@ from typing import Final, NamedTuple, TypeAlias
 from msgspec import Struct
 
 from raft_exporter.cluster.state import ClusterState
+from raft_exporter.health.checks.quorum import LEADER_UNRESPONSIVE
+from raft_exporter.health.problem import Problem
 from raft_exporter.health.verdict import Verdict
 
 Span: TypeAlias = tuple[float, float]
@@ -19,6 +21,8 @@ SAMPLE_INTERVAL: Final = 2.0
 """Seconds between two samples while nothing is wrong."""
 _MAX_GAP: Final = 2 * SAMPLE_INTERVAL
 """Seconds without a sample that still count as observed."""
+_UNNOTICED: Final = 8.0
+"""Seconds until all sidecars know that the leader serves no clients. A request tests that every 5 s."""
 
 
 class WritePeriod(Struct, frozen=True):
@@ -44,7 +48,7 @@ def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader:
     """Return the sample of a verdict. Unless the sidecar ``sees_leader``, only new commits are evidence."""
     limits = state.thresholds
     problems = [problem for problem in (*verdict.problems, *verdict.pending) if problem.check.affects_writes]
-    doubt = max((now - problem.since for problem in problems), default=0.0)
+    doubt = max((now - _earliest_start(problem) for problem in problems), default=0.0)
     if verdict.has_leader is False:
         return WriteSample(now, False, limits.suspect_after, doubt)
     if verdict.writes is False:
@@ -53,6 +57,10 @@ def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader:
     return WriteSample(
         now, (verdict.writes and has_evidence and not state.has_just_woken(now)) or None, doubt=doubt
     )
+
+
+def _earliest_start(problem: Problem) -> float:
+    return problem.since - (_UNNOTICED if problem.check is LEADER_UNRESPONSIVE else 0.0)
 
 
 class WriteHistory:

@@ -45,6 +45,12 @@ def test_a_cluster_that_commits_has_no_interruption(fault):
     assert recorded(fault, writes=True) == ([], [])
 
 
+def test_the_time_before_the_first_unserved_request_is_not_proven():
+    found = recorded({"evidence": {"n1": [RequestServed(served=False, waiting=2.0)], "n2": [], "n3": []}})
+    last_served_at = 30.5 - 2 - 5
+    assert last_served_at - 1 <= found.unknown[0][0] <= last_served_at
+
+
 def test_a_late_detection_takes_back_that_writes_worked():
     history = WriteHistory()
     history.restore([WritePeriod(0.0, 100.0, True)])
