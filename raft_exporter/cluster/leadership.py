@@ -46,6 +46,17 @@ def leadership(state: ClusterState, now: float) -> Leadership:
     )
 
 
+def may_have_restarted(state: ClusterState, leader: str | None, now: float) -> bool:
+    """Return whether a leader has just been down, and its own sidecar does not report that it leads.
+
+    A restarted process is a follower, but the others name it as their leader until the next election.
+    """
+    member, limits = state.members.get(leader or ""), state.thresholds
+    if member is None or member is state.own or not member.failed_since(now - 3 * limits.heartbeat_timeout):
+        return False
+    return state.reports.leader(limits, now) != leader
+
+
 def role_of(state: ClusterState, peer: str, now: float) -> Role:
     """Return the role of a member as far as this node knows it."""
     if peer == state.node.id:

@@ -1,10 +1,11 @@
-"""For how long the node has been without a lasting leader. One that fails within seconds ends no outage."""
+"""For how long the sidecar has seen no lasting leader. One that fails within seconds ends no outage."""
 
 from __future__ import annotations
 
 from typing import Final
 
-from raft_exporter.cluster.leadership import Leadership
+from raft_exporter.cluster.leadership import leadership, may_have_restarted
+from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 
 _LASTING: Final = 5.0
@@ -17,34 +18,36 @@ class Elections:
     """Adds up the times without a leader, as long as only short-lived leaders come between them."""
 
     def __init__(self) -> None:
-        self._missing_at = self._led_at = NEVER
-        """When the node last had no leader, and when it last had one."""
-        self._first = 0.0
-        """The seconds until the first short-lived leader."""
-        self._later: float | None = None
-        """The seconds without a leader since then. None if there was no short-lived leader."""
+        self._updated_at: float | None = None
+        self._led_since: float | None = None
+        """Since when there is a leader. None: there is none."""
+        self._lasted_at = NEVER
+        """When there last was a lasting leader."""
+        self._missing = 0.0
+        """The seconds without a leader since then."""
+        self._first_gap = 0.0
+        """Of these, the seconds until the next leader was elected. 0 until then."""
 
-    def update(self, leader: Leadership, now: float) -> None:
+    def update(self, state: ClusterState, now: float) -> None:
         """Add the leader at the observed time ``now``."""
-        if leader.exists:
-            self._led_at = now
-        if leader.missing_since is None:
-            return
-        seconds = now - max(leader.missing_since, self._missing_at)
-        if leader.missing_since - self._missing_at >= _LASTING:
-            self._first, self._later = seconds, None
-        elif self._later is not None or self._led_at > self._missing_at:
-            self._later = (self._later or 0.0) + seconds
-        else:
-            self._first += seconds
-        self._missing_at = now
+        leader = leadership(state, now)
+        if leader.exists and state.node.leader_since > self._lasted_at:  # it may be down again already
+            self._first_gap = self._first_gap or self._missing
+        if not leader.exists or may_have_restarted(state, leader.id, now):
+            self._missing += 0.0 if self._updated_at is None else now - self._updated_at
+            self._led_since = None
+        elif self._led_since is None:
+            self._led_since = now
+        elif now - self._led_since >= _LASTING:
+            self._missing, self._first_gap, self._lasted_at = 0.0, 0.0, now
+        self._updated_at = now
 
     @property
     def keep_failing(self) -> bool:
-        """Whether the latest outage went on after a short-lived leader. One more election is not enough."""
-        return (self._later or 0.0) >= _OUTAGE
+        """Whether an outage has gone on after a short-lived leader. One more election is not enough."""
+        return self._missing - (self._first_gap or self._missing) >= _OUTAGE
 
-    def has_unproven_leader(self, now: float) -> bool:
-        """Return whether a leader has followed an outage, but has not lasted yet."""
-        is_new = self._missing_at < self._led_at and now - self._missing_at < _LASTING
-        return is_new and self._first + (self._later or 0.0) >= _OUTAGE
+    @property
+    def has_unproven_leader(self) -> bool:
+        """Whether a leader has followed an outage, but has not lasted yet."""
+        return self._led_since is not None and self._missing >= _OUTAGE

@@ -155,7 +155,7 @@ class HealthChecks:
             now,
             failed_checks=failed,
             was_well=self._was_well,
-            has_unproven_leader=self._trends.elections.has_unproven_leader(now),
+            has_unproven_leader=self._trends.elections.has_unproven_leader,
         )
 
     def witness(self, state: ClusterState, verdict: Verdict) -> Witness:

@@ -25,9 +25,7 @@ MUTED: Final = "muted"
 REMOVED: Final = "The cluster has removed this node. Ask the sidecar of a member, and stop this one."
 ALONE: Final = "finds no working majority, and too few other sidecars report"
 JUST_WOKEN: Final = "This sidecar has just started, or was paused or cut off. Ask again in a few seconds."
-_UNPROVEN_LEADER: Final = (
-    "This node has only just found a leader after an outage. Ask again in a few seconds."
-)
+_UNPROVEN_LEADER: Final = "This sidecar has only just found a leader. Ask again in a few seconds."
 
 
 class _Listed(Protocol):

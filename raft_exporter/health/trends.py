@@ -10,7 +10,6 @@ from typing import Final
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Sign, Timer
-from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.certificates import Certificate, CertificateHistory
 from raft_exporter.health.departures import Departures
@@ -300,6 +299,6 @@ class Trends:
             self.certificate_change = self._certificates.change(
                 sidecar.api_certificate, has_leader=has_leader
             )
-        self.elections.update(leadership(state, now), now)
+        self.elections.update(state, now)
         self.departures.update(state, now)
         self.log.update(state, now)

@@ -8,7 +8,7 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raft_exporter.cluster.leadership import leadership
+from raft_exporter.cluster.leadership import leadership, may_have_restarted
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import importance
@@ -91,7 +91,8 @@ def judge(
     problems, pending = _by_phase(proven.values())
     suspected = _suspected(vote, findings, alone=alone)
     has_leader = None if alone else _has_leader(state, vote, proven.values(), now)
-    writes = _writes(vote, voters, quorum, [*proven.values()], has_leader=has_leader)
+    is_led = has_leader and not may_have_restarted(state, vote.leader, now)
+    writes = _writes(vote, voters, quorum, [*proven.values()], has_leader=is_led)
     return Verdict(
         leader=None if alone else vote.leader,
         has_leader=has_leader,
@@ -163,7 +164,9 @@ def _has_leader(state: ClusterState, vote: Vote, problems: Iterable[Problem], no
         return True
     if any(problem.check.name in NO_MAJORITY for problem in problems):
         return False
-    return leadership(state, now).exists or None  # telemetry shows a leader without its name
+    # Telemetry shows a leader without its name. A member that this node names has lost the vote.
+    own = leadership(state, now)
+    return (own.exists and own.id not in state.members) or None
 
 
 def _writes(
