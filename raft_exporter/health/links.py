@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Set
 from typing import TypeAlias
 
+from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.progress import leader_of_any
 
@@ -18,7 +19,7 @@ def broken_links(state: ClusterState, voters: Set[str], now: float) -> dict[Ends
     It is broken if the last report of one end says so, and no recent report of the other end contradicts.
     """
     followers, unconnected = voters - {leader_of_any(state, now)}, failed_connections(state, now)
-    recent = {state.node.id, *state.reports.credible(state.thresholds, now)}
+    recent = {state.node.id, *recent_reports(state, now)}
     broken: dict[Ends, float] = {}
     for source in followers & unconnected.keys():
         for target, seconds in unconnected[source].items():
@@ -27,6 +28,12 @@ def broken_links(state: ClusterState, voters: Set[str], now: float) -> dict[Ends
                 ends = frozenset((source, target))
                 broken[ends] = max(seconds, broken.get(ends, 0.0))
     return broken
+
+
+def recent_reports(state: ClusterState, now: float) -> dict[str, ReceivedReport]:
+    """Return the reports that count for a link. One that is late on a busy host must not cause a page."""
+    reports, limit = state.reports.latest(), state.thresholds.alone_after
+    return {peer: received for peer, received in reports.items() if now - received.at < limit}
 
 
 def survives_any_failure(voters: Set[str], broken: Collection[Ends], quorum: int) -> bool:

@@ -482,12 +482,23 @@ def _missing_voters(seen: Seen, missing: Mapping[str, Absence], beyond_tolerance
 def _separated_voters(seen: Seen, voters: set[str], quorum: int) -> Iterator[Finding]:
     """Yield the ends of the broken links, if the next election can depend on them."""
     broken = links.broken_links(seen.state, voters, seen.now) if seen.troubles.partitioned else {}
-    if broken and not links.survives_any_failure(voters, broken, quorum):
+    if broken and not links.survives_any_failure(voters, broken, quorum) and not _may_work_back(seen):
         # With more voters, the link can be older than the failure that makes it matter.
         since = seen.now - min(broken.values()) if voters == seen.voters.keys() else None
         yield Finding(
             since=since, hold=_LINK_REPAIR, cause=_BROKEN_LINK, members=sorted(set().union(*broken))
         )
+
+
+def _may_work_back(seen: Seen) -> bool:
+    """Return whether a link may work in the other direction, although no report here says so.
+
+    An end of the link can't fetch the other end's report. The leader's sidecar has both.
+    """
+    of_leader = links.recent_reports(seen.state, seen.now).get(seen.leader.id or "")
+    if of_leader is None:
+        return seen.state.has_just_woken(seen.now)
+    return (QUORUM_AT_RISK.name, "") not in (*of_leader.report.checks, *of_leader.assessment.confirming)
 
 
 QUORUM_AT_RISK: Final = HealthCheck(
