@@ -140,8 +140,7 @@ class ClusterState:
             if own:
                 snapshot = self._installing_snapshot(now)
                 reports = replace(reports, installing_snapshot=snapshot)
-                stopped = self.node.main_loop_stopped(self.thresholds.heartbeat_timeout, now, others=others)
-                member.evidence.main_loop_stopped = stopped
+                member.evidence.main_loop_stopped = self._main_loop_stopped(now)
             transition = member.detect(
                 self.thresholds,
                 now,
@@ -180,6 +179,10 @@ class ClusterState:
             member.report(self.thresholds, now, heartbeats, own_contact_at(peer, credible))
             for peer, member in self.members.items()
         ]
+        if self._main_loop_stopped(now):  # the telemetry can be newer than the last detection
+            rows = [
+                replace(row, unanswered=True) if row and row.peer == self.node.id else row for row in rows
+            ]
         return Report(
             reporter=self.node.id,
             members=tuple(row for row in rows if row is not None),
@@ -200,6 +203,10 @@ class ClusterState:
             host_names=tuple(self.members.host_names.items()),
             server_version=self.recent_opinion(now).version,
         )
+
+    def _main_loop_stopped(self, now: float) -> bool:
+        others = sum(not member.removed for member in self.members.values()) - 1
+        return self.node.main_loop_stopped(self.thresholds.heartbeat_timeout, now, others=others)
 
     def _named_configuration(self) -> Configuration | None:
         """Return the configuration with all known names, even those that only a report had."""

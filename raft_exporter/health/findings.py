@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.health.checks import ABOUT_WRITES, BY_NAME, CHECKS, importance
 from raft_exporter.health.checks.check import Finding, HealthCheck, Key, Need, Seen, Subject
-from raft_exporter.health.checks.members import PEER_OFFLINE
+from raft_exporter.health.checks.members import PEER_OFFLINE, PEER_STALLED
 from raft_exporter.health.checks.needs import LEADERS_REPORT
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS, WRITES_UNKNOWN
+from raft_exporter.health.checks.quorum import LEADER_STALLED, QUORUM_AT_RISK, TWO_CLUSTERS, WRITES_UNKNOWN
 from raft_exporter.health.problem import Phase, Problem
 from raft_exporter.health.settling import Settling
 
@@ -20,6 +21,7 @@ _START: Final = 60.0
 _OUTAGES: Final = {QUORUM_AT_RISK.name, PEER_OFFLINE.name, *ABOUT_WRITES}
 """If one of these fires at another sidecar, that sidecar has already waited for the cluster to start."""
 
+_STALLS: Final = {LEADER_STALLED.name, PEER_STALLED.name}
 _SLOW_CHECKS: Final = [check for check in CHECKS if check.warm_up]
 _NEEDED_BY: Final = {
     need: [other for other in CHECKS if need in other.needs] for check in CHECKS for need in check.needs
@@ -52,6 +54,8 @@ class Findings:
         """When all members were last online."""
         self._stalled_at: dict[str, float] = {}
         """When the main loop of a member last hung, until there is a sign that it works."""
+        self._stalled_before_start: set[str] = set()
+        """The members whose stall this sidecar knows only from the others."""
 
     def update(self, seen: Seen) -> None:
         """Run all checks."""
@@ -153,12 +157,30 @@ class Findings:
             < at - seen.state.thresholds.unit
             and not members[peer].failed_since(at)
         }
-        self.unseen = self._stalled_at.keys() - seen.failing.keys()
+        self._stalled_before_start = {
+            peer
+            for peer in {*self._stalled_before_start, *_reported_stalls(seen.state)}
+            if peer in members and _is_unobserved(members[peer], seen.state.started_at)
+        }
+        self.unseen = {*self._stalled_at, *self._stalled_before_start} - seen.failing.keys()
         for peer, member in seen.failing.items():
             if member.detected.reason is Reason.MAIN_LOOP_SILENT and member.main_loop_heard_at > NEVER:
                 self._stalled_at[peer] = seen.now
             elif member.detected.state is State.UNKNOWN and not healthy.get(peer):
                 self.unseen.add(peer)
+
+
+def _reported_stalls(state: ClusterState) -> Iterator[str]:
+    """Yield the members that other sidecars report as stalled, even if that is unverified."""
+    for received in state.reports.latest().values():
+        unverified = ((row.check, row.peer) for row in received.assessment.unverified)
+        yield from (peer for name, peer in (*received.report.checks, *unverified) if name in _STALLS)
+
+
+def _is_unobserved(member: Member, since: float) -> bool:
+    """Return whether this sidecar has not seen a member stall, work or restart since this time."""
+    has_worked = max(member.main_loop_heard_at, member.log_grew_after) >= since
+    return not (has_worked or member.transitions[State.STALLED] or member.failed_since(since))
 
 
 def _problem(key: Key, finding: Finding, phase: Phase, since: float, raise_after: float) -> Problem:

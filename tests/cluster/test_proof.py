@@ -3,7 +3,15 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Configuration, Outcome, Role, ServerOpinion, StatusLost
+from raft_exporter.cluster.evidence import (
+    Configuration,
+    MainLoopWorked,
+    Outcome,
+    Role,
+    ServerOpinion,
+    StatusLost,
+    TelemetryHeard,
+)
 from raft_exporter.health.links import failed_connections
 from raft_exporter.health.restart import restart_advice
 from raft_exporter.health.trends import SidecarStatus
@@ -98,6 +106,61 @@ def test_a_link_between_followers_pages_if_the_next_election_needs_it(size, dead
     sidecars = Sidecars(size)
     sidecars.dead, sidecars.blocked = dead, dict.fromkeys(ways, unreachable)
     assert sidecars.run(65).statuses() == {"critical" if pages else "warning"}
+
+
+@pytest.mark.parametrize("late", ["n1", "n2", "n3"])
+def test_a_link_that_works_in_one_direction_pages_at_no_sidecar_even_if_reports_are_late(late):
+    sidecars = Sidecars()
+    sidecars.blocked, sidecars.deaf = {("n2", "n3"): unreachable}, {("n2", "n3")}
+    sidecars.run(35).stopped = {late}
+    sidecars.run(8)
+    assert not any(exported(story) for story in sidecars.stories.values())
+    assert "quorum_at_risk" not in sidecars["n2"].names()
+
+
+@pytest.mark.parametrize("stopped", [set(), {"n1"}])
+def test_a_cut_link_pages_although_its_ends_get_no_report_from_each_other(stopped):
+    sidecars, ways = Sidecars(), {("n2", "n3"), ("n3", "n2")}
+    sidecars.blocked, sidecars.deaf, sidecars.stopped = dict.fromkeys(ways, unreachable), ways, stopped
+    assert sidecars.run(30).statuses() == {"critical"}
+
+
+@pytest.mark.parametrize("restarted", [("n1",), ("n1", "n2"), ("n1", "n2", "n3")])
+def test_new_sidecars_that_can_not_see_the_main_loop_do_not_resolve_a_stalled_leader(restarted):
+    sidecars = Sidecars()
+    sidecars.blocked = {(node, "n1"): closes for node in sidecars.stories}
+    sidecars.evidence["n1"] = [MainLoopWorked(0.0), TelemetryHeard(0.0)]
+    sidecars.run(5).evidence["n1"] = [TelemetryHeard(0.0)]
+    assert sidecars.run(10).answers() == {("n1", False, "leader_stalled n1")}
+    for node in restarted:
+        assert sidecars.restart(node).run(12).answers() == {("n1", None, "leader_stalled n1")}
+    sidecars.evidence["n1"] = [MainLoopWorked(0.0), TelemetryHeard(0.0)]
+    assert sidecars.run(8).statuses() == {"ok"}
+
+
+def test_a_restarted_leader_that_its_followers_still_name_proves_no_writes():
+    story = Story(h=5.0)
+    story.run(5, status(), probe("n1"), probe("n2"), probe("n3"))
+    story.run(7, status(contact=None), probe("n1"), refused("n2"), probe("n3"))
+    for until, writes in ((14, None), (25, True)):
+        story.run(until, status(contact=None), probe("n1"), probe("n2"), probe("n3"))
+        assert story.verdict().writes is writes
+
+
+def test_a_leader_whose_own_sidecar_denies_it_proves_no_writes():
+    sidecars = Sidecars()
+    sidecars.evidence["n1"] = [status(leader="", contact=None)]
+    assert sidecars.run(2).answers() == {(None, None)}
+
+
+def test_leaders_that_are_down_again_before_the_sidecar_learns_of_them_page():
+    story, others = Story(h=5.0), (probe("n1"), probe("n3"))
+    story.run(10, status(), probe("n2"), *others)
+    for _ in range(4):
+        story.run(story.now + 1, status(leader="", contact=None), refused("n2"), *others)
+        story.run(story.now + 6, status(contact=None), probe("n2"), *others)
+    story.run(story.now + 1, status(leader="", contact=None), probe("n2"), *others)
+    assert "no_leader" in story.names()
 
 
 def test_a_follower_that_applies_nothing_is_a_ticket_and_at_risk():

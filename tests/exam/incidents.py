@@ -3,7 +3,7 @@
 import time
 from contextlib import contextmanager
 
-from tests.exam import judge
+from tests.exam import disturbances, judge
 from tests.exam.advice import closed_ports
 from tests.exam.emergencies import AT_RISK, DELIVERY, ongoing
 from tests.exam.examination import names
@@ -99,6 +99,15 @@ def only_witness_stops(exam, leader):
         exam.say(f"stop the sidecar of {leader.name}")
         exam.cluster.sidecars[leader.id].stop()
         time.sleep(_FORGOTTEN_WITHIN)
+
+
+def hung_leader_sidecars_restart(exam, leader):
+    """A new sidecar has never seen the main loop work, so it can't see it stop."""
+    with incident(exam, f"the disk of {leader.name} hangs", leader), leader.disk.hanging():
+        await_page(exam)
+        for server in sorted(exam.cluster.servers, key=lambda server: server is not leader):
+            with disturbances.sidecar_loses_store(exam, server):
+                time.sleep(_FORGOTTEN_WITHIN / len(exam.cluster.servers))
 
 
 def host_dead_and(disturbance):

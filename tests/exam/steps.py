@@ -109,6 +109,7 @@ STEPS = {
     "certificate-lacks-name": Kind(incidents.certificate_lacks_name, stops=2, needs="gossip_port"),
     "raft-port-dropped": Kind(_follower(incidents.drop_raft_port)),
     "only-witness-stops": Kind(_leader(incidents.only_witness_stops), needs="has_audit_log"),
+    "hung-leader-sidecars-restart": Kind(_leader(incidents.hung_leader_sidecars_restart), needs="token"),
     "host-dead-sidecar-dies": Kind(incidents.host_dead_and(disturbances.sidecar_dies)),
     "host-dead-sidecar-pauses": Kind(incidents.host_dead_and(disturbances.sidecar_pauses)),
     "host-dead-sidecar-restarts": Kind(incidents.host_dead_and(disturbances.sidecar_restarts)),

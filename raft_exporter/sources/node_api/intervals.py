@@ -24,6 +24,8 @@ _SECONDS: Final = 10.0
 _RETRY: Final = 60.0
 _LONGEST_RETRY: Final = 3600.0
 """Time after a failure. It doubles with each status 500: Consul logs an error if a value is not a number."""
+_HEARTBEATS: Final = 10
+"""A leader with two followers sends more per interval, even with a HeartbeatTimeout of 10 s."""
 _TAKEOVER: Final = 5.0
 """Time in which a Vault server that became active can still be too slow."""
 
@@ -53,6 +55,12 @@ class _Interval(Struct, frozen=True, rename="pascal"):
             ),
         )
 
+    @property
+    def has_hung_leader(self) -> bool:
+        """Whether the node sent heartbeats, but never checked its lease, which a leader's main loop does."""
+        sent = (sample.count for sample in self.samples or () if "raft.replication.heartbeat" in sample.name)
+        return sum(sent) >= _HEARTBEATS and not any(self.signs)
+
 
 _INTERVAL: Final = Decoder(_Interval)
 
@@ -67,6 +75,7 @@ class Intervals:
         """Forget everything, because the node may restart, or has no leader that moves its main loop."""
         self._main_loop = MainLoop()
         self._timestamp = ""
+        self._had_hung_leader = False
         self._retry = _RETRY
         self._asked_at = self._ended_at = self._due = self._hurry_until = NEVER
         self._ended_by = float("inf")
@@ -75,7 +84,7 @@ class Intervals:
     def hurry(self, now: float) -> None:
         """Repeat failed requests without a pause for a short time, because the node can answer from now on.
 
-        A hang is detected only if an earlier response had a sign of the main loop.
+        A hang is detected sooner if an earlier response had a sign of the main loop.
         """
         self._due, self._hurry_until, self._retry = NEVER, now + _TAKEOVER, _RETRY
 
@@ -112,9 +121,16 @@ class Intervals:
         # It ended after the previous request, and ten seconds after the interval before it.
         self._ended_at = min(max(before, self._ended_at + _SECONDS), now)
         self._main_loop.add(interval.signs, self._ended_at)
+        return self._evidence(interval, now - self._ended_at)
+
+    def _evidence(self, interval: _Interval, age: float) -> list[Evidence]:
+        hung_before, self._had_hung_leader = self._had_hung_leader, interval.has_hung_leader
         if self._main_loop.at == NEVER:
-            return []
-        age = now - self._ended_at
+            if not (hung_before and interval.has_hung_leader):
+                return []
+            # It hung before the first request. The pause counts from the end of the previous interval.
+            self._main_loop.at = self._ended_at - _SECONDS
+            return [MainLoopWorked(age + _SECONDS, within=_SECONDS), TelemetryHeard(age)]
         works = self._main_loop.at == self._ended_at
         worked = MainLoopWorked(age, within=_SECONDS, installs_snapshot=self._main_loop.installs_snapshot)
         return [*([worked] if works else []), TelemetryHeard(age)]

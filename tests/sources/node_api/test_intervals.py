@@ -6,6 +6,7 @@ from raft_exporter.cluster.evidence import MainLoopWorked, TelemetryHeard
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.intervals import Intervals
+from tests.cluster.story import Story, greeted, leading
 from tests.sources.node_api.fake import Direct
 
 
@@ -13,6 +14,7 @@ def interval(number, **counts):
     names = {
         "saturation": "vault.raft.thread.main.saturation",
         "heartbeat": "vault.raft.replication.heartbeat",
+        "lease": "vault.raft.leader.lastContact",
     }
     samples = [{"Name": names[each], "Count": count, "Labels": {}} for each, count in counts.items()]
     return {"Timestamp": f"12:00:{number}0", "Gauges": [], "Samples": samples}
@@ -36,10 +38,24 @@ async def test_each_complete_interval_of_the_api_is_evidence_once():
     assert await asked(intervals, interval(4, **HEALTHY), 132) == worked
 
 
-async def test_a_node_that_never_reports_its_main_loop_gives_no_evidence():
+@pytest.mark.parametrize("counts", [{"heartbeat": 28, "lease": 8}, {}], ids=["old version", "all filtered"])
+async def test_a_node_that_never_reports_its_main_loop_gives_no_evidence(counts):
     intervals = Intervals()
     for number in range(5):
-        assert await asked(intervals, interval(number, heartbeat=28), 100 + 10 * number) == []
+        assert await asked(intervals, interval(number, **counts), 100 + 10 * number) == []
+
+
+async def test_a_leader_that_hung_before_the_first_request_is_stalled_until_it_works():
+    intervals, story, states = Intervals(), Story(), {}
+    for now in range(1, 56):
+        counts = HEALTHY if now >= 50 else {"heartbeat": 28}
+        story.take(
+            leading(), greeted("n1"), *await asked(intervals, interval(now // 10, **counts), now), at=now
+        )
+        assert story.table.report(now).members[0].unanswered or not 20 <= now < 50
+        story.detect()
+        states[now] = story.state("n1")
+    assert [now for now, state in states.items() if state == "stalled"] == [*range(20, 50)]
 
 
 async def test_a_restarted_node_gives_evidence_only_after_a_new_sign():
