@@ -13,7 +13,7 @@ from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.node import STATE_UNKNOWN, TEST_ALERT
 from raft_exporter.health.notify import Notices
 from raft_exporter.health.problem import Problem
-from raft_exporter.health.trends import SidecarStatus
+from raft_exporter.health.trends import FAULT_TOLERANT_VOTERS, SidecarStatus
 from raft_exporter.health.verdict import Verdict
 from raft_exporter.health.voters import Standing
 
@@ -65,9 +65,8 @@ def status_of(
     about_writes = next(_doubts_about_writes(state, sidecar, verdict, notices, now), None)
     if has_unproven_leader and not about_writes:
         about_writes = Doubt(_UNPROVEN_LEADER)
-    doubt = about_writes or next(
-        _other_doubts(state, verdict, notices, now, failed_checks, was_well=was_well), None
-    )
+    others = _other_doubts(state, verdict, notices, now, failed_checks, was_well=was_well)
+    doubt = about_writes or next(others, None) or _too_few_voters(state, sidecar, verdict, now)
     if verdict.writes is False or Severity.CRITICAL in severities:
         word = str(Severity.CRITICAL)
     elif severities and not about_writes:
@@ -178,6 +177,20 @@ def _unexplained_risks(state: ClusterState, verdict: Verdict, now: float) -> Ite
         for peer, voter in verdict.voters.items():
             if voter.standing in {Standing.AT_RISK, Standing.LOST} and peer not in state.muted(now):
                 yield Doubt(f"{state.name_of(peer)} {voter.why}, so one more failure may stop writes.")
+
+
+def _too_few_voters(
+    state: ClusterState, sidecar: SidecarStatus, verdict: Verdict, now: float
+) -> Doubt | None:
+    """A new sidecar does not know a voter that an autopilot has removed, and its ticket takes a minute."""
+    voters, expected = (
+        len(state.members.voters),
+        sidecar.expected_voters or state.node.opinion.expected_voters,
+    )
+    is_explained = verdict.problems or verdict.pending or state.muted(now)
+    if is_explained or not voters < FAULT_TOLERANT_VOTERS <= (expected or 0):
+        return None
+    return Doubt(f"The cluster has {voters} of {expected} expected voters, so one more failure stops writes.")
 
 
 def _doubt(pending: Problem) -> Doubt:

@@ -356,3 +356,12 @@ def test_one_more_election_after_an_outage_is_no_new_problem():
     sidecars = elect(Sidecars(), "n2", after=60, lasts=3)
     sidecars.leader = ""
     assert sidecars.run(3).answers() == {(None, None)}
+
+
+@pytest.mark.parametrize(("configured", "statuses"), [(None, ["unknown", "warning"]), (2, ["ok", "ok"])])
+def test_new_sidecars_are_not_ok_with_two_of_three_expected_voters(configured, statuses):
+    sidecars = Sidecars(2)
+    for node, story in sidecars.stories.items():
+        story.sidecar = SidecarStatus(expected_voters=configured)
+        sidecars.evidence[node] = [ServerOpinion(expected_voters=3)]
+    assert [sidecars.run(35).statuses() for _ in statuses] == [{word} for word in statuses]
