@@ -182,11 +182,9 @@ def _unexplained_risks(state: ClusterState, verdict: Verdict, now: float) -> Ite
 def _too_few_voters(
     state: ClusterState, sidecar: SidecarStatus, verdict: Verdict, now: float
 ) -> Doubt | None:
-    """A new sidecar does not know a voter that an autopilot has removed, and its ticket takes a minute."""
-    voters, expected = (
-        len(state.members.voters),
-        sidecar.expected_voters or state.node.opinion.expected_voters,
-    )
+    """Return a doubt if voters are missing. A new sidecar does not know those that an autopilot removed."""
+    voters = len(state.members.voters)
+    expected = sidecar.expected_voters or state.node.opinion.expected_voters
     is_explained = verdict.problems or verdict.pending or state.muted(now)
     if is_explained or not voters < FAULT_TOLERANT_VOTERS <= (expected or 0):
         return None

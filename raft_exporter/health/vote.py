@@ -20,7 +20,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.ballot import Ballot, ballot, missed_removal
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Key, Subject
-from raft_exporter.health.checks.quorum import NO_LEADER, QUORUM_AT_RISK, QUORUM_LOST
+from raft_exporter.health.checks.quorum import DEPARTED, NO_LEADER, QUORUM_AT_RISK, QUORUM_LOST
 from raft_exporter.health.links import broken_links
 from raft_exporter.health.problem import Phase, Problem
 from raft_exporter.health.voters import UNSEEN_LOG, Absence, Standing, Voter
@@ -214,7 +214,7 @@ class Vote:
             blocks_writes=blocks_writes,
         )
 
-    def _reported(self, key: Key, sidecars: Iterable[str], voters: Mapping[str, Voter]) -> Problem:
+    def _reported(self, key: Key, sidecars: set[str], voters: Mapping[str, Voter]) -> Problem:
         """Return a problem that only other sidecars have, with the cause that most of them name."""
         check, peer = BY_NAME[key[0]], key[1]
         named = Counter(
@@ -222,16 +222,24 @@ class Vote:
         )
         causes = (cause for cause in check.causes if named[cause.name])
         members = self._missing(check, voters) if check.subject is Subject.CLUSTER else [peer]
+        cause = max(causes, key=lambda cause: named[cause.name], default=None)
+        if check is QUORUM_AT_RISK and not members and self._miss_former_member(sidecars):
+            cause = DEPARTED  # the cluster may have been recovered without it, so do not advise to start it
         return Problem(
             check=check,
             peer=peer,
             since=self.now,
             raise_after=check.raise_after(self._state.thresholds),
-            cause=max(causes, key=lambda cause: named[cause.name], default=None),
+            cause=cause,
             members=members,
             abandoned=bool(check.abandoned_step)
             and any(self._state.members[member].abandoned for member in members),
         )
+
+    def _miss_former_member(self, sidecars: Iterable[str]) -> bool:
+        """Return whether these sidecars miss a voter that was removed before this one started."""
+        rows = (row for reporter in sidecars for row in self.recent[reporter].assessment.voters)
+        return any(row.absence and row.peer not in self._state.members for row in rows)
 
     def _missing(self, check: HealthCheck, voters: Mapping[str, Voter]) -> list[str]:
         """Return the members that a problem of the cluster is about."""
