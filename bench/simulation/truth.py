@@ -80,7 +80,17 @@ class Truth:
 
     def expected(self, observer: str, target: str, period: Span) -> frozenset[State]:
         """Return the states that ``observer`` should report about ``target`` at the end of a long period."""
-        return expected_states.true_states(self.at(sum(period) / 2), observer, target)
+        at = sum(period) / 2
+        if self._has_no_members(observer, at):
+            return frozenset({State.UNKNOWN})
+        return expected_states.true_states(self.at(at), observer, target)
+
+    def _has_no_members(self, observer: str, at: float) -> bool:
+        """Return whether a sidecar has started without a store, and its node has not run since then."""
+        world = self._world
+        dead = world.down[Service.RAFT][observer]
+        starts = (end for _, end in world.down[Service.SIDECAR][observer])
+        return not world.script.has_store and any(start <= at < dead.over(start) for start in starts)
 
     def lossy(self, node: str, at: float) -> bool:
         """Return whether the links of a node lose packets, or everything is slow."""
