@@ -75,6 +75,10 @@ class MemberEvidence(Struct):
     """When another sidecar last reported that it does not answer, although its host does."""
     reported_closed_at: float = NEVER
     """When its own sidecar last reported that its Raft port is closed."""
+    reported_stalled: bool = False
+    """Another sidecar reports that it has been stalled for some time."""
+    unwatched_at: float = NEVER
+    """When it was last stalled, and no sidecar was in a position to hear its process."""
     silent_reporters: int = 0
     """Credible reporters without contact to the member. The member's own sidecar does not count."""
     reporters_needed: int = 1
@@ -209,6 +213,14 @@ class Facts:
     def is_frozen_for_long(self) -> bool:
         """It has hung for so long that it counts as offline."""
         return self.previous.state is State.OFFLINE or self._contact_age_of_all >= self._limits.stall_after
+
+    @cached_property
+    def has_lost_witnesses(self) -> bool:
+        """Its process ran while its main loop hung, and the sidecars that could hear it are gone."""
+        e = self.evidence
+        if self.previous.state is not State.STALLED or self._now - e.unwatched_at >= self._limits.gone_after:
+            return False
+        return e.reported_stalled or max(e.contact_at, e.reported_at) > self.previous.since
 
     @cached_property
     def link_is_broken(self) -> bool:

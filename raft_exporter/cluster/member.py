@@ -411,6 +411,10 @@ class Member:
             and now - self._host_at >= thresholds.host_fresh
         )
 
+    def would_hear(self, thresholds: Thresholds, now: float, heartbeats: HeartbeatSource) -> bool:
+        """Return whether this sidecar would get its heartbeats if its process ran."""
+        return self._expects(heartbeats) and self.unconnected_for(thresholds, now) is None
+
     def may_be_succeeded(self, thresholds: Thresholds, at: float) -> bool:
         """Return whether a heartbeat from an unnamed sender can be from the successor of this leader.
 

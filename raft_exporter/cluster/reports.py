@@ -121,6 +121,17 @@ class Reports:
         return dict(self._latest)
 
 
+def is_watched(peer: str, credible: dict[str, ReceivedReport]) -> bool:
+    """Return whether a reporter would hear a process whose main loop hangs: its own, or the leader's."""
+    of_leaders = (received.members.get(peer) for received in credible.values() if received.report.leads)
+    return peer in credible or any(contact and contact.unconnected is None for contact in of_leaders)
+
+
+def is_reported_stalled(peer: str, credible: dict[str, ReceivedReport]) -> bool:
+    """Return whether a member has been stalled at another sidecar for longer than a frozen process can be."""
+    return any(("peer_stalled", peer) in received.report.checks for received in credible.values())
+
+
 def summarize(peer: str, credible: dict[str, ReceivedReport], thresholds: Thresholds) -> ReportSummary:
     """Summarize the credible reports about ``peer``.
 

@@ -104,6 +104,12 @@ RULES: Final = (
         "It was offline, and only other sidecars have had contact with it since then.",
     ),
     Rule(
+        State.STALLED,
+        Reason.MAIN_LOOP_SILENT,
+        lambda f: f.has_lost_witnesses and f.main_loop_hangs and f.host_answers,
+        "Its main loop still hangs, but neither its own sidecar nor the leader's reports on its process.",
+    ),
+    Rule(
         State.OFFLINE,
         Reason.PROCESS_SILENT,
         lambda f: f.contact is Contact.NONE and f.hangs and f.host_answers and f.is_frozen_for_long,

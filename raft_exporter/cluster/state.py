@@ -47,7 +47,15 @@ from raft_exporter.cluster.names import HOST_NAME, listed, spellings
 from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.cluster.quorum import majority
-from raft_exporter.cluster.reports import MAX_REPORTERS, ReceivedReport, Reports, own_contact_at, summarize
+from raft_exporter.cluster.reports import (
+    MAX_REPORTERS,
+    ReceivedReport,
+    Reports,
+    is_reported_stalled,
+    is_watched,
+    own_contact_at,
+    summarize,
+)
 from raft_exporter.cluster.saved_state import MAX_AGE, Memory
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.cluster.thresholds import Thresholds
@@ -141,6 +149,10 @@ class ClusterState:
                 snapshot = self._installing_snapshot(now)
                 reports = replace(reports, installing_snapshot=snapshot)
                 member.evidence.main_loop_stopped = self._main_loop_stopped(now)
+            elif member.detected.state is State.STALLED:
+                member.evidence.reported_stalled = is_reported_stalled(peer, credible)
+                if not (is_watched(peer, credible) or member.would_hear(self.thresholds, now, heartbeats)):
+                    member.evidence.unwatched_at = now
             transition = member.detect(
                 self.thresholds,
                 now,

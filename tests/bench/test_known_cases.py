@@ -31,6 +31,20 @@ CASES = {
         Fault(kind=FaultKind.HANG, nodes=("n1",), span=(5.0, 40.0)),
         Fault(kind=FaultKind.CUT_LINK, nodes=("n1", "n2"), span=(9.0, 30.0)),
     ],
+    "a main loop hangs, and the sidecars that hear its process stop": [
+        Fault(kind=FaultKind.HANG, nodes=("n3",), span=(5.0, 55.0)),
+        Fault(kind=FaultKind.KILL_SIDECAR, nodes=("n3",), span=(15.0, 55.0)),
+        Fault(kind=FaultKind.KILL_SIDECAR, nodes=("n1",), span=(18.0, 45.0)),
+        Fault(kind=FaultKind.KILL_SIDECAR, nodes=("n5",), span=(22.0, 25.0)),
+    ],
+    **{
+        f"a sidecar without a store starts, {kind}": [
+            Fault(kind=kind, nodes=("n3",), span=(5.0, 45.0)),
+            Fault(kind=FaultKind.KILL_SIDECAR, nodes=("n3",), span=(10.0, 15.0)),
+            Fault(kind=FaultKind.NO_STORE, nodes=()),
+        ]
+        for kind in (FaultKind.KILL, FaultKind.FREEZE)
+    },
     "a frozen sidecar continues while a main loop hangs": [
         Fault(kind=FaultKind.HANG, nodes=("n2",), span=(5.77, 19.01)),
         Fault(kind=FaultKind.FREEZE_SIDECAR, nodes=("n3",), span=(5.63, 14.81)),

@@ -4,19 +4,36 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import (
+    Assessment,
     Configuration,
     MainLoopWorked,
     Outcome,
+    ReportedVoter,
     Role,
     ServerOpinion,
     StatusLost,
     TelemetryHeard,
 )
+from raft_exporter.health.checks import causes
 from raft_exporter.health.links import failed_connections
 from raft_exporter.health.restart import restart_advice
 from raft_exporter.health.trends import SidecarStatus
 from tests.cluster.sidecars import Sidecars
-from tests.cluster.story import N1, N2, N3, Story, examples, leading, probe, refused, status, unreachable
+from tests.cluster.story import (
+    N1,
+    N2,
+    N3,
+    Story,
+    examples,
+    leading,
+    probe,
+    refused,
+    report,
+    row,
+    status,
+    unanswered,
+    unreachable,
+)
 from tests.cluster.test_published import firing
 
 AT_RISK = ("n1", True, "quorum_at_risk", "peer_unreachable n3")
@@ -365,3 +382,25 @@ def test_new_sidecars_are_not_ok_with_two_of_three_expected_voters(configured, s
         story.sidecar = SidecarStatus(expected_voters=configured)
         sidecars.evidence[node] = [ServerOpinion(expected_voters=3)]
     assert [sidecars.run(35).statuses() for _ in statuses] == [{word} for word in statuses]
+
+
+@pytest.mark.parametrize(("own_sidecar", "expected"), [((), "stalled"), ((report("n3"),), "offline")])
+def test_a_stalled_member_is_frozen_only_if_a_sidecar_could_hear_its_process(own_sidecar, expected):
+    story, others = Story(), (status(), probe("n1"), probe("n2"))
+    story.run(5, *others, probe("n3"))
+    story.run(15, *others, unanswered("n3"), report("n3", row("n3", heartbeat=0.1)))
+    story.run(40, *others, unanswered("n3"), *own_sidecar)
+    assert story.state("n3") == expected
+
+
+def test_a_new_sidecar_does_not_advise_to_start_a_removed_voter_that_it_never_knew():
+    story = Story(N1, N2)
+    misses_n3 = report(
+        "n2",
+        checks=(("quorum_at_risk", ""),),
+        causes=(("quorum_at_risk", "", causes.REFUSED.name),),
+        assessment=Assessment(voters=(ReportedVoter("n3", "lost", "failed", False),)),
+    )
+    story.run(1, leading(), probe("n1"), probe("n2"), misses_n3)
+    (problem,) = story.verdict().problems
+    assert problem.step.startswith("Add a voter.")
