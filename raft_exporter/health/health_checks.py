@@ -147,6 +147,9 @@ class HealthChecks:
     def status(self, state: ClusterState, verdict: Verdict, notices: Notices, now: float) -> HealthStatus:
         """Return the state of the cluster in one word."""
         failed = self.errors.keys() - self.sidecar.disabled
+        # An election can resolve a page before the failure of the old leader is detected.
+        has_paged = _pages([series.problem for series in self.published.series.values()])
+        is_new = now - state.node.leader_since < state.thresholds.suspect_after
         return status_of(
             state,
             self.sidecar,
@@ -155,7 +158,7 @@ class HealthChecks:
             now,
             failed_checks=failed,
             was_well=self._was_well,
-            has_unproven_leader=self._trends.elections.has_unproven_leader,
+            has_unproven_leader=(has_paged and is_new) or self._trends.elections.has_unproven_leader,
         )
 
     def witness(self, state: ClusterState, verdict: Verdict) -> Witness:

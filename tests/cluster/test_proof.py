@@ -9,6 +9,7 @@ from raft_exporter.cluster.evidence import (
     MainLoopWorked,
     Outcome,
     ReportedVoter,
+    RequestServed,
     Role,
     ServerOpinion,
     StatusLost,
@@ -404,3 +405,12 @@ def test_a_new_sidecar_does_not_advise_to_start_a_removed_voter_that_it_never_kn
     story.run(1, leading(), probe("n1"), probe("n2"), misses_n3)
     (problem,) = story.verdict().problems
     assert problem.step.startswith("Add a voter.")
+
+
+def test_an_election_that_resolves_a_page_is_not_ok_until_a_dead_leader_would_be_noticed():
+    sidecars = Sidecars()
+    sidecars.evidence["n1"] = [RequestServed(served=False, waiting=20.0)]
+    sidecars.run(20).stopped = {"n1"}
+    assert sidecars.run(10).statuses() == {"critical"}
+    sidecars.leader = "n2"
+    assert [sidecars.run(1.5).statuses() for _ in range(2)] == [{"unknown"}, {"ok"}]
