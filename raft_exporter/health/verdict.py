@@ -91,7 +91,7 @@ def judge(
     problems, pending = _by_phase(proven.values())
     suspected = _suspected(vote, findings, alone=alone)
     has_leader = None if alone else _has_leader(state, vote, proven.values(), now)
-    is_led = has_leader and not may_have_restarted(state, vote.leader, now)
+    is_led = has_leader and not _is_back_as_follower(state, vote)
     writes = _writes(vote, voters, quorum, [*proven.values()], has_leader=is_led)
     return Verdict(
         leader=None if alone else vote.leader,
@@ -167,6 +167,12 @@ def _has_leader(state: ClusterState, vote: Vote, problems: Iterable[Problem], no
     # Telemetry shows a leader without its name. A member that this node names has lost the vote.
     own = leadership(state, now)
     return (own.exists and own.id not in state.members) or None
+
+
+def _is_back_as_follower(state: ClusterState, vote: Vote) -> bool:
+    """Return whether the leader may have restarted. While it refuses this sidecar, the vote on it decides."""
+    is_back = state.node.id not in vote.cannot_connect(vote.leader or "")
+    return is_back and may_have_restarted(state, vote.leader, vote.now)
 
 
 def _writes(

@@ -414,3 +414,10 @@ def test_an_election_that_resolves_a_page_is_not_ok_until_a_dead_leader_would_be
     assert sidecars.run(10).statuses() == {"critical"}
     sidecars.leader = "n2"
     assert [sidecars.run(1.5).statuses() for _ in range(2)] == [{"unknown"}, {"ok"}]
+
+
+def test_a_firewall_before_one_follower_is_not_a_restart_of_the_leader():
+    sidecars = Sidecars(5)
+    sidecars.block("n3")
+    sidecars.run(10).stopped = {"n1"}
+    assert {verdict.writes for verdict in sidecars.run(10).verdicts()} == {True}
