@@ -187,7 +187,7 @@ def test_heartbeats_still_count_as_the_last_contact_after_they_are_reset(story, 
         story.detect(leading(), answered("n3", age=0.05), sign, probe("n2"), at=1.0 + step * 0.5)
     assert story.state("n3") in {State.ONLINE, State.STALLED}
     story.take(loss)
-    changes = story.repeat(60.0, probe("n2"), sign)
+    changes = story.repeat(60.0, probe("n2"), sign, report("n3"))  # its own sidecar hears nothing either
     offline = [at for at, state in changes if state is State.OFFLINE]
     assert len(offline) == 1
     assert offline[0] - 30.5 >= (9.9 if sign == unanswered("n3") else 14.9)

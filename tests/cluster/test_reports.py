@@ -138,11 +138,12 @@ def test_an_isolated_reporter_does_not_make_a_member_offline_at_once():
 def test_a_stalled_member_is_not_offline_at_once_if_a_reporter_stops():
     story = Story(*FIVE)
     heartbeats = report("n2", row("n3", silence=0.1, heartbeat=0.1))
-    story.repeat(60.0, *OTHERS, unanswered("n3"), heartbeats)
+    own_sidecar = report("n3")  # it would hear the process
+    story.repeat(60.0, *OTHERS, unanswered("n3"), own_sidecar, heartbeats)
     assert story.result("n3") == (State.STALLED, Reason.MAIN_LOOP_SILENT)
-    assert story.repeat(69.0, *OTHERS, unanswered("n3")) == []
+    assert story.repeat(69.0, *OTHERS, unanswered("n3"), own_sidecar) == []
     assert story.reason("n3") is Reason.PROCESS_SILENT
-    assert story.repeat(71.0, *OTHERS, unanswered("n3")) == [(70.0, State.OFFLINE)]
+    assert story.repeat(71.0, *OTHERS, unanswered("n3"), own_sidecar) == [(70.0, State.OFFLINE)]
 
 
 def test_a_member_is_stalled_and_never_offline_if_others_get_heartbeats():
