@@ -227,7 +227,7 @@ class HealthChecks:
         self.published.update(notices, self.witness(state, verdict), self._loss_by_isolation(state), now)
         published = [series.problem for series in self.published.series.values()]
         is_well = is_sure and not verdict.alone and not _pages(published)
-        self._was_well = is_well and (self._was_well or not _pages(notices.pending))
+        self._was_well = is_well and (self._was_well or not (_pages(notices.pending) or _may_page(verdict)))
         # A check that is turned off has a record too, because the advice needs it. It has no texts or events.
         agreed = {problem.key: replace(problem, muted=True) for problem in verdict.problems}
         agreed |= {problem.key: problem for problem in notices.problems}
@@ -291,6 +291,15 @@ class HealthChecks:
 
 def _pages(problems: Sequence[Problem]) -> bool:
     return any(problem.check.severity is Severity.CRITICAL and not problem.muted for problem in problems)
+
+
+def _may_page(verdict: Verdict) -> bool:
+    """Return whether a node is isolated, or a voter uses up the failure tolerance."""
+    is_at_risk = any(voter.standing is Standing.AT_RISK for voter in verdict.voters.values())
+    has_no_spare = verdict.quorum is not None and verdict.quorum.failure_tolerance == 0
+    return (is_at_risk and has_no_spare) or any(
+        problem.check is NODE_ISOLATED for problem in verdict.problems
+    )
 
 
 def _with_texts(problems: Sequence[Problem]) -> list[Problem]:

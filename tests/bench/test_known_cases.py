@@ -7,7 +7,7 @@ import pytest
 
 from bench.shared.simulator.script import NODES
 from bench.simulation.command import check, run
-from bench.simulation.random_faults import Fault, FaultKind, end_of
+from bench.simulation.random_faults import Fault, FaultKind, end_of, random_faults
 from raft_exporter.cluster.states import State
 
 pytestmark = pytest.mark.slow
@@ -73,6 +73,13 @@ def test_the_sidecars_report_the_truth(case):
     faults = CASES[case]
     violations = [violation for seed in SEEDS for violation in check(*run(seed, faults, end_of(faults)))]
     assert not violations
+
+
+def test_a_host_that_reboots_beside_a_cut_link_is_not_ok():
+    seed = 640999
+    faults = random_faults(seed)
+    assert {FaultKind.CUT_LINK, FaultKind.POWER_OFF} <= {fault.kind for fault in faults}
+    assert not check(*run(seed, faults, end_of(faults)))
 
 
 def test_all_sidecars_call_a_member_that_answers_again_recovering():
