@@ -77,7 +77,8 @@ def _of_prometheus() -> str:
     rows = f"{others} and on (cluster) {ANSWERING} or {last} unless on (cluster) {ANSWERING}"
     rows = label(rows, "runbook", _ALL_ALERTS)
     for name in OF_PROMETHEUS:
-        rows = f'label_replace({rows}, "runbook", "{name.lower()}", "alertname", "{name}")'
+        if name != _SIDECAR_DOWN:
+            rows = f'label_replace({rows}, "runbook", "{name.lower()}", "alertname", "{name}")'
     return _with_member(rows, "name")
 
 
