@@ -215,7 +215,7 @@ class Facts:
         return self.previous.state is State.OFFLINE or self._contact_age_of_all >= self._limits.stall_after
 
     @cached_property
-    def has_lost_witnesses(self) -> bool:
+    def is_unwatched_stall(self) -> bool:
         """Its process ran while its main loop hung, and the sidecars that could hear it are gone."""
         e = self.evidence
         if self.previous.state is not State.STALLED or self._now - e.unwatched_at >= self._limits.gone_after:

@@ -106,7 +106,7 @@ RULES: Final = (
     Rule(
         State.STALLED,
         Reason.MAIN_LOOP_SILENT,
-        lambda f: f.has_lost_witnesses and f.main_loop_hangs and f.host_answers,
+        lambda f: f.is_unwatched_stall and f.main_loop_hangs and f.host_answers,
         "Its main loop still hangs, but neither its own sidecar nor the leader's reports on its process.",
     ),
     Rule(

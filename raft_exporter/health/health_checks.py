@@ -13,7 +13,7 @@ from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.checks import BY_NAME, CHECKS
-from raft_exporter.health.checks.check import HealthCheck, Need, Seen, Severity
+from raft_exporter.health.checks.check import HealthCheck, Need, Seen
 from raft_exporter.health.checks.members import COMMIT_STALLED, PEER_UNREACHABLE, REPLICATION_STALLED
 from raft_exporter.health.checks.needs import LEADERS_REPORT, WORKING_CODE
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED, NODE_REMOVED
@@ -148,8 +148,8 @@ class HealthChecks:
         """Return the state of the cluster in one word."""
         failed = self.errors.keys() - self.sidecar.disabled
         # An election can resolve a page before the failure of the old leader is detected.
-        has_paged = _pages([series.problem for series in self.published.series.values()])
         is_new = now - state.node.leader_since < state.thresholds.suspect_after
+        has_ended_page = is_new and self.published.has_page
         return status_of(
             state,
             self.sidecar,
@@ -158,7 +158,7 @@ class HealthChecks:
             now,
             failed_checks=failed,
             was_well=self._was_well,
-            has_unproven_leader=(has_paged and is_new) or self._trends.elections.has_unproven_leader,
+            has_unproven_leader=has_ended_page or self._trends.elections.has_unproven_leader,
         )
 
     def witness(self, state: ClusterState, verdict: Verdict) -> Witness:
@@ -225,9 +225,8 @@ class HealthChecks:
         self.writes = sample_of(state, verdict, now, sees_leader=LEADERS_REPORT not in self.findings.blind)
         notices = self.notices(state, verdict, now)
         self.published.update(notices, self.witness(state, verdict), self._loss_by_isolation(state), now)
-        published = [series.problem for series in self.published.series.values()]
-        is_well = is_sure and not verdict.alone and not _pages(published)
-        self._was_well = is_well and (self._was_well or not (_pages(notices.pending) or _may_page(verdict)))
+        is_well = is_sure and not verdict.alone and not self.published.has_page
+        self._was_well = is_well and (self._was_well or not _may_page(verdict, notices))
         # A check that is turned off has a record too, because the advice needs it. It has no texts or events.
         agreed = {problem.key: replace(problem, muted=True) for problem in verdict.problems}
         agreed |= {problem.key: problem for problem in notices.problems}
@@ -289,17 +288,13 @@ class HealthChecks:
         )
 
 
-def _pages(problems: Sequence[Problem]) -> bool:
-    return any(problem.check.severity is Severity.CRITICAL and not problem.muted for problem in problems)
-
-
-def _may_page(verdict: Verdict) -> bool:
-    """Return whether a node is isolated, or a voter uses up the failure tolerance."""
+def _may_page(verdict: Verdict, notices: Notices) -> bool:
+    """Return whether a page is pending, a node is isolated, or a voter uses up the failure tolerance."""
+    is_pending = any(problem.pages for problem in notices.pending)
+    is_isolated = any(problem.check is NODE_ISOLATED for problem in verdict.problems)
     is_at_risk = any(voter.standing is Standing.AT_RISK for voter in verdict.voters.values())
     has_no_spare = verdict.quorum is not None and verdict.quorum.failure_tolerance == 0
-    return (is_at_risk and has_no_spare) or any(
-        problem.check is NODE_ISOLATED for problem in verdict.problems
-    )
+    return is_pending or is_isolated or (is_at_risk and has_no_spare)
 
 
 def _with_texts(problems: Sequence[Problem]) -> list[Problem]:

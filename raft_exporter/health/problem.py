@@ -7,7 +7,7 @@ from enum import Enum, auto
 
 from msgspec import Struct
 
-from raft_exporter.health.checks.check import Cause, HealthCheck, Key, Restart
+from raft_exporter.health.checks.check import Cause, HealthCheck, Key, Restart, Severity
 
 
 class Phase(Enum):
@@ -80,6 +80,11 @@ class Problem(Struct, frozen=True, kw_only=True):
     def notifies(self) -> bool:
         """Whether it is a reason for a notification of its own."""
         return not self.muted and self.part_of is None
+
+    @property
+    def pages(self) -> bool:
+        """Whether it is critical, and not muted."""
+        return self.check.severity is Severity.CRITICAL and not self.muted
 
     @property
     def restart(self) -> Restart:

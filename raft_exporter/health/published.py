@@ -89,6 +89,11 @@ class Published:
         self.series: dict[Key, AlertSeries] = {}
         self._muted_at: dict[Key, float] = {}
 
+    @property
+    def has_page(self) -> bool:
+        """Whether one of the series pages."""
+        return any(series.problem.pages for series in self.series.values())
+
     def update(self, notices: Notices, witness: Witness, lost: Problem | None, now: float) -> None:
         """Take the present problems. ``lost`` is the lost quorum that an isolated node suspects."""
         self._muted_at = {key: at for key, at in self._muted_at.items() if now - at < _UNMUTED}

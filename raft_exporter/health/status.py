@@ -10,6 +10,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks.causes import MAY_LEAD
 from raft_exporter.health.checks.check import Severity
+from raft_exporter.health.checks.members import VOTERS_MISSING
 from raft_exporter.health.checks.node import STATE_UNKNOWN, TEST_ALERT
 from raft_exporter.health.notify import Notices
 from raft_exporter.health.problem import Problem
@@ -62,11 +63,12 @@ def status_of(
 ) -> HealthStatus:
     """Return the status. ``was_well``: the sidecar saw no critical problem before those that are pending."""
     severities = _severities(sidecar, notices)
-    about_writes = next(_doubts_about_writes(state, sidecar, verdict, notices, now), None)
-    if has_unproven_leader and not about_writes:
-        about_writes = Doubt(_UNPROVEN_LEADER)
-    others = _other_doubts(state, verdict, notices, now, failed_checks, was_well=was_well)
-    doubt = about_writes or next(others, None) or _too_few_voters(state, sidecar, verdict, now)
+    about_leader = Doubt(_UNPROVEN_LEADER) if has_unproven_leader else None
+    about_writes = next(_doubts_about_writes(state, sidecar, verdict, notices, now), about_leader)
+    others = _other_doubts(
+        state, sidecar, verdict, notices, now, failed_checks=failed_checks, was_well=was_well
+    )
+    doubt = about_writes or next(others, None)
     if verdict.writes is False or Severity.CRITICAL in severities:
         word = str(Severity.CRITICAL)
     elif severities and not about_writes:
@@ -139,11 +141,12 @@ def _has_all_possible_proof(state: ClusterState, verdict: Verdict, now: float) -
 
 def _other_doubts(
     state: ClusterState,
+    sidecar: SidecarStatus,
     verdict: Verdict,
     notices: Notices,
     now: float,
-    failed_checks: Collection[str],
     *,
+    failed_checks: Collection[str],
     was_well: bool,
 ) -> Iterator[Doubt]:
     """Yield what else keeps the status from being ok."""
@@ -151,12 +154,13 @@ def _other_doubts(
         yield Doubt(f"These checks have failed with an internal error: {', '.join(sorted(failed_checks))}.")
     yield from _unknown_voters(state, verdict, notices)
     if not was_well:  # the problem may have paged long ago
-        critical = (problem for problem in notices.pending if problem.check.severity is Severity.CRITICAL)
-        yield from (_doubt(problem) for problem in critical if not problem.muted)
+        yield from (_doubt(problem) for problem in notices.pending if problem.pages)
     if state.has_just_woken(now):
         yield Doubt(JUST_WOKEN)
     if not (verdict.problems or (verdict.pending and was_well)):
         yield from _unexplained_risks(state, verdict, now)
+    if not (verdict.problems or verdict.pending or state.muted(now)):
+        yield from _too_few_voters(state, sidecar)
 
 
 def _unknown_voters(state: ClusterState, verdict: Verdict, notices: Notices) -> Iterator[Doubt]:
@@ -179,16 +183,14 @@ def _unexplained_risks(state: ClusterState, verdict: Verdict, now: float) -> Ite
                 yield Doubt(f"{state.name_of(peer)} {voter.why}, so one more failure may stop writes.")
 
 
-def _too_few_voters(
-    state: ClusterState, sidecar: SidecarStatus, verdict: Verdict, now: float
-) -> Doubt | None:
-    """Return a doubt if voters are missing. A new sidecar does not know those that an autopilot removed."""
+def _too_few_voters(state: ClusterState, sidecar: SidecarStatus) -> Iterator[Doubt]:
+    """Yield a doubt if voters are missing. A new sidecar does not know those that an autopilot removed."""
     voters = len(state.members.voters)
-    expected = sidecar.expected_voters or state.node.opinion.expected_voters
-    is_explained = verdict.problems or verdict.pending or state.muted(now)
-    if is_explained or not voters < FAULT_TOLERANT_VOTERS <= (expected or 0):
-        return None
-    return Doubt(f"The cluster has {voters} of {expected} expected voters, so one more failure stops writes.")
+    expected = sidecar.expected_voters or state.node.opinion.expected_voters or 0
+    if voters < FAULT_TOLERANT_VOTERS <= expected and VOTERS_MISSING.name not in sidecar.disabled:
+        yield Doubt(
+            f"The cluster has {voters} of {expected} expected voters, so one more failure stops writes."
+        )
 
 
 def _doubt(pending: Problem) -> Doubt:

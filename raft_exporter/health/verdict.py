@@ -170,7 +170,10 @@ def _has_leader(state: ClusterState, vote: Vote, problems: Iterable[Problem], no
 
 
 def _is_back_as_follower(state: ClusterState, vote: Vote) -> bool:
-    """Return whether the leader may have restarted. While it refuses this sidecar, the vote on it decides."""
+    """Return whether the named leader answers again after a possible restart, which would end its term.
+
+    If it still refuses this sidecar, the reason can be a firewall that affects no other host.
+    """
     is_back = state.node.id not in vote.cannot_connect(vote.leader or "")
     return is_back and may_have_restarted(state, vote.leader, vote.now)
 

@@ -20,7 +20,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.ballot import Ballot, ballot, missed_removal
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Key, Subject
-from raft_exporter.health.checks.quorum import DEPARTED, NO_LEADER, QUORUM_AT_RISK, QUORUM_LOST
+from raft_exporter.health.checks.quorum import DEPARTED, NO_LEADER, QUORUM_AT_RISK, QUORUM_LOST, UNNAMED_LINK
 from raft_exporter.health.links import broken_links
 from raft_exporter.health.problem import Phase, Problem
 from raft_exporter.health.voters import UNSEEN_LOG, Absence, Standing, Voter
@@ -225,6 +225,8 @@ class Vote:
         cause = max(causes, key=lambda cause: named[cause.name], default=None)
         if check is QUORUM_AT_RISK and not members and self._miss_former_member(sidecars):
             cause = DEPARTED  # the cluster may have been recovered without it, so do not advise to start it
+        elif cause and cause.name == UNNAMED_LINK.name and len(members) <= 1:
+            cause = UNNAMED_LINK
         return Problem(
             check=check,
             peer=peer,

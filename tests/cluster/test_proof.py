@@ -385,6 +385,13 @@ def test_new_sidecars_are_not_ok_with_two_of_three_expected_voters(configured, s
     assert [sidecars.run(35).statuses() for _ in statuses] == [{word} for word in statuses]
 
 
+def test_missing_voters_are_no_doubt_if_their_check_is_turned_off():
+    sidecars = Sidecars(2)
+    for story in sidecars.stories.values():
+        story.sidecar = SidecarStatus(expected_voters=3, disabled=frozenset({"voters_missing"}))
+    assert [sidecars.run(35).statuses() for _ in range(2)] == [{"ok"}, {"ok"}]
+
+
 @pytest.mark.parametrize(("own_sidecar", "expected"), [((), "stalled"), ((report("n3"),), "offline")])
 def test_a_stalled_member_is_frozen_only_if_a_sidecar_could_hear_its_process(own_sidecar, expected):
     story, others = Story(), (status(), probe("n1"), probe("n2"))
@@ -392,6 +399,15 @@ def test_a_stalled_member_is_frozen_only_if_a_sidecar_could_hear_its_process(own
     story.run(15, *others, unanswered("n3"), report("n3", row("n3", heartbeat=0.1)))
     story.run(40, *others, unanswered("n3"), *own_sidecar)
     assert story.state("n3") == expected
+
+
+def test_a_reported_link_with_unknown_ends_names_no_voter():
+    story, problem = Story(), ("quorum_at_risk", "")
+    reports = (report(node, checks=(problem,), causes=((*problem, "broken_link"),)) for node in ("n2", "n3"))
+    story.run(1, leading(), probe("n1"), probe("n2"), probe("n3"), *reports)
+    (page,) = story.verdict().problems
+    assert page.title.startswith("Some voters can't reach each other.")
+    assert page.step.startswith("Check the routes and firewalls between the voters.")
 
 
 def test_a_new_sidecar_does_not_advise_to_start_a_removed_voter_that_it_never_knew():

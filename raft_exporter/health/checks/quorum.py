@@ -433,6 +433,12 @@ _BROKEN_LINK: Final = Cause(
     "Check the routes and firewalls between {member}. Do not restart any voter until that is fixed.",
     "{member} can't reach each other.",
 )
+UNNAMED_LINK: Final = Cause(
+    _BROKEN_LINK.name,
+    "Check the routes and firewalls between the voters. Do not restart any voter until that is fixed.",
+    "Some voters can't reach each other.",
+)
+"""A broken link that other sidecars report, and whose ends this one does not know."""
 
 
 def _quorum_at_risk(seen: Seen) -> Iterator[Finding]:
@@ -482,7 +488,7 @@ def _missing_voters(seen: Seen, missing: Mapping[str, Absence], beyond_tolerance
 def _separated_voters(seen: Seen, voters: set[str], quorum: int) -> Iterator[Finding]:
     """Yield the ends of the broken links, if the next election can depend on them."""
     broken = links.broken_links(seen.state, voters, seen.now) if seen.troubles.partitioned else {}
-    if broken and not links.survives_any_failure(voters, broken, quorum) and not _may_work_back(seen):
+    if broken and not links.survives_any_failure(voters, broken, quorum) and not _may_be_one_way(seen):
         # With more voters, the link can be older than the failure that makes it matter.
         since = seen.now - min(broken.values()) if voters == seen.voters.keys() else None
         yield Finding(
@@ -490,10 +496,10 @@ def _separated_voters(seen: Seen, voters: set[str], quorum: int) -> Iterator[Fin
         )
 
 
-def _may_work_back(seen: Seen) -> bool:
-    """Return whether a link may work in the other direction, although no report here says so.
+def _may_be_one_way(seen: Seen) -> bool:
+    """Return whether a broken link may still work in the other direction, which is enough for an election.
 
-    An end of the link can't fetch the other end's report. The leader's sidecar has both.
+    The sidecar at one end may lack the report of the other end. The leader's sidecar has both, so it decides.
     """
     of_leader = links.recent_reports(seen.state, seen.now).get(seen.leader.id or "")
     if of_leader is None:
