@@ -274,6 +274,7 @@ def test_the_drawing_uses_the_colours_of_the_page_and_has_one_for_every_state():
         assert state is State.UNKNOWN or re.search(rf"\.bar\.{state}\b", own)
 
 
+@pytest.mark.slow
 def test_chromium_renders_colours_and_no_overlapping_texts(need, tmp_path):
     need("chromium", chromium)
     found = []

@@ -40,6 +40,7 @@ def simulated(case):
     return run(1, faults, end_of(faults))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES)
 def test_no_advice_harms(case):
     assert list(wrong_advice(*simulated(case))) == []

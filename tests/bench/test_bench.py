@@ -158,6 +158,7 @@ def test_the_summary_has_each_fault_and_detector():
     assert "> 6 |" in laid_out
 
 
+@pytest.mark.slow
 def test_detection_ends_with_one_json_object(need):
     need("raftnode", raftnode)
     result = last_line("detection", "--n", "1", "--fault", "kill")

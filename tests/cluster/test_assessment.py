@@ -92,6 +92,7 @@ def check_conclusions(story):
             assert not names & {"quorum_at_risk", "quorum_lost", "no_leader"}
 
 
+@pytest.mark.slow
 @settings(max_examples=60)
 @given(
     st.sampled_from([(N1, N2, N3), (N1, N2, N3, N4)]),

@@ -74,6 +74,7 @@ def test_four_failures_in_fifteen_minutes_are_flapping(story):
     assert not story.flapping("n3")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("pause", "flapping"), [(360.0, True), (700.0, False)])
 def test_a_slow_crash_loop_is_flapping_without_a_break_from_its_fifth_failure(story, pause, flapping):
     before_each_crash = []
@@ -151,6 +152,7 @@ def test_a_member_that_answers_within_two_h_stays_online(gaps, noise):
     assert story.table.members["n3"].transitions == {State.ONLINE: 1}
 
 
+@pytest.mark.slow
 @settings(max_examples=60)
 @given(st.lists(st.tuples(st.integers(1, 6), st.floats(0.05, 0.59), st.booleans()), min_size=3, max_size=15))
 def test_a_member_that_never_recovers_has_failed_once(bursts):

@@ -285,6 +285,7 @@ def test_more_leader_changes_than_voters_are_a_problem(story):
     assert story.names() == set()
 
 
+@pytest.mark.slow
 @examples(
     "check, sidecar, facts",
     {

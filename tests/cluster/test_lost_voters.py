@@ -1,5 +1,7 @@
 """A cluster that has lost voters does not become healthy by waiting."""
 
+import pytest
+
 from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Role, Server, ServerOpinion
 from raft_exporter.health.trends import SidecarStatus
 from tests.cluster.story import (
@@ -60,6 +62,7 @@ def test_too_few_voters_are_still_a_warning_after_a_day(sizes, configured, boots
     assert story.names() == ({"voters_missing"} if warns else set())
 
 
+@pytest.mark.slow
 @examples(
     "probes, outage",
     {

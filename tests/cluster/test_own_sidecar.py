@@ -193,6 +193,7 @@ INSTALLS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("evidence", INSTALLS.values(), ids=INSTALLS)
 def test_a_voter_that_installs_a_snapshot_is_missing_and_has_time_for_it(evidence):
     story = Story()

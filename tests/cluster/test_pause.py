@@ -42,6 +42,7 @@ class Sidecar(Story):
         return {peer for peer in self.table.members if self.state(peer) is state}
 
 
+@pytest.mark.slow
 @settings(max_examples=60)
 @given(st.lists(scenes(), max_size=4), st.floats(0.2, 1e6))
 def test_a_pause_makes_no_online_member_offline_or_asymmetric(history, pause):
@@ -58,6 +59,7 @@ def test_a_pause_makes_no_online_member_offline_or_asymmetric(history, pause):
         )
 
 
+@pytest.mark.slow
 @settings(max_examples=60)
 @given(
     st.lists(scenes(["answers"]), min_size=1, max_size=3),

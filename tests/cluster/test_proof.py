@@ -70,6 +70,7 @@ def test_a_voter_that_runs_but_does_not_follow_is_missing(size, expected):
     assert sidecars.restart("n3").run(6).statuses() == {"ok"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ways", [("in", "out"), ("in",)])
 @pytest.mark.parametrize("stopped", [set(), {"n1"}, {"n2"}])
 def test_a_dropped_raft_port_is_one_incident_that_names_the_follower(ways, stopped):
@@ -105,6 +106,7 @@ def test_a_voter_whose_own_sidecar_sees_the_leader_is_not_missing():
     assert sidecars.run(80).statuses() == {"ok"}
 
 
+@pytest.mark.slow
 @examples(
     "size, dead, ways, pages",
     {
@@ -344,6 +346,7 @@ def elect(sidecars, leader, *, after, lasts):
     return sidecars.run(lasts)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [3, 5])
 @pytest.mark.parametrize("leaders", [("n2", "n3", "n1"), ("n1", "n1", "n1")])
 def test_leaders_that_last_only_seconds_page_and_are_not_ok(size, leaders):

@@ -22,6 +22,7 @@ def firing(sidecars, scraped=None):
     return {" ".join(each.problem.key).strip() for each in found if each.weight > best}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("down_for", "ends_after"), [(20, 75), (100, 125)])
 def test_a_problem_stays_for_20_s_and_at_least_for_a_minute(down_for, ends_after):
     sidecars = Sidecars()
@@ -61,6 +62,7 @@ def test_a_lost_quorum_is_one_alert_from_its_start_until_after_its_end():
     assert (seen, firing(sidecars)) == ({"quorum_lost"}, set())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("later", "stays"), [(18, set()), (60, {"peer_offline n3"})])
 def test_a_part_that_has_notified_is_not_resolved_by_its_whole(later, stays):
     sidecars = Sidecars()

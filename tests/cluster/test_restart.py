@@ -55,6 +55,7 @@ def test_a_cluster_of_one_or_two_has_no_quorum_without_a_member(servers):
     assert advice(story_of(*servers), "n1").reasons == ("While n1 restarts, the cluster has no quorum.",)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("servers", "reasons"),
     [

@@ -37,6 +37,7 @@ def test_the_first_step_for_a_sealed_server_fits_its_seal(auto_unseal, restarts,
     assert ("restart it" in step, "Unseal n3" in step) == (restarts, unseals)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [3, 5])
 def test_no_sidecar_allows_a_restart_while_the_seal_of_the_leader_fails(size):
     sidecars = Sidecars(size)
@@ -88,6 +89,7 @@ def crashing(rounds):
     return sidecars
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("rounds", "is_named"), [(1, False), (4, True)])
 @pytest.mark.parametrize(("dead", "check"), [({"n2", "n3"}, "quorum_lost"), (set(), "no_leader")])
 def test_a_page_says_that_the_servers_keep_crashing(dead, check, rounds, is_named):

@@ -178,6 +178,7 @@ def test_a_server_that_is_sealed_since_its_sidecar_started_is_named_and_not_lost
     assert notified.step.startswith("Unseal ")
 
 
+@pytest.mark.slow
 @busy_or_idle
 @pytest.mark.parametrize("result", [unreachable, refused], ids=["drops", "rejects"])
 @pytest.mark.parametrize("size", [3, 5])

@@ -101,6 +101,7 @@ def scrape(victim: Target) -> None:
     assert b'raft_series{number="199"} 199' in answer
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("request_", OVERSIZED_REQUESTS.values(), ids=OVERSIZED_REQUESTS.keys())
 def test_an_oversized_request_uses_little_memory_and_does_not_block_scrapes(victim, request_):
     scrape(victim)

@@ -150,6 +150,7 @@ CASES: Final = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
 def test_the_worst_input_uses_little_memory(name):
     command = [sys.executable, "-m", "tests.security.test_decoders", name]

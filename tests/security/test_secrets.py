@@ -321,6 +321,7 @@ def _run(line: str, environment: Mapping[str, str]) -> bytes:
     return result.stdout_bytes + result.stderr_bytes
 
 
+@pytest.mark.slow
 def test_the_output_contains_no_secret(recorded):
     planted, output = recorded
     found = {
@@ -331,6 +332,7 @@ def test_the_output_contains_no_secret(recorded):
     assert not found
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "place",
     [

@@ -563,6 +563,7 @@ asyncio.run(main())
 """
 
 
+@pytest.mark.slow
 def test_kill_9_at_any_moment_loses_no_override_and_no_event(path):
     rng = random.Random(9)
     last = 0

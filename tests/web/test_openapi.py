@@ -141,6 +141,7 @@ async def test_all_responses_match_the_document(url):
     assert run.statuses[f"DELETE {OVERRIDE}"] >= {200, 400, 404}
 
 
+@pytest.mark.slow
 async def test_a_wrong_document_is_detected(url):
     told = with_members()
     told["paths"] = {path: told["paths"][path] for path in ("/api/v1/cluster", "/api/v1/events")}

@@ -126,6 +126,7 @@ def test_the_table_contains_exactly_the_served_routes():
     assert served == ROUTES.keys() | {("HEAD", path) for method, path in ROUTES if method == "GET"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("configured", GATES)
 async def test_every_route_accepts_only_the_right_credentials(configured):
     gate = GATES[configured]
