@@ -112,8 +112,11 @@ def voters_of(state: ClusterState, log: LogHistory, troubles: Troubles, now: flo
         if member.is_voter or member.removed
     }
     for peer, follows in following(state, now).items():
-        is_present = peer in voters and not voters[peer].absence
-        if is_present and not follows and not progress.stores_entries(state.members[peer], log, now):
+        if follows or peer not in voters:
+            continue
+        absence = voters[peer].absence
+        cannot_catch_up = absence is Absence.CATCHING_UP and peer in troubles.partitioned
+        if (not absence or cannot_catch_up) and not progress.stores_entries(state.members[peer], log, now):
             voters[peer] = _NOT_FOLLOWING
     return voters
 

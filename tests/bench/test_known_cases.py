@@ -5,7 +5,7 @@ Each runs with several seeds, because the result depends on when packets arrive.
 
 import pytest
 
-from bench.shared.simulator.script import NODES
+from bench.shared.simulator.script import NODES, Service
 from bench.simulation.command import check, run
 from bench.simulation.random_faults import Fault, FaultKind, end_of, random_faults
 from raft_exporter.cluster.states import State
@@ -90,3 +90,16 @@ def test_all_sidecars_call_a_member_that_answers_again_recovering():
             [state for at, state, _ in states[node, "n1"] if at > 14] for node in NODES if node != "n1"
         ]
         assert reported == [[State.OFFLINE, State.RECOVERING, State.ONLINE]] * 4
+
+
+@pytest.mark.parametrize("restart", [FaultKind.POWER_OFF, FaultKind.KILL])
+@pytest.mark.parametrize("rejects", [False, True])
+@pytest.mark.parametrize("directions", [("in", "out"), ("in",)])
+def test_a_voter_that_restarts_behind_a_firewall_gets_no_time_to_catch_up(restart, rejects, directions):
+    faults = [
+        Fault(FaultKind.FIREWALL, ("n3", "n1", "n2"), (5.0, 100.0), (Service.RAFT,), rejects, directions),
+        Fault(restart, ("n3",), (8.5, 14.0)),
+        Fault(FaultKind.WRITES, ()),
+        Fault(FaultKind.THREE_VOTERS, ()),
+    ]
+    assert check(*run(1, faults, end_of(faults))) == []
