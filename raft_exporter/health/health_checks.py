@@ -206,14 +206,23 @@ class HealthChecks:
             keys = (*self.findings.firing, *(self.ledger.open if check.needs_one_sidecar else ()))
             return {peer for name, peer in keys if name == check.name}
 
-        at_risk = self.findings.firing.get((QUORUM_AT_RISK.name, ""))
         return Troubles(
-            missing=at_risk.members if at_risk else (),
+            missing=self._missing(state),
             without_entries=members(REPLICATION_STALLED),
             full_disk=members(DISK_FULL),
             partitioned=members(PEER_UNREACHABLE),
             not_applying=not_applying(state, self._trends, now),
         )
+
+    def _missing(self, state: ClusterState) -> Sequence[str]:
+        """Return the voters of ``quorum_at_risk``, unless it still waits for one that is on its way back."""
+        key = QUORUM_AT_RISK.name, ""
+        if firing := self.findings.firing.get(key):
+            return firing.members
+        pending = self.findings.pending.get(key)
+        if pending is None or pending.raise_after > QUORUM_AT_RISK.raise_after(state.thresholds):
+            return ()
+        return [peer for peer in pending.members if peer not in self.log.returning]
 
     def _enter_verdict(self, state: ClusterState, now: float) -> tuple[list[Problem], list[Problem]]:
         is_sure = QUORUM_AT_RISK.name not in self.findings.unsure and not state.isolated

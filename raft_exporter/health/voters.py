@@ -92,7 +92,7 @@ class Troubles(Struct, frozen=True):
     partitioned: Collection[str] = ()
     """The members that another node can't reach."""
     missing: Collection[str] = ()
-    """The voters that a page is about. If one becomes suspect, its fault has only changed."""
+    """The voters of a firing or pending page. If one becomes suspect, its fault has only changed."""
     not_applying: Collection[str] = ()
     """The members whose state machine hangs."""
 

@@ -103,3 +103,10 @@ def test_a_voter_that_restarts_behind_a_firewall_gets_no_time_to_catch_up(restar
         Fault(FaultKind.THREE_VOTERS, ()),
     ]
     assert check(*run(1, faults, end_of(faults))) == []
+
+
+@pytest.mark.parametrize("seed", [660436, 660886])
+def test_the_wait_for_a_page_does_not_begin_again_when_a_hung_voter_loses_power(seed):
+    faults = random_faults(seed)
+    assert {FaultKind.HANG, FaultKind.POWER_OFF} <= {fault.kind for fault in faults}
+    assert not check(*run(seed, faults, end_of(faults)))
