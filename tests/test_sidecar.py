@@ -8,6 +8,7 @@ import socket
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
+from unittest.mock import patch
 
 import msgpack
 import pytest
@@ -121,8 +122,10 @@ async def test_a_configured_id_is_used_without_a_response() -> None:
 
 async def test_the_sidecar_is_ready_after_the_deadline_without_evidence() -> None:
     async with running(config(probe=ProbeConfig(enabled=False))) as (sidecar, _):
-        assert not sidecar.ready()
-        await until(sidecar.ready)
+        started_at = sidecar.state.started_at
+        for uptime, is_ready in ((9.9, False), (10.1, True)):
+            with patch.object(sidecar, "_now", return_value=started_at + uptime):
+                assert sidecar.ready() is is_ready
         assert sidecar.view().members == ()
 
 
