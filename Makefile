@@ -31,8 +31,9 @@ demo: setup ## Run a small Raft cluster with its sidecars; ARGS="--for 30s --che
 
 # Tests of one file run in one process.
 PYTEST = $(PYTHON_BIN) -m pytest --numprocesses 4 --dist loadfile
-# These tests allow no false report, but on a busy machine OpenBao servers do stall.
-ALONE := tests/systems/test_openbao.py
+# These tests need a quiet machine. On a busy one, OpenBao servers do stall, and a process takes seconds to exit.
+ALONE := tests/systems/test_openbao.py \
+	tests/integration/test_safety.py::test_a_sidecar_stops_quickly_and_causes_no_error_in_the_nodes
 
 .PHONY: test
 test: setup build/raftnode ## Run the tests (five minutes on two cores)
@@ -43,7 +44,7 @@ test: setup build/raftnode ## Run the tests (five minutes on two cores)
 .PHONY: test-long
 test-long: setup build/raftnode build/promtool ## Run the long tests: faults of real clusters, alerts up to the notification, data races
 	@if command -v micromamba >/dev/null; then $(MAKE) --silent build/nomad build/kubernetes; fi
-	$(PYTEST) -m slow --ignore=$(ALONE) $(ARGS)
+	$(PYTEST) -m slow $(addprefix --deselect=,$(ALONE)) $(ARGS)
 	$(PYTHON_BIN) -m pytest $(ALONE)
 	cd $(RAFTNODE) && go test -race . $(OBSERVER)
 	cd $(RAFTNODE) && go test -tags hashicorpmetrics $(OBSERVER)
