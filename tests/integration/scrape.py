@@ -153,6 +153,17 @@ def until_state(sidecars: Mapping[_K, SidecarProcess], peer: str, state: str) ->
     return until_each(f"{peer} is {state}", sidecars, lambda each: each.states.get(peer) == state, try_scrape)
 
 
+def until_quorum(sidecars: Mapping[_K, SidecarProcess], *, online: int, tolerance: int) -> None:
+    """Wait until each sidecar exports this quorum. It comes from a vote, so one report after a new state."""
+    expected = {"raft_cluster_voters_online": online, "raft_cluster_failure_tolerance": tolerance}
+    until_each(
+        str(expected),
+        sidecars,
+        lambda metrics: {name: metrics.value(name) for name in expected} == expected,
+        try_scrape,
+    )
+
+
 def until_reason(
     sidecars: Mapping[_K, SidecarProcess], peer: str, state: str, *reasons: str
 ) -> dict[_K, ClusterView]:

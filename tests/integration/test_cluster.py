@@ -4,7 +4,7 @@ import pytest
 
 from raft_exporter.demo.cluster import until
 from tests.harness.cluster import Settings
-from tests.integration.scrape import PATIENCE, scrape, until_healthy, until_probed
+from tests.integration.scrape import PATIENCE, scrape, until_healthy, until_probed, until_quorum
 
 
 @pytest.fixture(scope="module")
@@ -28,9 +28,8 @@ def test_all_sidecars_report_the_leader_and_all_members_as_online(cluster):
         assert metrics.by("id", "raft_node_info") == {each: 1}
         assert metrics.by("suffrage", "raft_cluster_members") == {"voter": 3, "nonvoter": 0, "staging": 0}
         assert metrics.value("raft_cluster_quorum") == 2
-        assert metrics.value("raft_cluster_voters_online") == 3
-        assert metrics.value("raft_cluster_failure_tolerance") == 1
         assert metrics.value("raft_exporter_threshold_seconds", threshold="heartbeat_timeout") == 1
+    until_quorum(cluster.sidecars, online=3, tolerance=1)
 
 
 def test_the_metrics_match_the_stats_of_the_node(cluster):

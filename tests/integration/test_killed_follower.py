@@ -6,7 +6,14 @@ import tarfile
 
 import pytest
 
-from tests.integration.scrape import problems, until_each, until_healthy, until_reason, until_state
+from tests.integration.scrape import (
+    problems,
+    until_each,
+    until_healthy,
+    until_quorum,
+    until_reason,
+    until_state,
+)
 
 
 @pytest.fixture(scope="module")
@@ -32,12 +39,11 @@ def test_it_is_offline_in_all_metrics(cluster, victim):
     assert (own.value("raft_up"), own.role) == (0, "unknown")
     for metrics in scrapes.values():
         assert metrics.states == dict.fromkeys(cluster.nodes, "online") | {victim.id: "offline"}
-        assert metrics.value("raft_cluster_voters_online") == 2
-        assert metrics.value("raft_cluster_failure_tolerance") == 0
         refused = metrics.value(
             "raft_peer_probe_failures_total", peer=victim.id, probe="raft", reason="refused"
         )
         assert refused >= 2
+    until_quorum(others, online=2, tolerance=0)
 
 
 def test_all_sidecars_report_it_and_the_quorum_at_risk(cluster, victim):

@@ -6,7 +6,7 @@ from raft_exporter.cluster.override import FORCED
 from raft_exporter.demo.cluster import until
 from raft_exporter.views.metrics import METRICS
 from tests.integration.kernel import connections_of
-from tests.integration.scrape import PATIENCE, scrape, until_healthy, until_state
+from tests.integration.scrape import PATIENCE, scrape, until_healthy, until_quorum, until_state
 
 pytestmark = pytest.mark.slow
 
@@ -52,8 +52,7 @@ def test_a_new_voter_has_all_time_series_until_it_is_removed(cluster):
         assert metrics.by("state", "raft_peer_override", peer="n4") == dict.fromkeys(FORCED, 0)
         assert metrics.by("suffrage", "raft_cluster_members") == {"voter": 4, "nonvoter": 0, "staging": 0}
         assert metrics.value("raft_cluster_quorum") == 3
-        assert metrics.value("raft_cluster_voters_online") == 4
-        assert metrics.value("raft_cluster_failure_tolerance") == 1
+    until_quorum(cluster.sidecars, online=4, tolerance=1)
 
     local_addresses = probers(cluster, node)
     assert set(local_addresses) == {"n1", "n2", "n3"}

@@ -7,7 +7,7 @@ import pytest
 from raft_exporter.demo.cluster import SidecarProcess, free_ports
 from tests.harness.cluster import Cluster
 from tests.harness.home import QUICK
-from tests.integration.scrape import try_scrape, until_each, until_state
+from tests.integration.scrape import try_scrape, until_each, until_quorum, until_state
 
 
 @pytest.fixture(scope="module")
@@ -56,9 +56,8 @@ def test_a_killed_leader_is_the_only_offline_member_until_its_restart(cluster):
     victim.kill()
     cluster.leader()
     for metrics in until_state(cluster.sidecars, victim.id, "offline").values():
-        assert metrics.value("raft_cluster_voters_online") == 2
-        assert metrics.value("raft_cluster_failure_tolerance") == 0
         assert metrics.states == dict.fromkeys(survivors, "online") | {victim.id: "offline"}
         assert set(metrics.failure_transitions(survivors).values()) == {0}
+    until_quorum(cluster.sidecars, online=2, tolerance=0)
     victim.start()
     until_all_online(cluster)
