@@ -18,6 +18,8 @@ from raft_exporter.health.published import keep_firing
 WRITES_FAIL: Final = 30.0
 AT_RISK: Final = 60.0
 """Seconds for which writes must fail, or the next failure must stop them, until a page is due."""
+TIME_TO_CATCH_UP: Final = 90.0
+"""The same if a restarted voter is still busy, as with a snapshot (docs/operations.md)."""
 FOLLOWS_WITHIN: Final = 30.0
 """Seconds until a page that is due must fire."""
 _RANGE: Final = 150.0
@@ -51,11 +53,22 @@ def page_is_due(world: World, committing: Sequence[str]) -> Spans:
         elif not all(world.has_quorum(span[0], without=node) for node in world.script.nodes):
             at_risk.append(span)
     unplanned = Spans([*at_risk, *failing]).without(Spans(world.script.maintenances.values()))
-    return Spans(
-        (start + lasted + FOLLOWS_WITHIN, end)
-        for spans, lasted in ((Spans(failing), WRITES_FAIL), (unplanned, AT_RISK))
-        for start, end in spans
+    serious = [(start + WRITES_FAIL, end) for start, end in Spans(failing)]
+    serious += [(start + _tolerated(world, start), end) for start, end in unplanned]
+    return Spans((start + FOLLOWS_WITHIN, end) for start, end in serious)
+
+
+def _tolerated(world: World, since: float) -> float:
+    """Return the seconds for which the next failure may stop writes, if that is so ``since`` a time.
+
+    A main loop that is silent from the start of its process can be restoring a snapshot.
+    """
+    may_restore = any(
+        since <= started <= since + AT_RISK and started in Spans(world.script.main_loop_hung[node])
+        for node, downtimes in world.script.process_down.items()
+        for _, started in downtimes
     )
+    return TIME_TO_CATCH_UP if may_restore else AT_RISK
 
 
 def pages(scrapes: Sequence[Scrape]) -> Spans:
