@@ -42,7 +42,7 @@ test: setup build/raftnode ## Run the tests (five minutes on two cores)
 	$(PYTEST) -m "not slow" $(ARGS)
 
 .PHONY: test-long
-test-long: setup build/raftnode build/promtool ## Run the long tests: faults of real clusters, alerts up to the notification, data races
+test-long: setup build/raftnode build/promtool ## Run the long tests: faults of real clusters, alerts up to the notification, simulations, data races
 	@if command -v micromamba >/dev/null; then $(MAKE) --silent build/nomad build/kubernetes; fi
 	$(PYTEST) -m slow $(addprefix --deselect=,$(ALONE)) $(ARGS)
 	$(PYTHON_BIN) -m pytest $(ALONE)
