@@ -5,23 +5,23 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import NEVER, Reason, State
+from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import ABOUT_WRITES, BY_NAME, CHECKS, importance
 from raft_exporter.health.checks.check import Finding, HealthCheck, Key, Need, Seen, Subject
-from raft_exporter.health.checks.members import PEER_OFFLINE, PEER_STALLED
+from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.needs import LEADERS_REPORT
-from raft_exporter.health.checks.quorum import LEADER_STALLED, QUORUM_AT_RISK, TWO_CLUSTERS, WRITES_UNKNOWN
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS, WRITES_UNKNOWN
 from raft_exporter.health.problem import Phase, Problem
 from raft_exporter.health.settling import Settling
+from raft_exporter.health.unseen import UnseenMembers
+from raft_exporter.health.voters import Absence
 
 _START: Final = 60.0
 """Seconds after which a cluster is no longer starting, even if not all voters were online yet."""
 _OUTAGES: Final = {QUORUM_AT_RISK.name, PEER_OFFLINE.name, *ABOUT_WRITES}
 """If one of these fires at another sidecar, that sidecar has already waited for the cluster to start."""
 
-_STALLS: Final = {LEADER_STALLED.name, PEER_STALLED.name}
 _SLOW_CHECKS: Final = [check for check in CHECKS if check.warm_up]
 _NEEDED_BY: Final = {
     need: [other for other in CHECKS if need in other.needs] for check in CHECKS for need in check.needs
@@ -41,6 +41,8 @@ class Findings:
         """The checks whose problem may exist, because the sidecar has not watched for long enough."""
         self.unseen: set[str] = set()
         """The members that the sidecar can't judge."""
+        self.absent: dict[str, Absence] = {}
+        """The voters that are missing."""
         self.errors: dict[str, Exception] = {}
         """The exception of each check that failed in the last update. The other checks go on."""
         self.has_started = False
@@ -52,10 +54,7 @@ class Findings:
         """When each check was last warming up."""
         self._whole_at = NEVER
         """When all members were last online."""
-        self._stalled_at: dict[str, float] = {}
-        """When the main loop of a member last hung, until there is a sign that it works."""
-        self._stalled_before_start: set[str] = set()
-        """The members whose stall this sidecar knows only from the others."""
+        self._unseen = UnseenMembers()
 
     def update(self, seen: Seen) -> None:
         """Run all checks."""
@@ -68,7 +67,8 @@ class Findings:
         }
         self._update_phases(seen)
         self._update_unsure(seen)
-        self._update_unseen(seen)
+        self.unseen = self._unseen.update(seen)
+        self.absent = {peer: voter.absence for peer, voter in seen.voters.items() if voter.absence}
 
     def _run_checks(self, seen: Seen) -> Iterator[tuple[Key, Finding]]:
         judges_cluster = seen.state.speaks_for_cluster and not seen.is_never_initialized
@@ -146,41 +146,6 @@ class Findings:
             self._whole_at = seen.now
         slowest_detection = limits.alone_after + 2 * limits.suspect_after
         return self._whole_at <= state.woke_at and seen.now - state.woke_at < slowest_detection
-
-    def _update_unseen(self, seen: Seen) -> None:
-        members, healthy = seen.state.members, dict(seen.state.recent_opinion(seen.now).autopilot)
-        self._stalled_at = {
-            peer: at
-            for peer, at in self._stalled_at.items()
-            if peer in members
-            and max(members[peer].main_loop_heard_at, members[peer].log_changed_at)
-            < at - seen.state.thresholds.unit
-            and not members[peer].failed_since(at)
-        }
-        self._stalled_before_start = {
-            peer
-            for peer in {*self._stalled_before_start, *_reported_stalls(seen.state)}
-            if peer in members and _is_unobserved(members[peer], seen.state.started_at)
-        }
-        self.unseen = {*self._stalled_at, *self._stalled_before_start} - seen.failing.keys()
-        for peer, member in seen.failing.items():
-            if member.detected.reason is Reason.MAIN_LOOP_SILENT and member.main_loop_heard_at > NEVER:
-                self._stalled_at[peer] = seen.now
-            elif member.detected.state is State.UNKNOWN and not healthy.get(peer):
-                self.unseen.add(peer)
-
-
-def _reported_stalls(state: ClusterState) -> Iterator[str]:
-    """Yield the members that other sidecars report as stalled, even if that is unverified."""
-    for received in state.reports.latest().values():
-        unverified = ((row.check, row.peer) for row in received.assessment.unverified)
-        yield from (peer for name, peer in (*received.report.checks, *unverified) if name in _STALLS)
-
-
-def _is_unobserved(member: Member, since: float) -> bool:
-    """Return whether this sidecar has not seen a member stall, work or restart since this time."""
-    has_worked = max(member.main_loop_heard_at, member.log_grew_after) >= since
-    return not (has_worked or member.transitions[State.STALLED] or member.failed_since(since))
 
 
 def _problem(key: Key, finding: Finding, phase: Phase, since: float, raise_after: float) -> Problem:

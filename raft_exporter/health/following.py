@@ -32,6 +32,16 @@ def following(state: ClusterState, now: float) -> dict[str, bool]:
     return {peer: follows for peer, follows in found.items() if peer != leader}
 
 
+def has_witness(state: ClusterState, peer: str, now: float) -> bool:
+    """Return whether a sidecar can tell if a member follows: its own, or the leader's after its warm-up."""
+    leader = leadership(state, now).id or ""
+    if leader in {peer, state.node.id} or peer in following(state, now):
+        return True
+    received = state.reports.credible(state.thresholds, now).get(leader)
+    voters = received.assessment.voters if received else ()
+    return any(voter.peer == peer and voter.takes_part for voter in voters)
+
+
 def _own_claims(leader: str, state: ClusterState, now: float) -> dict[str, bool]:
     """Return what the sidecar of each member says, even if its node is isolated."""
     claims = {

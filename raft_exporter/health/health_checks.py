@@ -207,22 +207,12 @@ class HealthChecks:
             return {peer for name, peer in keys if name == check.name}
 
         return Troubles(
-            missing=self._missing(state),
+            absent=self.findings.absent,
             without_entries=members(REPLICATION_STALLED),
             full_disk=members(DISK_FULL),
             partitioned=members(PEER_UNREACHABLE),
             not_applying=not_applying(state, self._trends, now),
         )
-
-    def _missing(self, state: ClusterState) -> Sequence[str]:
-        """Return the voters of ``quorum_at_risk``, unless it still waits for one that is on its way back."""
-        key = QUORUM_AT_RISK.name, ""
-        if firing := self.findings.firing.get(key):
-            return firing.members
-        pending = self.findings.pending.get(key)
-        if pending is None or pending.raise_after > QUORUM_AT_RISK.raise_after(state.thresholds):
-            return ()
-        return [peer for peer in pending.members if peer not in self.log.returning]
 
     def _enter_verdict(self, state: ClusterState, now: float) -> tuple[list[Problem], list[Problem]]:
         is_sure = QUORUM_AT_RISK.name not in self.findings.unsure and not state.isolated
@@ -233,7 +223,8 @@ class HealthChecks:
         self._last = verdict, dict(state.overrides)
         self.writes = sample_of(state, verdict, now, sees_leader=LEADERS_REPORT not in self.findings.blind)
         notices = self.notices(state, verdict, now)
-        self.published.update(notices, self.witness(state, verdict), self._loss_by_isolation(state), now)
+        witness = self.witness(state, verdict)
+        self.published.update(notices, witness, self._loss_by_isolation(state), now, woke_at=state.woke_at)
         is_well = is_sure and not verdict.alone and not self.published.has_page
         self._was_well = is_well and (self._was_well or not _may_page(verdict, notices))
         # A check that is turned off has a record too, because the advice needs it. It has no texts or events.
@@ -300,7 +291,7 @@ class HealthChecks:
 def _may_page(verdict: Verdict, notices: Notices) -> bool:
     """Return whether a page is pending, a node is isolated, or a voter uses up the failure tolerance."""
     is_pending = any(problem.pages for problem in notices.pending)
-    is_isolated = any(problem.check is NODE_ISOLATED for problem in verdict.problems)
+    is_isolated = any(problem.check is NODE_ISOLATED for problem in (*verdict.problems, *verdict.pending))
     is_at_risk = any(voter.standing is Standing.AT_RISK for voter in verdict.voters.values())
     has_no_spare = verdict.quorum is not None and verdict.quorum.failure_tolerance == 0
     return is_pending or is_isolated or (is_at_risk and has_no_spare)

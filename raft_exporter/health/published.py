@@ -13,6 +13,7 @@ from typing import Final, NamedTuple
 
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.checks.check import HealthCheck, Key, Subject
 from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_LOST, WRITES_UNKNOWN
@@ -32,6 +33,8 @@ _DELIVERED: Final = 30.0
 """Seconds after which a problem has probably notified. If it becomes a part later, its alert stays."""
 _UNMUTED: Final = 10.0
 """Seconds after an override in which a problem is not new: its member may be back already."""
+_FIRST_LOOK: Final = 5.0
+"""Seconds in which a sidecar that could not see its cluster finds the problems that already exist."""
 
 
 class Witness(IntEnum):
@@ -80,6 +83,12 @@ class AlertSeries(NamedTuple):
     weight: float
     since: float
     at: float
+    is_inherited: bool = False
+    """The problem is older than this sidecar knows, so ``SHORTEST`` does not apply.
+
+    The sidecar of a returning node sees the last seconds of an outage. If it published those for a minute,
+    they would notify after the end of the RaftQuorumLost that inhibits them.
+    """
 
 
 class Published:
@@ -88,14 +97,18 @@ class Published:
     def __init__(self) -> None:
         self.series: dict[Key, AlertSeries] = {}
         self._muted_at: dict[Key, float] = {}
+        self._blind_until = NEVER
 
     @property
     def has_page(self) -> bool:
         """Whether one of the series pages."""
         return any(series.problem.pages for series in self.series.values())
 
-    def update(self, notices: Notices, witness: Witness, lost: Problem | None, now: float) -> None:
+    def update(
+        self, notices: Notices, witness: Witness, lost: Problem | None, now: float, *, woke_at: float
+    ) -> None:
         """Take the present problems. ``lost`` is the lost quorum that an isolated node suspects."""
+        self._blind_until = now if witness is Witness.STARTING else max(self._blind_until, woke_at)
         self._muted_at = {key: at for key, at in self._muted_at.items() if now - at < _UNMUTED}
         kept = {key: series for key, series in self.series.items() if _is_held(series, witness, now)}
         for problem, level in _levels(notices, witness, lost):
@@ -106,8 +119,12 @@ class Published:
             elif known or (problem.notifies and problem.key not in self._muted_at):
                 # The tenths let the rules take the text of the sidecar that knows most about the cause.
                 weight = level + (1 + 2 * problem.own + (problem.cause is not None)) / 10
-                kept[problem.key] = AlertSeries(problem, weight, known.since if known else now, now)
+                first = known or AlertSeries(problem, weight, now, now, self._is_inherited(problem))
+                kept[problem.key] = first._replace(problem=problem, weight=weight, at=now)
         self.series = {key: series for key, series in kept.items() if not _is_new_part(key, kept)}
+
+    def _is_inherited(self, problem: Problem) -> bool:
+        return problem.check is not QUORUM_LOST and problem.since < self._blind_until + _FIRST_LOOK
 
 
 def _held_until(check: HealthCheck, began: float, ended: float) -> float:
@@ -117,7 +134,7 @@ def _held_until(check: HealthCheck, began: float, ended: float) -> float:
 def _is_held(series: AlertSeries, witness: Witness, now: float) -> bool:
     check = series.problem.check
     can_judge = witness > Witness.ALONE or check.subject is Subject.NODE
-    return can_judge and now < _held_until(check, series.since, series.at)
+    return can_judge and now < _held_until(check, NEVER if series.is_inherited else series.since, series.at)
 
 
 def _is_new_part(key: Key, series: dict[Key, AlertSeries]) -> bool:

@@ -11,7 +11,7 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks.causes import MAY_LEAD
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.members import VOTERS_MISSING
-from raft_exporter.health.checks.node import STATE_UNKNOWN, TEST_ALERT
+from raft_exporter.health.checks.node import NODE_ISOLATED, STATE_UNKNOWN, TEST_ALERT
 from raft_exporter.health.notify import Notices
 from raft_exporter.health.problem import Problem
 from raft_exporter.health.trends import FAULT_TOLERANT_VOTERS, SidecarStatus
@@ -154,7 +154,9 @@ def _other_doubts(
         yield Doubt(f"These checks have failed with an internal error: {', '.join(sorted(failed_checks))}.")
     yield from _unknown_voters(state, verdict, notices)
     if not was_well:  # the problem may have paged long ago
-        yield from (_doubt(problem) for problem in notices.pending if problem.pages)
+        yield from (
+            _doubt(problem) for problem in notices.pending if problem.pages or problem.check is NODE_ISOLATED
+        )
     if state.has_just_woken(now):
         yield Doubt(JUST_WOKEN)
     if not (verdict.problems or (verdict.pending and was_well)):

@@ -91,8 +91,8 @@ class Troubles(Struct, frozen=True):
     full_disk: Collection[str] = ()
     partitioned: Collection[str] = ()
     """The members that another node can't reach."""
-    missing: Collection[str] = ()
-    """The voters of a firing or pending page. If one becomes suspect, its fault has only changed."""
+    absent: Mapping[str, Absence] = {}
+    """The voters that were missing at the last update."""
     not_applying: Collection[str] = ()
     """The members whose state machine hangs."""
 
@@ -230,7 +230,7 @@ def _doubt(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
     if detected is State.UNKNOWN:
         return Voter(Standing.UNKNOWN, "is in an unknown state")
     if detected is State.SUSPECT:
-        return Voter(Standing.AT_RISK, "is suspect", Absence.FAILED if peer in troubles.missing else None)
+        return Voter(Standing.AT_RISK, "is suspect", _lasting_absence(peer, log, troubles))
     if detected is State.ASYMMETRIC:
         # If the leader fails, the two ends of the broken connection can't vote for each other.
         return Voter(
@@ -245,6 +245,12 @@ def _doubt(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
     if (behind := log.behind.get(peer) or 0.0) > CAUGHT_UP:
         return Voter(Standing.AT_RISK, f"is {behind:.0f} s behind the leader", takes_part=True)
     return _COUNTS if has_recent_log(member, now) else UNSEEN_LOG
+
+
+def _lasting_absence(peer: str, log: LogHistory, troubles: Troubles) -> Absence | None:
+    """A missing voter that becomes suspect has only changed its fault, so the wait for its page goes on."""
+    absence = troubles.absent.get(peer)
+    return Absence.CATCHING_UP if absence and peer in log.returning else absence
 
 
 def _fails_repeatedly(state: ClusterState, member: Member, now: float) -> bool:

@@ -75,10 +75,22 @@ def test_the_sidecars_report_the_truth(case):
     assert not violations
 
 
-def test_a_host_that_reboots_beside_a_cut_link_is_not_ok():
-    seed = 640999
+LONG_INCIDENTS = {
+    "a host reboots beside a cut link": (640999, FaultKind.CUT_LINK, FaultKind.POWER_OFF),
+    "such a reboot isolates the leader": (660332, FaultKind.CUT_LINK, FaultKind.POWER_OFF),
+    "both ends of a cut link lose their sidecars": (660896, FaultKind.CUT_LINK, FaultKind.KILL_SIDECAR),
+    "a hung voter loses power before its page": (660436, FaultKind.HANG, FaultKind.POWER_OFF),
+    "the same with other faults": (660886, FaultKind.HANG, FaultKind.POWER_OFF),
+    "the same while another voter is behind a firewall": (660330, FaultKind.HANG, FaultKind.FIREWALL),
+}
+"""The seed of each, and two faults that it must still have."""
+
+
+@pytest.mark.parametrize("incident", LONG_INCIDENTS)
+def test_a_page_fires_in_time_and_no_sidecar_says_ok(incident):
+    seed, *kinds = LONG_INCIDENTS[incident]
     faults = random_faults(seed)
-    assert {FaultKind.CUT_LINK, FaultKind.POWER_OFF} <= {fault.kind for fault in faults}
+    assert {fault.kind for fault in faults}.issuperset(kinds)
     assert not check(*run(seed, faults, end_of(faults)))
 
 
@@ -103,10 +115,3 @@ def test_a_voter_that_restarts_behind_a_firewall_gets_no_time_to_catch_up(restar
         Fault(FaultKind.THREE_VOTERS, ()),
     ]
     assert check(*run(1, faults, end_of(faults))) == []
-
-
-@pytest.mark.parametrize("seed", [660436, 660886])
-def test_the_wait_for_a_page_does_not_begin_again_when_a_hung_voter_loses_power(seed):
-    faults = random_faults(seed)
-    assert {FaultKind.HANG, FaultKind.POWER_OFF} <= {fault.kind for fault in faults}
-    assert not check(*run(seed, faults, end_of(faults)))

@@ -192,6 +192,25 @@ def test_a_page_continues_while_a_hung_voter_loses_power():
     assert statuses_during(sidecars, 15) == {"critical"}
 
 
+def test_the_wait_for_a_page_goes_on_while_a_voter_that_does_not_follow_loses_power():
+    sidecars = Sidecars()
+    sidecars.not_following = {"n3"}
+    assert firing(sidecars.run(25)) == set()
+    sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
+    assert "quorum_at_risk" in firing(sidecars.run(10))
+
+
+@pytest.mark.parametrize("proof", ["n1", "n3", "a write"])
+def test_a_voter_that_did_not_follow_is_missing_until_a_sidecar_at_either_end_or_its_log_can_tell(proof):
+    sidecars = Sidecars()
+    sidecars.not_following = {"n3"}
+    sidecars.run(45).stopped = {"n1", "n3"}
+    assert statuses_during(sidecars, 20) == {"critical"}
+    sidecars.not_following, sidecars.writes = set(), proof == "a write"
+    sidecars.stopped.discard(proof)
+    assert sidecars.run(8).statuses() == {"ok"}
+
+
 def test_a_stalled_leader_stays_a_problem_while_only_its_process_is_seen():
     sidecars = Sidecars()
     sidecars.blocked = {(node, "n1"): unanswered for node in sidecars.stories}

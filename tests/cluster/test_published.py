@@ -32,6 +32,17 @@ def test_a_problem_stays_for_20_s_and_at_least_for_a_minute(down_for, ends_after
     assert firing(sidecars.run(10)) == set()
 
 
+@pytest.mark.parametrize("store", [True, False], ids=["store", "no store"])
+def test_the_end_of_an_outage_that_a_new_sidecar_sees_stays_for_only_20_s(store):
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.leader = {"n1", "n2"}, ""
+    sidecars.run(65).restart("n1", store=store).restart("n2", store=store).dead = set()
+    assert firing(sidecars.run(8)) == {"no_leader"}
+    sidecars.leader = "n1"
+    assert firing(sidecars.run(18)) == {"no_leader"}
+    assert firing(sidecars.run(5)) == set()
+
+
 def test_an_override_ends_a_problem_at_once_which_returns_only_if_it_lasts():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
@@ -111,5 +122,5 @@ def test_a_sidecar_that_starts_or_whose_node_is_no_member_has_no_sight():
 def test_the_sidecar_of_a_node_that_is_no_member_accuses_no_member(seen, published):
     sidecars, gauge = Sidecars(), Published()
     sidecars.dead = {"n3"}
-    gauge.update(sidecars.run(20)["n1"].verdict(), seen, None, sidecars.now)
+    gauge.update(sidecars.run(20)["n1"].verdict(), seen, None, sidecars.now, woke_at=0.0)
     assert len(gauge.series) == published

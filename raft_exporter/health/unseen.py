@@ -1,0 +1,86 @@
+"""The members that one sidecar can't judge. Its report is no evidence that their problems have ended."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from raft_exporter.cluster.member import Member
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import NEVER, Reason, State
+from raft_exporter.health.checks.check import Seen
+from raft_exporter.health.checks.members import PEER_STALLED
+from raft_exporter.health.checks.quorum import LEADER_STALLED
+from raft_exporter.health.following import has_witness
+from raft_exporter.health.voters import Absence
+
+_STALLS: Final = {LEADER_STALLED.name, PEER_STALLED.name}
+
+
+class UnseenMembers:
+    """Remembers the faults that a member can still have while it looks online."""
+
+    def __init__(self) -> None:
+        self._stalled_at: dict[str, float] = {}
+        """When the main loop of a member last hung, until there is a sign that it works."""
+        self._stalled_before_start: set[str] = set()
+        """The members whose stall this sidecar knows only from the others."""
+        self._not_following_at: dict[str, float] = {}
+        """When a voter last had no contact with the leader, until a sidecar or its log can tell again."""
+
+    def update(self, seen: Seen) -> set[str]:
+        """Return the ids of the members that the sidecar can't judge now."""
+        healthy = dict(seen.state.recent_opinion(seen.now).autopilot)
+        unknown = {
+            peer
+            for peer, member in seen.failing.items()
+            if member.detected.state is State.UNKNOWN and not healthy.get(peer)
+        }
+        return unknown | ((self._may_be_stalled(seen) | self._may_not_follow(seen)) - seen.failing.keys())
+
+    def _may_be_stalled(self, seen: Seen) -> set[str]:
+        members = seen.state.members
+        self._stalled_at = {
+            peer: at
+            for peer, at in self._stalled_at.items()
+            if peer in members
+            and max(members[peer].main_loop_heard_at, members[peer].log_changed_at)
+            < at - seen.state.thresholds.unit
+            and not members[peer].failed_since(at)
+        }
+        for peer, member in seen.failing.items():
+            if member.detected.reason is Reason.MAIN_LOOP_SILENT and member.main_loop_heard_at > NEVER:
+                self._stalled_at[peer] = seen.now
+        self._stalled_before_start = {
+            peer
+            for peer in {*self._stalled_before_start, *_reported_stalls(seen.state)}
+            if peer in members and _is_unobserved(members[peer], seen.state.started_at)
+        }
+        return {*self._stalled_at, *self._stalled_before_start}
+
+    def _may_not_follow(self, seen: Seen) -> set[str]:
+        state, now = seen.state, seen.now
+        unproven = {
+            peer: at
+            for peer, at in self._not_following_at.items()
+            if peer in seen.voters
+            and state.members[peer].log_changed_at <= at
+            and not has_witness(state, peer, now)
+        }
+        self._not_following_at = unproven | {
+            peer: now for peer, voter in seen.voters.items() if voter.absence is Absence.NOT_FOLLOWING
+        }
+        return set(unproven)
+
+
+def _reported_stalls(state: ClusterState) -> Iterator[str]:
+    """Yield the members that other sidecars report as stalled, even if that is unverified."""
+    for received in state.reports.latest().values():
+        unverified = ((row.check, row.peer) for row in received.assessment.unverified)
+        yield from (peer for name, peer in (*received.report.checks, *unverified) if name in _STALLS)
+
+
+def _is_unobserved(member: Member, since: float) -> bool:
+    """Return whether this sidecar has not seen a member stall, work or restart since this time."""
+    has_worked = max(member.main_loop_heard_at, member.log_grew_after) >= since
+    return not (has_worked or member.transitions[State.STALLED] or member.failed_since(since))
