@@ -70,7 +70,7 @@ class UnseenMembers:
         self._not_following_at = unproven | {
             peer: now for peer, voter in seen.voters.items() if voter.absence is Absence.NOT_FOLLOWING
         }
-        return set(unproven)
+        return set(unproven) if seen.leader.id else set()  # without a leader, no voter can follow
 
 
 def _reported_stalls(state: ClusterState) -> Iterator[str]:

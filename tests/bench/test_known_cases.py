@@ -82,12 +82,13 @@ LONG_INCIDENTS = {
     "a hung voter loses power before its page": (660436, FaultKind.HANG, FaultKind.POWER_OFF),
     "the same with other faults": (660886, FaultKind.HANG, FaultKind.POWER_OFF),
     "the same while another voter is behind a firewall": (660330, FaultKind.HANG, FaultKind.FIREWALL),
+    "the leader steps down while a voter does not follow": (670041, FaultKind.FIREWALL, FaultKind.POWER_OFF),
 }
 """The seed of each, and two faults that it must still have."""
 
 
 @pytest.mark.parametrize("incident", LONG_INCIDENTS)
-def test_a_page_fires_in_time_and_no_sidecar_says_ok(incident):
+def test_a_long_incident_breaks_no_rule(incident):
     seed, *kinds = LONG_INCIDENTS[incident]
     faults = random_faults(seed)
     assert {fault.kind for fault in faults}.issuperset(kinds)
