@@ -16,7 +16,7 @@ from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.parts import LOWER_TOLERANCE, is_form
 from raft_exporter.health.problem import Phase, Problem
 from raft_exporter.health.vote import NO_MAJORITY, Vote
-from raft_exporter.health.voters import Voter
+from raft_exporter.health.voters import Standing, Voter
 
 _KEPT: Final = 120.0
 """Seconds for which the ledger keeps a resolved problem. Its alert ends within this time."""
@@ -173,10 +173,13 @@ def _is_obsolete(problem: Problem, state: ClusterState, vote: Vote, voters: Mapp
 
 
 def _are_gone(peers: Iterable[str], state: ClusterState, voters: Mapping[str, Voter]) -> bool:
-    """Return whether all these members were removed or are offline, which is a problem of its own."""
+    """Return whether all these members were removed or are offline, which is a problem of its own.
+
+    For a voter, the vote must agree: behind a firewall, all others look offline.
+    """
     return all(
         state.members[peer].detected.state is State.OFFLINE
-        and not (peer in voters and voters[peer].takes_part)
+        and (peer not in voters or voters[peer].standing is Standing.LOST)
         for peer in peers
         if peer in state.members
     )

@@ -28,6 +28,7 @@ from raft_exporter.health.voters import UNSEEN_LOG, Absence, Standing, Voter
 NO_MAJORITY: Final = frozenset({QUORUM_LOST.name, NO_LEADER.name})
 """The checks that say that no majority works. To a node that is cut off, it always looks like that."""
 
+_ABOUT_VOTERS: Final = (QUORUM_LOST, QUORUM_AT_RISK)
 _STANDINGS: Final = {str(standing): standing for standing in Standing}
 _ABSENCES: Final = {str(absence): absence for absence in Absence}
 _LOST: Final = Voter(Standing.LOST, "is unavailable, according to most sidecars")
@@ -189,6 +190,9 @@ class Vote:
         name = problem.check.name
         if problem.check.needs_one_sidecar:
             return bool(sidecars)
+        if problem.check.subject is Subject.CLUSTER:  # each sidecar must count the same ballots
+            about = self._missed_by(sidecars) if problem.check in _ABOUT_VOTERS else []
+            problem = replace(problem, members=about)
         against = sum(
             reporter not in sidecars
             and ballot(received, problem) is Ballot.PASSING
@@ -240,12 +244,16 @@ class Vote:
 
     def _miss_former_member(self, sidecars: Iterable[str]) -> bool:
         """Return whether these sidecars miss a voter that was removed before this one started."""
+        return any(peer not in self._state.members for peer in self._missed_by(sidecars))
+
+    def _missed_by(self, sidecars: Iterable[str]) -> list[str]:
+        """Return the voters that any of these sidecars reports as missing."""
         rows = (row for reporter in sidecars for row in self.recent[reporter].assessment.voters)
-        return any(row.absence and row.peer not in self._state.members for row in rows)
+        return list({row.peer for row in rows if row.absence})
 
     def _missing(self, check: HealthCheck, voters: Mapping[str, Voter]) -> list[str]:
         """Return the members that a problem of the cluster is about."""
-        if check not in (QUORUM_LOST, QUORUM_AT_RISK):
+        if check not in _ABOUT_VOTERS:
             return []
         absent = [peer for peer, voter in voters.items() if voter.absence]
         if check is QUORUM_AT_RISK and len(self._voters.difference(absent)) < majority(len(self._voters)):

@@ -83,6 +83,7 @@ LONG_INCIDENTS = {
     "the same with other faults": (660886, FaultKind.HANG, FaultKind.POWER_OFF),
     "the same while another voter is behind a firewall": (660330, FaultKind.HANG, FaultKind.FIREWALL),
     "the leader steps down while a voter does not follow": (670041, FaultKind.FIREWALL, FaultKind.POWER_OFF),
+    "a sidecar continues behind a firewall": (670747, FaultKind.FIREWALL, FaultKind.FREEZE_SIDECAR),
 }
 """The seed of each, and two faults that it must still have."""
 
