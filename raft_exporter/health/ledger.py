@@ -118,8 +118,16 @@ class Ledger:
         return tuple(filter(self._is_solved, self.resolved))
 
     def _known(self, state: ClusterState, vote: Vote) -> dict[Key, Problem]:
-        """Return the open problems of this sidecar, and the unverified ones of the others."""
-        relayed = (problem for problem in _relayed(state, vote) if not self._is_solved(problem.key))
+        """Return the open problems of this sidecar, and the unverified ones of the others.
+
+        If only one sidecar can detect a problem, the others accept that this one has seen its end. Any
+        other problem returns until a ballot is passing, so that all sidecars agree.
+        """
+        relayed = (
+            problem
+            for problem in _relayed(state, vote)
+            if not (problem.check.needs_one_sidecar and self._is_solved(problem.key))
+        )
         return {problem.key: problem for problem in relayed} | self.open
 
     def _is_solved(self, key: Key) -> bool:

@@ -84,6 +84,7 @@ LONG_INCIDENTS = {
     "the same while another voter is behind a firewall": (660330, FaultKind.HANG, FaultKind.FIREWALL),
     "the leader steps down while a voter does not follow": (670041, FaultKind.FIREWALL, FaultKind.POWER_OFF),
     "a sidecar continues behind a firewall": (670747, FaultKind.FIREWALL, FaultKind.FREEZE_SIDECAR),
+    "only one sidecar sees a lost quorum end, for a moment": (671933, FaultKind.HANG, FaultKind.FIREWALL),
 }
 """The seed of each, and two faults that it must still have."""
 
