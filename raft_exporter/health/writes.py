@@ -80,13 +80,20 @@ class WriteHistory:
             return
         continues = sample.work == self._last.work and 0 <= wall - self._last_wall <= _MAX_GAP
         self._last, self._last_wall = sample, wall
-        if sample.doubt and self.periods and (last := self.periods[-1]).work:
-            self.periods[-1] = WritePeriod(
-                last.start, max(last.start, min(last.end, wall - sample.doubt)), work=True
-            )
+        if sample.doubt:
+            self._take_back(wall - sample.doubt)
         if sample.work is not None:
             start, end = (self.periods[-1].start, self.periods.pop().end) if continues else (wall, wall)
             self.periods.append(WritePeriod(start, max(end, wall - sample.age), sample.work))
+
+    def _take_back(self, since: float) -> None:
+        """Forget that writes worked after this Unix time."""
+        for position in reversed(range(len(self.periods))):
+            period = self.periods[position]
+            if period.end <= since:
+                break
+            if period.work:
+                self.periods[position] = WritePeriod(period.start, max(period.start, since), work=True)
 
 
 class Impact(NamedTuple):

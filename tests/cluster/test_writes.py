@@ -58,6 +58,20 @@ def test_a_late_detection_takes_back_that_writes_worked():
     assert impact(history.periods, 0.0, 101.0).unknown == [(70.0, 101.0)]
 
 
+@examples(
+    "stored",
+    {
+        "one period": [WritePeriod(0.0, 90.0, True)],
+        "two periods": [WritePeriod(0.0, 85.0, True), WritePeriod(86.0, 90.0, True)],
+    },
+)
+def test_it_also_does_so_if_writes_are_already_known_to_be_blocked(stored):
+    history = WriteHistory()
+    history.restore([*stored, WritePeriod(91.0, 100.0, False)])
+    history.add(WriteSample(1.0, None, doubt=31.0), 101.0)
+    assert impact(history.periods, 0.0, 100.0) == ([(91.0, 100.0)], [(70.0, 91.0)])
+
+
 def test_sidecars_that_contradict_each_other_prove_nothing():
     periods = [WritePeriod(0.0, 60.0, True), WritePeriod(50.0, 100.0, False)]
     assert impact(periods, 0.0, 100.0) == ([(60.0, 100.0)], [(50.0, 60.0)])
