@@ -187,6 +187,15 @@ def test_vault_can_elect_leaders_that_do_not_become_active(commits, cause, telem
     assert causes(story) == {"no_leader": cause}
 
 
+def test_a_sidecar_that_has_never_seen_an_active_vault_counts_from_its_own_start():
+    story = Story(N1, N2, N3)
+    story.sidecar = healthy("vault").sidecar
+    story.run(3.0, status(Role.UNKNOWN, "", None), *ALL, LeaderHeard())
+    assert causes(story) == {}
+    story.run(8.0, status(Role.UNKNOWN, "", None), *ALL, LeaderHeard())
+    assert [(problem.check.name, problem.since) for problem in story.health.active] == [("no_leader", 0.0)]
+
+
 @pytest.mark.parametrize(
     ("system", "api_up", "cause"),
     [("vault", True, "audit"), ("consul", True, None), ("vault", False, "api_down")],

@@ -186,7 +186,8 @@ def _no_leader(seen: Seen) -> Iterator[Finding]:
     since = seen.leader.missing_since
     has_seal = seen.sidecar.profile.has_seal
     if since is None and has_seal and seen.status is not None and seen.status.leader_id == "":
-        since = seen.state.node.leader_since  # the heartbeats of a leader that is not active serve no client
+        # The heartbeats of a leader that is not active serve no client.
+        since = max(seen.state.node.leader_since, seen.state.started_at)
     if since is None:
         return
     finding = _why_no_leader(seen)
