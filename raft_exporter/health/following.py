@@ -32,7 +32,7 @@ def following(state: ClusterState, now: float) -> dict[str, bool]:
     return {peer: follows for peer, follows in found.items() if peer != leader}
 
 
-def has_witness(state: ClusterState, peer: str, now: float) -> bool:
+def can_tell_following(state: ClusterState, peer: str, now: float) -> bool:
     """Return whether a sidecar can tell if a member follows: its own, or the leader's after its warm-up."""
     leader = leadership(state, now).id or ""
     if leader in {peer, state.node.id} or peer in following(state, now):

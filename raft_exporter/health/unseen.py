@@ -11,7 +11,7 @@ from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.health.checks.check import Seen
 from raft_exporter.health.checks.members import PEER_STALLED
 from raft_exporter.health.checks.quorum import LEADER_STALLED
-from raft_exporter.health.following import has_witness
+from raft_exporter.health.following import can_tell_following
 from raft_exporter.health.voters import Absence
 
 _STALLS: Final = {LEADER_STALLED.name, PEER_STALLED.name}
@@ -65,7 +65,7 @@ class UnseenMembers:
             for peer, at in self._not_following_at.items()
             if peer in seen.voters
             and state.members[peer].log_changed_at <= at
-            and not has_witness(state, peer, now)
+            and not can_tell_following(state, peer, now)
         }
         self._not_following_at = unproven | {
             peer: now for peer, voter in seen.voters.items() if voter.absence is Absence.NOT_FOLLOWING
