@@ -4,7 +4,7 @@ server:
   terminationGracePeriodSeconds: 30 # the chart's 10 s are too short for the preStop hook
   extraContainers:
     - name: raft-exporter
-      image: registry.example.org/raft-exporter:0.4.0
+      image: registry.example.org/raft-exporter:0.5.0
       command: # restart the sidecar inside its container: a container that exits makes the pod unready
         - sh
         - -c
