@@ -126,17 +126,20 @@ archive: ## Make a download that needs no Python (micromamba; two minutes)
 packages: archive build/nfpm ## Make the archive, and a .deb and an .rpm from it (micromamba, Go)
 	scripts/packages
 
+.PHONY: generate
+generate: rules dashboards docs ## Write the generated rules, dashboards and pages of the docs
+
 .PHONY: docs
 docs: setup ## Generate the reference pages, the table of rules and the OpenAPI document
 	mkdir -p build
-	$(PYTHON_BIN) -m reference.metrics > build/metrics.md
-	$(PYTHON_BIN) -m reference.configuration > build/configuration.md
-	$(PYTHON_BIN) -m reference.commands > build/cli.md
-	$(PYTHON_BIN) -m reference.openapi > build/openapi.json
+	$(PYTHON_BIN) -m generators.reference.metrics > build/metrics.md
+	$(PYTHON_BIN) -m generators.reference.configuration > build/configuration.md
+	$(PYTHON_BIN) -m generators.reference.commands > build/cli.md
+	$(PYTHON_BIN) -m generators.reference.openapi > build/openapi.json
 	mv build/metrics.md build/configuration.md build/cli.md docs/
 	mv build/openapi.json raft_exporter/web/static/
-	$(PYTHON_BIN) -m reference.rules_table
-	$(PYTHON_BIN) -m reference.checks_table
+	$(PYTHON_BIN) -m generators.reference.rules_table
+	$(PYTHON_BIN) -m generators.reference.checks_table
 
 .PHONY: rules
 rules: setup ## Generate the rule files, and the PrometheusRule for Kubernetes
@@ -149,12 +152,12 @@ dashboards: setup ## Generate the Grafana dashboards in grafana/dashboards from 
 
 .PHONY: pictures
 pictures: setup build/raftnode ## Make the README's pictures in docs/pictures from a real incident (eight minutes)
-	$(PYTHON_BIN) -m pictures
+	$(PYTHON_BIN) -m generators.pictures
 
 .PHONY: clean
 clean: ## Remove what was built and cached, but for .venv
 	rm -rf build dist htmlcov .coverage .coverage.* .mypy_cache .pytest_cache .ruff_cache .hypothesis
-	find raft_exporter tests bench grafana pictures reference rules -name __pycache__ -prune -exec rm -rf {} + 2>/dev/null || true
+	find raft_exporter tests bench generators grafana rules -name __pycache__ -prune -exec rm -rf {} + 2>/dev/null || true
 
 # Go knows best whether its own build is up to date.
 .PHONY: build/raftnode

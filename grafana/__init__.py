@@ -1,4 +1,4 @@
-"""The generator of the Grafana dashboards (``make dashboards``). docs/dashboards.md describes them."""
+"""The generator of the Grafana dashboards (``make generate``). docs/dashboards.md describes them."""
 
 import warnings
 

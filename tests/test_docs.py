@@ -18,12 +18,12 @@ import click
 import pytest
 import yaml
 
+from generators.reference.configuration import SHARED, sections
 from raft_exporter import config
 from raft_exporter.cli import main
 from raft_exporter.demo.cluster import Process, free_ports, until
 from raft_exporter.views.metrics import METRICS
 from raft_exporter.web import server, stream
-from reference.configuration import SHARED, sections
 from tests.conftest import Need
 
 ROOT = Path(__file__).resolve().parents[1]

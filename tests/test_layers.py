@@ -134,9 +134,10 @@ def test_all_imported_packages_are_dependencies_or_in_the_standard_library() -> 
 
 def test_make_docs_imports_no_tests():
     recipe = re.search(r"^docs:.*\n((?:\t.*\n)+)", (ROOT / "Makefile").read_text(), re.MULTILINE)[1]
-    assert set(re.findall(r" -m (\w+)", recipe)) == {"reference"}
-    found = {module.split(".")[0] for path in (ROOT / "reference").rglob("*.py") for module in imports(path)}
-    assert {name for name in found if (ROOT / name).is_dir()} <= {"raft_exporter", "reference"}
+    assert set(re.findall(r" -m (\w+\.\w+)", recipe)) == {"generators.reference"}
+    files = (ROOT / "generators/reference").rglob("*.py")
+    found = {module.split(".")[0] for path in files for module in imports(path)}
+    assert {name for name in found if (ROOT / name).is_dir()} <= {"raft_exporter", "generators"}
 
 
 @pytest.mark.parametrize("name", sorted(path.parent.name for path in ROOT.glob("bench/*/__init__.py")))

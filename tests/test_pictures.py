@@ -8,10 +8,21 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from pictures.__main__ import FOLDER, FRAMES, STYLES
-from pictures.camera import camera, chromium
-from pictures.incident import AlertRow, Event, Incident, Notice, Row, Span, alert_rows, notices_of, row, spans
-from pictures.timeline import WIDTH, Scale, clock, document, label, lanes, timeline
+from generators.pictures.__main__ import FOLDER, FRAMES, STYLES
+from generators.pictures.camera import camera, chromium
+from generators.pictures.incident import (
+    AlertRow,
+    Event,
+    Incident,
+    Notice,
+    Row,
+    Span,
+    alert_rows,
+    notices_of,
+    row,
+    spans,
+)
+from generators.pictures.timeline import WIDTH, Scale, clock, document, label, lanes, timeline
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.receiver import Notification, NotifiedAlert
 

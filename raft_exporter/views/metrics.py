@@ -1,6 +1,6 @@
 """All metrics: names, types, labels and help texts.
 
-``make docs`` generates docs/metrics.md from this module.
+``make generate`` generates docs/metrics.md from this module.
 """
 
 from __future__ import annotations

@@ -9,9 +9,9 @@ import click
 import pytest
 from click.testing import CliRunner
 
+from generators.reference import commands as command_reference
 from raft_exporter.cli import main
 from raft_exporter.cli.flags import FLAGS
-from reference import commands as command_reference
 
 PAGE = (Path(__file__).parents[2] / "docs" / "cli.md").read_text()
 SECTIONS = dict(re.findall(r"^## `(.+?)`\n(.*?)(?=^## |\Z)", PAGE, re.MULTILINE | re.DOTALL))
@@ -24,7 +24,7 @@ def variable(command: str, flag: str) -> str:
 
 
 def test_the_page_is_up_to_date() -> None:
-    assert command_reference.markdown() == PAGE, "run `make docs`"
+    assert command_reference.markdown() == PAGE, "run `make generate`"
 
 
 def test_each_command_has_a_section() -> None:

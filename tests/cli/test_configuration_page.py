@@ -11,11 +11,11 @@ import msgspec
 import pytest
 import yaml
 
+from generators.reference import configuration as configuration_reference
 from raft_exporter import config
 from raft_exporter.cli.flags import with_flags
 from raft_exporter.config import Config
 from raft_exporter.config.schema import TlsConfig
-from reference import configuration as configuration_reference
 
 DOCS = Path(__file__).parents[2] / "docs"
 EXAMPLE = (DOCS / "every-key.yml").read_text()
@@ -63,7 +63,7 @@ def keys() -> set[str]:
 
 
 def test_the_page_is_up_to_date() -> None:
-    assert configuration_reference.markdown() == PAGE, "run `make docs`"
+    assert configuration_reference.markdown() == PAGE, "run `make generate`"
 
 
 def test_every_key_is_on_the_page() -> None:

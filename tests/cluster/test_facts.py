@@ -2,10 +2,10 @@
 
 import pytest
 
+from generators.reference.rules_table import PAGE, TABLE, table
 from raft_exporter.cluster.facts import Contact, Facts, PortState
 from raft_exporter.cluster.rules import RULES
 from raft_exporter.cluster.states import State
-from reference.rules_table import PAGE, TABLE, table
 from tests.cluster.moment import NOW, detected, known
 from tests.cluster.story import POLICY
 
@@ -126,4 +126,4 @@ def test_the_last_rule_always_applies():
 
 def test_the_documentation_has_all_rules():
     found = TABLE.search(PAGE.read_text())
-    assert found[0] == table(), "run `make docs`"
+    assert found[0] == table(), "run `make generate`"

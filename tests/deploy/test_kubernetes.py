@@ -180,7 +180,7 @@ def test_selectors_match_the_pods_and_their_ports(resources, pod):
 
 def test_the_rules_are_up_to_date():
     found = (FOLDER / "monitoring" / "prometheusrule.yaml").read_text()
-    assert found == printed("rules", "--format", "kubernetes"), "run make rules"
+    assert found == printed("rules", "--format", "kubernetes"), "run make generate"
 
 
 def test_the_dashboards_are_up_to_date(need):

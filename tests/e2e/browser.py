@@ -20,7 +20,7 @@ from playwright.sync_api import (
     sync_playwright,
 )
 
-from pictures.camera import CHROMIUM_FLAGS, chromium
+from generators.pictures.camera import CHROMIUM_FLAGS, chromium
 from tests.conftest import Need
 
 CONNECTION_ERRORS: Final = (

@@ -5,9 +5,9 @@ from math import nan
 
 import pytest
 
+from generators.reference.metrics import OF_GO_SERVICE
 from raft_exporter.sources.node_api.registry import SYSTEMS
 from raft_exporter.views.metrics import METRICS
-from reference.metrics import OF_GO_SERVICE
 from tests.exam.answers import Answer
 from tests.exam.numbers import COMPARISONS, NOT_COMPARED, Look, Moment, Scrape, untrue
 

@@ -9,12 +9,12 @@ import pytest
 import yaml
 from promql_parser import AggregateExpr, MatrixSelector, SubqueryExpr, parse
 
+from generators.reference.metrics import QUERIES
 from raft_exporter.cli.site_rules import PLACE
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.runtime.packaged_files import ALERT_FILE, rule_texts
 from raft_exporter.views.metrics import METRICS
-from reference.metrics import QUERIES
 from rules import check_alerts
 from rules.__main__ import files
 from tests.cli.commands import printed

@@ -7,13 +7,13 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
+from generators.reference.checks_table import condition_of
 from raft_exporter.cli.safe_to_restart import next_advice, wait_until_safe
 from raft_exporter.demo.cluster import until
 from raft_exporter.health.checks.check import HealthCheck
 from raft_exporter.health.checks.node import TOKEN_REFUSED
 from raft_exporter.sources.node_api.adapter import Condition
 from raft_exporter.sources.node_api.registry import class_of
-from reference.checks_table import condition_of
 from tests.harness.faults import Kind
 from tests.systems.bounds import AGREED_WITHIN, MEMBERS_WITHIN, PATIENCE, REFUSED_WITHIN
 from tests.systems.check_faults import CHECK_FAULTS, endless_statement

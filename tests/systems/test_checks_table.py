@@ -2,9 +2,9 @@
 
 import pytest
 
+from generators.reference.checks_table import PAGE, PROVED, TABLE, table
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.sources.node_api.registry import SYSTEMS
-from reference.checks_table import PAGE, PROVED, TABLE, table
 from tests.systems.check_faults import CHECK_FAULTS
 
 

@@ -17,6 +17,7 @@ import pytest
 from prometheus_client.openmetrics.parser import text_string_to_metric_families as parse_openmetrics
 from prometheus_client.parser import text_string_to_metric_families
 
+from generators.reference.metrics import markdown
 from raft_exporter.cluster.evidence import (
     Configuration,
     Evidence,
@@ -55,7 +56,6 @@ from raft_exporter.views.metrics import (
     METRICS,
     MetricType,
 )
-from reference.metrics import markdown
 
 DOCS = Path(__file__).parents[2] / "docs"
 SERVERS = (Server("n1", "a:1"), Server("n2", "b:1"), Server("n3", "c:1", Suffrage.NONVOTER))
@@ -163,11 +163,11 @@ def exposition(table: ClusterState) -> Exposition:
 
 
 def test_the_documentation_is_up_to_date() -> None:
-    assert (DOCS / "metrics.md").read_text() == markdown(), "run `make docs`"
+    assert (DOCS / "metrics.md").read_text() == markdown(), "run `make generate`"
 
 
 def test_the_documented_command_writes_the_documentation() -> None:
-    command = [sys.executable, "-m", "reference.metrics"]
+    command = [sys.executable, "-m", "generators.reference.metrics"]
     result = subprocess.run(command, capture_output=True, text=True, check=True)
     assert result.stdout == markdown()
 

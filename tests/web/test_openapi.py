@@ -17,10 +17,10 @@ from schemathesis.config import (
 from schemathesis.engine import from_schema
 from schemathesis.engine.events import NonFatalError, ScenarioFinished
 
+from generators.reference.openapi import document, text
 from raft_exporter.config import Config, NodeConfig, ObserverConfig, PeerConfig, ProbeConfig, WebConfig
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sidecar import Sidecar
-from reference.openapi import document, text
 from tests.web.fake_sidecar import FakeSidecar
 
 MEMBERS = ("n1", "n2", "a/b")
@@ -114,7 +114,7 @@ def refs(part):
 
 async def test_the_sidecar_serves_the_generated_document():
     async with FakeSidecar().client() as session:
-        assert await (await session.get("/api/openapi.json")).text() == text(), "run make docs"
+        assert await (await session.get("/api/openapi.json")).text() == text(), "run make generate"
 
 
 def test_the_document_and_the_router_name_the_same_routes_and_methods():

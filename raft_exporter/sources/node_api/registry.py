@@ -6,13 +6,13 @@ If one URL has the state of a program, describe it in ``config/programs.yml``. T
 2. Add NAME to ``System`` in ``config/schema.py``.
 3. Write ``deploy/examples/NAME/raft-exporter.yml``, and describe the system in ``docs/systems.md``.
 4. If its first steps or its recovery differ from those of a Go service, add it to ``config/profiles.yml``.
-5. Run ``make docs`` to update the reference pages.
+5. Run ``make generate`` to update the reference pages.
 
 To add a fact that a server reports:
 
 1. Add the field to the struct of the answer, such as ``Health`` in ``vault_answers.py``.
 2. Pass it on in ``NodeStatus`` if it is part of Raft's state, and otherwise in ``ServerOpinion``.
-3. If it becomes a metric, add that to ``exports`` of this adapter, and run ``make docs``.
+3. If it becomes a metric, add that to ``exports`` of this adapter, and run ``make generate``.
 """
 
 from __future__ import annotations

@@ -2,9 +2,9 @@
 
 import pytest
 
+from generators.reference.metrics import systems_of
 from raft_exporter.sources.node_api.adapter import Condition
 from raft_exporter.sources.node_api.vault import VaultAdapter
-from reference.metrics import systems_of
 
 
 def test_a_new_metric_must_be_declared():

@@ -119,7 +119,7 @@ def markdown() -> str:
         "",
         "## Reference",
         "",
-        "`make docs` generates this page from `raft_exporter/views/metrics.py`.",
+        "`make generate` generates this page from `raft_exporter/views/metrics.py`.",
         "",
         "- The label `peer` is the server id of a member.",
         "- The series of a member end when it leaves the configuration.",

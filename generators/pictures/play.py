@@ -7,7 +7,17 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Final
 
-from pictures.incident import STEP, AlertRow, Event, Incident, Notice, Row, alert_rows, notices_of, row
+from generators.pictures.incident import (
+    STEP,
+    AlertRow,
+    Event,
+    Incident,
+    Notice,
+    Row,
+    alert_rows,
+    notices_of,
+    row,
+)
 from raft_exporter.demo.cluster import SidecarProcess, until
 from raft_exporter.demo.monitoring import Watch, alertmanager_example, shipped_rules
 from raft_exporter.demo.receiver import Receiver

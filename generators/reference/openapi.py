@@ -1,4 +1,4 @@
-"""Generates the OpenAPI 3.1 document of the API from its types (``make docs``).
+"""Generates the OpenAPI 3.1 document of the API from its types (``make generate``).
 
 https://spec.openapis.org/oas/v3.1.0
 """

@@ -21,7 +21,7 @@ _SHARED: Final = ("url", "ca_file", "cert_file", "key_file")
 _INTRODUCTION: Final = """\
 # Commands
 
-`make docs` generates this page from the commands in `raft_exporter/cli/`.
+`make generate` generates this page from the commands in `raft_exporter/cli/`.
 
 The exit code is 0 for success, 1 for a failure, and 2 for wrong usage or an invalid configuration.
 [`health`](#health) has its own exit codes.

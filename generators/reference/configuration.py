@@ -47,7 +47,7 @@ def _heartbeat_timeouts() -> str:
 _INTRODUCTION: Final = f"""\
 # Configuration
 
-`make docs` generates this page from `raft_exporter/config/schema.py`.
+`make generate` generates this page from `raft_exporter/config/schema.py`.
 
 The sidecar needs no configuration file if the [flags of `run`](cli.md#run) are enough. Example of a file:
 

@@ -9,13 +9,13 @@ from typing import Final
 import click
 from playwright.sync_api import Page
 
-from pictures.camera import Frame, camera
-from pictures.play import play
-from pictures.timeline import document
+from generators.pictures.camera import Frame, camera
+from generators.pictures.play import play
+from generators.pictures.timeline import document
 from raft_exporter.cli.exit_codes import reported
 from raft_exporter.demo.cluster import SidecarProcess
 
-_REPOSITORY: Final = Path(__file__).resolve().parents[1]
+_REPOSITORY: Final = Path(__file__).resolve().parents[2]
 FOLDER: Final = _REPOSITORY / "docs" / "pictures"
 STYLES: Final = (
     _REPOSITORY / "raft_exporter" / "web" / "static" / "page.css",

@@ -1,4 +1,4 @@
-"""``python -m reference.checks_table``: write the table of checks and systems into docs/systems.md."""
+"""Writes the table of checks and systems into docs/systems.md."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from raft_exporter.health.checks.check import HealthCheck
 from raft_exporter.sources.node_api.adapter import Adapter, Condition
 from raft_exporter.sources.node_api.registry import SYSTEMS
 
-PAGE: Final = Path(__file__).resolve().parents[1] / "docs" / "systems.md"
+PAGE: Final = Path(__file__).resolve().parents[2] / "docs" / "systems.md"
 TABLE: Final = re.compile(r"^\| check \|.*\n(?:\|.*\n)+", re.MULTILINE)
 
 PROVED: Final = {

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from html import escape
 from typing import Final
 
-from pictures.incident import AlertRow, Incident, Notice, Row
+from generators.pictures.incident import AlertRow, Incident, Notice, Row
 
 WIDTH: Final = 960
 _LEFT: Final = 240

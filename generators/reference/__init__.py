@@ -1,0 +1,1 @@
+"""Generates the reference pages in docs/ and the OpenAPI document (``make generate``)."""

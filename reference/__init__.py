@@ -1,1 +1,0 @@
-"""Generates the reference pages in docs/ and the OpenAPI document (``make docs``), outside the package."""
