@@ -198,7 +198,7 @@ class Sidecar:
             sidecars=self._others.known(),
             clocks=self._others.clocks,
             silent_sidecars=self._others.hints(),
-            blind=self.health.blind,
+            missing_sources=self.health.missing_sources,
             store=config.store.path,
             store_errors=self.health.recent_store_errors,
             lag=self._lag,

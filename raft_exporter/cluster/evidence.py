@@ -407,7 +407,11 @@ class UnverifiedProblem(Struct, frozen=True):
     leader: str = ""
 
 
-class Assessment(Struct, frozen=True):
+ASSESSMENT_KEYS: Final = {"abstains": "blind", "cant_tell": "unsure", "cant_tell_members": "unseen"}
+"""The released names of fields, in reports and in evidence files."""
+
+
+class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """What another sidecar concludes from its own evidence, besides the checks that fire there."""
 
     leader: str = ""
@@ -415,8 +419,8 @@ class Assessment(Struct, frozen=True):
     voters: tuple[ReportedVoter, ...] = ()
     confirming: tuple[tuple[str, str], ...] = ()
     """Its pending problems."""
-    blind: tuple[str, ...] = ()
-    """The checks on which it does not vote: they lack a source, or are ``unsure``."""
+    abstains: tuple[str, ...] = ()
+    """The checks on which it outvotes no other sidecar: they lack a source, or are in ``cant_tell``."""
     disabled: tuple[str, ...] = ()
     overrides: tuple[ReportedOverride, ...] = ()
     reserved: str | None = ""
@@ -427,10 +431,10 @@ class Assessment(Struct, frozen=True):
     """Its node runs, and has no leader."""
     applies_nothing: bool = False
     """The state machine of its node hangs."""
-    unsure: tuple[str, ...] = ()
-    """The checks that it has not watched for long enough, or that have raised an exception."""
-    unseen: tuple[str, ...] = ()
-    """The members that it can't judge."""
+    cant_tell: tuple[str, ...] = ()
+    """The checks of which it can't tell whether their problems have ended."""
+    cant_tell_members: tuple[str, ...] = ()
+    """The members about which it can't tell."""
     unverified: tuple[UnverifiedProblem, ...] = ()
     resolved: tuple[tuple[str, str], ...] = ()
     """The problems whose end it has seen lately."""

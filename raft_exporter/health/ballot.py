@@ -23,10 +23,10 @@ def ballot(received: ReceivedReport, problem: Problem) -> Ballot:
     report, assessment, check = received.report, received.assessment, problem.check
     if problem.key in report.checks:
         return Ballot.FAILING
-    if check.name in assessment.unsure:
+    if check.name in assessment.cant_tell:
         return Ballot.CANT_TELL
     if check.subject is not Subject.NODE and (
-        report.isolated or any(peer in assessment.unseen for peer in problem.members)
+        report.isolated or any(peer in assessment.cant_tell_members for peer in problem.members)
     ):
         return Ballot.CANT_TELL
     needs_its_server = check.of_leader and check.needs_one_sidecar and report.reporter == problem.leader

@@ -7,25 +7,19 @@ from typing import Final
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.health.cant_tell import CantTell
 from raft_exporter.health.checks import ABOUT_WRITES, BY_NAME, CHECKS, importance
-from raft_exporter.health.checks.check import Finding, HealthCheck, Key, Need, Seen, Subject
+from raft_exporter.health.checks.check import Finding, Key, Seen, Subject
 from raft_exporter.health.checks.members import PEER_OFFLINE
-from raft_exporter.health.checks.needs import LEADERS_REPORT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS, WRITES_UNKNOWN
 from raft_exporter.health.problem import Phase, Problem
 from raft_exporter.health.settling import Settling
-from raft_exporter.health.unseen import UnseenMembers
 from raft_exporter.health.voters import Absence
 
 _START: Final = 60.0
 """Seconds after which a cluster is no longer starting, even if not all voters were online yet."""
 _OUTAGES: Final = {QUORUM_AT_RISK.name, PEER_OFFLINE.name, *ABOUT_WRITES}
 """If one of these fires at another sidecar, that sidecar has already waited for the cluster to start."""
-
-_SLOW_CHECKS: Final = [check for check in CHECKS if check.warm_up]
-_NEEDED_BY: Final = {
-    need: [other for other in CHECKS if need in other.needs] for check in CHECKS for need in check.needs
-} | {LEADERS_REPORT: [check for check in CHECKS if check.of_leader and check.needs_one_sidecar]}
 
 
 class Findings:
@@ -35,40 +29,25 @@ class Findings:
         self.firing: dict[Key, Problem] = {}
         self.pending: dict[Key, Problem] = {}
         """Only the problems of checks that are shown before they fire."""
-        self.blind: dict[Need, list[HealthCheck]] = {}
-        """The checks that lack a source."""
-        self.unsure: set[str] = set(BY_NAME)
-        """The checks whose problem may exist, because the sidecar has not watched for long enough."""
-        self.unseen: set[str] = set()
-        """The members that the sidecar can't judge."""
+        self.cant_tell = CantTell()
         self.absent: dict[str, Absence] = {}
         """The voters that are missing."""
-        self.errors: dict[str, Exception] = {}
-        """The exception of each check that failed in the last update. The other checks go on."""
         self.has_started = False
         """Whether the cluster has had time to start. Until then, problems stay pending."""
         self._true: dict[Key, tuple[Finding, float, float]] = {}
         """Each condition that was true lately, with the first and the last time."""
         self._settling = Settling()
-        self._cold_at = dict.fromkeys(BY_NAME, NEVER)
-        """When each check was last warming up."""
-        self._whole_at = NEVER
-        """When all members were last online."""
-        self._unseen = UnseenMembers()
 
     def update(self, seen: Seen) -> None:
         """Run all checks."""
-        state, self.errors = seen.state, {}
+        state, self.cant_tell.errors = seen.state, {}
         self._add_true_conditions(seen)
         self._drop_false_conditions(seen)
         self.has_started |= seen.now - state.started_at >= _START or _has_run(state)
-        self.blind = {
-            need: checks for need, checks in _NEEDED_BY.items() if self.has_started and not need.is_met(seen)
-        }
         self._update_phases(seen)
-        self._update_unsure(seen)
-        self.unseen = self._unseen.update(seen)
-        self.absent = {peer: voter.absence for peer, voter in seen.voters.items() if voter.absence}
+        waiting = [(key[0], since) for key, (_, since, _) in self._true.items() if key not in self.firing]
+        self.cant_tell.update(seen, waiting, has_started=self.has_started)
+        self.absent = seen.absent
 
     def _run_checks(self, seen: Seen) -> Iterator[tuple[Key, Finding]]:
         judges_cluster = seen.state.speaks_for_cluster and not seen.is_never_initialized
@@ -80,7 +59,7 @@ class Findings:
                         peer = (seen.state.node.id or "") if is_about_node else finding.peer
                         yield (check.name, peer), finding
                 except Exception as error:
-                    self.errors[check.name] = error
+                    self.cant_tell.errors[check.name] = error
 
     def _add_true_conditions(self, seen: Seen) -> None:
         for key, finding in self._run_checks(seen):
@@ -122,30 +101,6 @@ class Findings:
             elif check.evident:
                 self.pending[key] = _problem(key, finding, Phase.PENDING, since, wait + finding.hold)
         self.firing = self._settling.settled(self.firing, fired, seen)
-
-    def _update_unsure(self, seen: Seen) -> None:
-        if self._is_warming_up(seen):
-            self._cold_at = dict.fromkeys(BY_NAME, seen.now)
-        for check in _SLOW_CHECKS:
-            if seen.now - seen.state.started_at <= check.warm_up and not (
-                check.is_warm and check.is_warm(seen)
-            ):
-                self._cold_at[check.name] = seen.now
-        # A condition that was true during the warm-up can be much older than this sidecar knows.
-        maybe_older = {
-            name
-            for (name, peer), (_, since, _) in self._true.items()
-            if (name, peer) not in self.firing and (since <= self._cold_at[name] or not self.has_started)
-        }
-        self.unsure = {name for name, at in self._cold_at.items() if at == seen.now} | maybe_older
-
-    def _is_warming_up(self, seen: Seen) -> bool:
-        """Return whether a fault from before the last start, pause or isolation could still be unnoticed."""
-        state, limits = seen.state, seen.state.thresholds
-        if seen.is_whole and not state.has_just_woken(seen.now):
-            self._whole_at = seen.now
-        slowest_detection = limits.alone_after + 2 * limits.suspect_after
-        return self._whole_at <= state.woke_at and seen.now - state.woke_at < slowest_detection
 
 
 def _problem(key: Key, finding: Finding, phase: Phase, since: float, raise_after: float) -> Problem:

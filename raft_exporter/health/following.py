@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Final
 
 from raft_exporter.cluster.evidence import Sign
@@ -32,14 +33,16 @@ def following(state: ClusterState, now: float) -> dict[str, bool]:
     return {peer: follows for peer, follows in found.items() if peer != leader}
 
 
-def can_tell_following(state: ClusterState, peer: str, now: float) -> bool:
-    """Return whether a sidecar can tell if a member follows: its own, or the leader's after its warm-up."""
+def unknown_following(state: ClusterState, peers: Collection[str], now: float) -> set[str]:
+    """Return those of these members of which neither their own sidecar nor the leader's can tell."""
+    if not peers:
+        return set()
     leader = leadership(state, now).id or ""
-    if leader in {peer, state.node.id} or peer in following(state, now):
-        return True
+    if leader == state.node.id:
+        return set()
     received = state.reports.credible(state.thresholds, now).get(leader)
-    voters = received.assessment.voters if received else ()
-    return any(voter.peer == peer and voter.takes_part for voter in voters)
+    reached = (voter.peer for voter in (received.assessment.voters if received else ()) if voter.takes_part)
+    return set(peers) - {leader, *following(state, now), *reached}
 
 
 def _own_claims(leader: str, state: ClusterState, now: float) -> dict[str, bool]:

@@ -12,6 +12,7 @@ from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.cant_tell import WhyCantTell
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Need, Seen
 from raft_exporter.health.checks.members import COMMIT_STALLED, PEER_UNREACHABLE, REPLICATION_STALLED
@@ -59,7 +60,7 @@ class HealthChecks:
     @property
     def errors(self) -> Mapping[str, Exception]:
         """The exception of each check that failed in the last update."""
-        return self.findings.errors
+        return self.findings.cant_tell.errors
 
     @property
     def recent_store_errors(self) -> int:
@@ -81,12 +82,12 @@ class HealthChecks:
         ]
 
     @property
-    def blind(self) -> Mapping[Need, Sequence[HealthCheck]]:
+    def missing_sources(self) -> Mapping[Need, Sequence[HealthCheck]]:
         """What the sidecar can't see at the moment, and the checks that can't work without it."""
-        blind = self.findings.blind | {WORKING_CODE: [check for check in CHECKS if check.name in self.errors]}
+        failed = {WORKING_CODE: [check for check in CHECKS if check.name in self.errors]}
         wanted = {
             need: [check for check in checks if check.name not in self.sidecar.disabled]
-            for need, checks in blind.items()
+            for need, checks in (self.findings.cant_tell.missing_sources | failed).items()
         }
         return {need: checks for need, checks in wanted.items() if checks}
 
@@ -113,7 +114,7 @@ class HealthChecks:
             self.maintenance.update(seen)
             return self._enter_verdict(state, now)
         except Exception as error:  # all sidecars see the same cluster, so they would all end together
-            self.findings.errors = dict.fromkeys(BY_NAME, error)
+            self.findings.cant_tell.errors = dict.fromkeys(BY_NAME, error)
             return [], []
 
     def report(self, state: ClusterState, now: float) -> Report | None:
@@ -171,7 +172,7 @@ class HealthChecks:
             problem
             for key, problem in self.ledger.resolved.items()
             if problem.has_notified and alert_ends_at(problem) > now
-            if not problem.replaced_by and key not in self.ledger.unconfirmed
+            if not problem.replaced_by and key not in self.ledger.pending_or_suspected
         ]
 
     def unmuted(self, state: ClusterState) -> list[Problem]:
@@ -215,13 +216,14 @@ class HealthChecks:
         )
 
     def _enter_verdict(self, state: ClusterState, now: float) -> tuple[list[Problem], list[Problem]]:
-        is_sure = QUORUM_AT_RISK.name not in self.findings.unsure and not state.isolated
+        is_sure = QUORUM_AT_RISK.name not in self.findings.cant_tell.checks and not state.isolated
         if self._is_quiet(state) and state.all_answer(now) and now - self.writes.at < SAMPLE_INTERVAL:
             self._was_well, self._last = is_sure, (None, {})
             return [], []  # the usual case needs few verdicts
         verdict = self.verdict(state, now)
         self._last = verdict, dict(state.overrides)
-        self.writes = sample_of(state, verdict, now, sees_leader=LEADERS_REPORT not in self.findings.blind)
+        sees_leader = LEADERS_REPORT not in self.findings.cant_tell.missing_sources
+        self.writes = sample_of(state, verdict, now, sees_leader=sees_leader)
         notices = self.notices(state, verdict, now)
         witness = self.witness(state, verdict)
         self.published.update(notices, witness, self._loss_by_isolation(state), now, woke_at=state.woke_at)
@@ -230,8 +232,8 @@ class HealthChecks:
         # A check that is turned off has a record too, because the advice needs it. It has no texts or events.
         agreed = {problem.key: replace(problem, muted=True) for problem in verdict.problems}
         agreed |= {problem.key: problem for problem in notices.problems}
-        unconfirmed = (*notices.pending, *notices.suspected)
-        began, ended = self.ledger.enter([*agreed.values()], unconfirmed, _blinded_by(state, verdict), now)
+        pending = (*notices.pending, *notices.suspected)
+        began, ended = self.ledger.enter([*agreed.values()], pending, _cut_off_by(state, verdict), now)
         return _with_texts(began), _with_texts(ended)
 
     def _is_quiet(self, state: ClusterState) -> bool:
@@ -261,7 +263,9 @@ class HealthChecks:
 
     def _assessment(self, state: ClusterState, voters: Mapping[str, Voter], now: float) -> Assessment:
         findings, leader, has_just_woken = self.findings, leadership(state, now), state.has_just_woken(now)
-        unsure = set(BY_NAME) if has_just_woken else {*findings.unsure, *findings.errors}
+        reasons = (
+            dict.fromkeys(BY_NAME, WhyCantTell.WARMING_UP) if has_just_woken else findings.cant_tell.checks
+        )
         return Assessment(
             leader=leader.id or "",
             leaderless=leader.exists is False,
@@ -271,11 +275,11 @@ class HealthChecks:
                 if not (has_just_woken and voter.standing is Standing.COUNTS)
             ),
             confirming=tuple(findings.pending),
-            blind=tuple(
-                sorted(unsure.union(check.name for checks in findings.blind.values() for check in checks))
+            abstains=tuple(sorted(reasons)),
+            cant_tell=tuple(
+                sorted(name for name, why in reasons.items() if why is not WhyCantTell.NO_SOURCE)
             ),
-            unsure=tuple(sorted(unsure)),
-            unseen=tuple(sorted(findings.unseen)),
+            cant_tell_members=tuple(sorted(findings.cant_tell.members)),
             unverified=self.ledger.reported_unverified(),
             resolved=self.ledger.reported_resolved(),
             disabled=tuple(sorted(self.sidecar.disabled)),
@@ -301,7 +305,7 @@ def _with_texts(problems: Sequence[Problem]) -> list[Problem]:
     return [problem for problem in problems if problem.summary]
 
 
-def _blinded_by(state: ClusterState, verdict: Verdict) -> str:
+def _cut_off_by(state: ClusterState, verdict: Verdict) -> str:
     """Return the check that keeps this sidecar from judging the cluster, or an empty text."""
     if state.was_removed:
         return NODE_REMOVED.name

@@ -28,8 +28,8 @@ class Ledger:
     def __init__(self) -> None:
         self.open: dict[Key, Problem] = {}
         """The agreed problems that are firing or unverified."""
-        self.unconfirmed: dict[Key, Problem] = {}
-        """The problems that are pending, or that only this sidecar suspects."""
+        self.pending_or_suspected: dict[Key, Problem] = {}
+        """A problem is suspected if only this sidecar has it, and only Prometheus can confirm it."""
         self.resolved: dict[Key, Problem] = {}
         self._handed_over: set[Key] = set()
         """The resolved problems that ended only because this sidecar could not judge the cluster."""
@@ -37,17 +37,17 @@ class Ledger:
     @property
     def is_empty(self) -> bool:
         """Whether there is nothing to remember."""
-        return not (self.open or self.unconfirmed or self.resolved)
+        return not (self.open or self.pending_or_suspected or self.resolved)
 
     @property
     def fired(self) -> dict[Key, Problem]:
         """The problems that are past their delay, whether the other sidecars agree or not."""
-        known = self.unconfirmed | self.open
+        known = self.pending_or_suspected | self.open
         return {key: problem for key, problem in known.items() if problem.phase is not Phase.PENDING}
 
     def completed(self, problem: Problem) -> Problem:
         """Return a problem with what its record knows, and a report does not: its start and its members."""
-        known = self.open.get(problem.key) or self.unconfirmed.get(problem.key)
+        known = self.open.get(problem.key) or self.pending_or_suspected.get(problem.key)
         if known is None or problem.own:
             return problem
         return replace(problem, since=known.since, members=problem.members or known.members)
@@ -72,11 +72,11 @@ class Ledger:
         return {problem.key: _as_unverified(problem) for problem in kept}
 
     def enter(
-        self, agreed: Sequence[Problem], unconfirmed: Sequence[Problem], blinded_by: str, now: float
+        self, agreed: Sequence[Problem], pending_or_suspected: Sequence[Problem], cut_off_by: str, now: float
     ) -> tuple[list[Problem], list[Problem]]:
         """Take the problems of a verdict. Return those that have begun to fire, and those that have ended.
 
-        ``blinded_by`` is the check that keeps this sidecar from judging the cluster, if there is one.
+        ``cut_off_by`` is the check that keeps this sidecar from judging the cluster, if there is one.
         """
         before = self.fired
         notified = {key for key, problem in (self.resolved | before).items() if problem.has_notified}
@@ -84,16 +84,16 @@ class Ledger:
             problem.key: replace(problem, has_notified=problem.notifies or problem.key in notified)
             for problem in agreed
         }
-        self.unconfirmed = {problem.key: problem for problem in unconfirmed}
+        self.pending_or_suspected = {problem.key: problem for problem in pending_or_suspected}
         fired = self.fired
         ended = [key for key in before if key not in fired]
         self.resolved |= {key: replace(before[key], phase=Phase.RESOLVED, resolved_at=now) for key in ended}
         self.resolved = {
-            key: replace(problem, replaced_by=self._replacement(problem, blinded_by))
+            key: replace(problem, replaced_by=self._replacement(problem, cut_off_by))
             for key, problem in self.resolved.items()
             if key not in fired and now - problem.resolved_at < _KEPT
         }
-        self._handed_over = self.resolved.keys() & {*self._handed_over, *(ended if blinded_by else ())}
+        self._handed_over = self.resolved.keys() & {*self._handed_over, *(ended if cut_off_by else ())}
         return [problem for key, problem in fired.items() if key not in before], [
             self.resolved[key] for key in ended
         ]
@@ -133,11 +133,12 @@ class Ledger:
     def _is_solved(self, key: Key) -> bool:
         return key in self.resolved and key not in self._handed_over
 
-    def _replacement(self, problem: Problem, blinded_by: str) -> str:
-        if blinded_by and problem.check.subject is not Subject.NODE:
-            return blinded_by
+    def _replacement(self, problem: Problem, cut_off_by: str) -> str:
+        if cut_off_by and problem.check.subject is not Subject.NODE:
+            return cut_off_by
         return next(
-            (whole[0] for whole in (*self.open, *self.unconfirmed) if is_form(problem.key, whole)), ""
+            (whole[0] for whole in (*self.open, *self.pending_or_suspected) if is_form(problem.key, whole)),
+            "",
         )
 
 

@@ -34,7 +34,7 @@ from raft_exporter.health.voters import Absence
 
 WRITES_WORK: Final = "Writes still work"
 _MAY_BE_BLOCKED: Final = "Writes may be blocked."
-_UNCONFIRMED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
+_SUSPECTED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
 _ISOLATED: Final = "No sidecar that Prometheus scrapes can reach a majority of the voters."
 _OWN_EFFECT: Final = {TEST_ALERT.name, LEADER_DEPOSED.name, TWO_CLUSTERS.name, WRITES_UNKNOWN.name}
 """The checks whose summary would contradict or repeat a sentence about the writes."""
@@ -174,6 +174,6 @@ def _as_suspicion(problem: Problem) -> Problem:
     return replace(
         problem,
         title=problem.title.removesuffix(NO_WRITES) + _MAY_BE_BLOCKED,
-        summary=f"{problem.summary} {_UNCONFIRMED}",
-        text=f"{problem.text} {_UNCONFIRMED}".strip(),
+        summary=f"{problem.summary} {_SUSPECTED}",
+        text=f"{problem.text} {_SUSPECTED}".strip(),
     )

@@ -97,7 +97,8 @@ class Published:
     def __init__(self) -> None:
         self.series: dict[Key, AlertSeries] = {}
         self._muted_at: dict[Key, float] = {}
-        self._blind_until = NEVER
+        self._observing_since = NEVER
+        """When the sidecar began to see its cluster, after a start, a pause or an isolation."""
 
     @property
     def has_page(self) -> bool:
@@ -108,7 +109,7 @@ class Published:
         self, notices: Notices, witness: Witness, lost: Problem | None, now: float, *, woke_at: float
     ) -> None:
         """Take the present problems. ``lost`` is the lost quorum that an isolated node suspects."""
-        self._blind_until = now if witness is Witness.STARTING else max(self._blind_until, woke_at)
+        self._observing_since = now if witness is Witness.STARTING else max(self._observing_since, woke_at)
         self._muted_at = {key: at for key, at in self._muted_at.items() if now - at < _UNMUTED}
         kept = {key: series for key, series in self.series.items() if _is_held(series, witness, now)}
         for problem, level in _levels(notices, witness, lost):
@@ -124,7 +125,7 @@ class Published:
         self.series = {key: series for key, series in kept.items() if not _is_new_part(key, kept)}
 
     def _is_inherited(self, problem: Problem) -> bool:
-        return problem.check is not QUORUM_LOST and problem.since < self._blind_until + _FIRST_LOOK
+        return problem.check is not QUORUM_LOST and problem.since < self._observing_since + _FIRST_LOOK
 
 
 def _held_until(check: HealthCheck, began: float, ended: float) -> float:

@@ -24,7 +24,7 @@ from raft_exporter.health.notify import worded
 from raft_exporter.health.problem import Problem
 from raft_exporter.health.status import ALONE, JUST_WOKEN, REMOVED
 from raft_exporter.health.verdict import Verdict
-from raft_exporter.health.voters import UNSEEN_LOG, Absence, Quorum, Standing
+from raft_exporter.health.voters import UNKNOWN_LOG, Absence, Quorum, Standing
 
 _NO_RESERVATION: Final = (
     "Reports are turned off, so nothing is reserved. Make sure that no other server restarts."
@@ -165,7 +165,10 @@ class _Restart:
         problems = (*self.verdict.problems, *self.verdict.pending)
         if failing := next((problem for problem in problems if problem.check is SEAL_FAILING), None):
             yield f"{self._worded(failing).summary} A server that restarts can't unseal."
-        elif self.health.sidecar.auto_unseal and LEADERS_REPORT in self.health.findings.blind:
+        elif (
+            self.health.sidecar.auto_unseal
+            and LEADERS_REPORT in self.health.findings.cant_tell.missing_sources
+        ):
             yield "Only the leader's sidecar knows whether auto-unseal works, and it sends no report."
 
     def _snapshot(self) -> str:
@@ -239,14 +242,18 @@ class _Restart:
     def _missing_proof(self, counting: Sequence[str], needed: int, quorum: int) -> Iterator[str]:
         state, health, verdict = self.state, self.health, self.verdict
         # While the writes are blocked, there are no new entries.
-        unseen = [
+        without_log = [
             voter
             for voter in counting
             if health.log.behind.get(voter) is None and verdict.writes is not False
         ]
-        if len(counting) - len(unseen) < needed:
-            how = " Run raft-exporter doctor: it names the missing setting." if LOGS in health.blind else ""
-            yield f"The sidecar can't see the log of {state.names_of(unseen)}, so it may be behind.{how}"
+        if len(counting) - len(without_log) < needed:
+            how = (
+                " Run raft-exporter doctor: it names the missing setting."
+                if LOGS in health.missing_sources
+                else ""
+            )
+            yield f"The sidecar can't see the log of {state.names_of(without_log)}, so it may be behind.{how}"
         elif health.sidecar.uses_reports and not self._are_connected(counting, quorum):
             yield (
                 f"The sidecar can't tell whether {state.names_of(counting)} reach each other: it has no "
@@ -273,7 +280,7 @@ class _Restart:
     def _doubt(self, other: str) -> str:
         """Return why another voter can't replace this one now, or an empty text."""
         voters, evidence = self.verdict.voters, self.state.members[other].evidence
-        if voters[other].standing is not Standing.COUNTS and voters[other] != UNSEEN_LOG:
+        if voters[other].standing is not Standing.COUNTS and voters[other] != UNKNOWN_LOG:
             return voters[other].why
         if evidence.unanswered or evidence.refusals:
             return "has not answered the last probe"

@@ -23,7 +23,7 @@ from raft_exporter.health.checks.check import HealthCheck, Key, Subject
 from raft_exporter.health.checks.quorum import DEPARTED, NO_LEADER, QUORUM_AT_RISK, QUORUM_LOST, UNNAMED_LINK
 from raft_exporter.health.links import broken_links
 from raft_exporter.health.problem import Phase, Problem
-from raft_exporter.health.voters import UNSEEN_LOG, Absence, Standing, Voter
+from raft_exporter.health.voters import UNKNOWN_LOG, Absence, Standing, Voter
 
 NO_MAJORITY: Final = frozenset({QUORUM_LOST.name, NO_LEADER.name})
 """The checks that say that no majority works. To a node that is cut off, it always looks like that."""
@@ -196,7 +196,7 @@ class Vote:
         against = sum(
             reporter not in sidecars
             and ballot(received, problem) is Ballot.PASSING
-            and (name in NO_MAJORITY or name not in received.assessment.blind)
+            and (name in NO_MAJORITY or name not in received.assessment.abstains)
             and not any(missed_removal(received, self.recent[other], problem) for other in sidecars)
             for reporter, received in self.credible.items()
         )
@@ -294,7 +294,7 @@ class Vote:
             return own
         trusted = {reporter: voter for reporter, voter in opinions.items() if reporter in working} or opinions
         agreed = self._standing(trusted) if peer in working else _LOST
-        if agreed == UNSEEN_LOG:
+        if agreed == UNKNOWN_LOG:
             return agreed
         absences = [voter.absence for voter in opinions.values() if voter.absence]
         return replace(
@@ -316,7 +316,7 @@ class Vote:
                 Standing.AT_RISK, f"is not healthy, according to the sidecar on {listed(sorted(doubting))}"
             )
         counts = any(voter.standing is Standing.COUNTS for voter in opinions.values())
-        return Voter(Standing.COUNTS) if counts else UNSEEN_LOG
+        return Voter(Standing.COUNTS) if counts else UNKNOWN_LOG
 
 
 @lru_cache

@@ -98,7 +98,7 @@ class Troubles(Struct, frozen=True):
 
 
 _COUNTS: Final = Voter(Standing.COUNTS, takes_part=True)
-UNSEEN_LOG: Final = Voter(Standing.UNKNOWN, "has a log that the sidecar can't see", takes_part=True)
+UNKNOWN_LOG: Final = Voter(Standing.UNKNOWN, "has a log that the sidecar can't see", takes_part=True)
 _UNREACHABLE: Final = Voter(Standing.AT_RISK, "works, but this node can't connect to it", takes_part=True)
 _NOT_FOLLOWING: Final = Voter(Standing.AT_RISK, "has no contact with the leader", Absence.NOT_FOLLOWING)
 _NOT_CAUGHT_UP: Final = "is back, but has not caught up yet"
@@ -143,7 +143,7 @@ def quorum_of(state: ClusterState, voters: Mapping[str, Voter], now: float) -> Q
         return None
     present = {peer: voter for peer, voter in voters.items() if not state.members[peer].removed}
     needed = majority(len(present)) if present else 0
-    online = unknown = counting = unseen = possible = 0
+    online = unknown = counting = without_log = possible = 0
     for peer, voter in present.items():
         forced = state.overrides[peer].state if peer in state.overrides else IGNORE
         is_online = state.members[peer].detected.state is State.ONLINE
@@ -151,11 +151,11 @@ def quorum_of(state: ClusterState, voters: Mapping[str, Voter], now: float) -> Q
         online += works if forced == IGNORE else forced == State.ONLINE
         unknown += voter.is_unknown if forced == IGNORE else forced == State.UNKNOWN
         counting += voter.standing is Standing.COUNTS and forced in {IGNORE, State.ONLINE}
-        unseen += voter == UNSEEN_LOG and forced in {IGNORE, State.ONLINE}
+        without_log += voter == UNKNOWN_LOG and forced in {IGNORE, State.ONLINE}
         possible += voter.standing is not Standing.LOST
     lost = possible < needed and not progress.leads_fewer_members(state, now)
-    tolerance = counting + unseen - needed if lost else max(counting + unseen - needed, 0)
-    is_known = not unknown and not (unseen and tolerance > 0)
+    tolerance = counting + without_log - needed if lost else max(counting + without_log - needed, 0)
+    is_known = not unknown and not (without_log and tolerance > 0)
     return Quorum(len(present), needed, online, unknown, tolerance if is_known else None, lost)
 
 
@@ -173,11 +173,11 @@ def _voter(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
     else:
         voter = _unless_refuted(failure, state, member, log, now)
     if _fails_repeatedly(state, member, now):
-        if voter in {_COUNTS, UNSEEN_LOG}:
+        if voter in {_COUNTS, UNKNOWN_LOG}:
             return Voter(Standing.AT_RISK, "keeps going offline", Absence.REPEATED, takes_part=True)
         return Voter(voter.standing, voter.why, Absence.REPEATED, voter.takes_part)
     if voter.absence is None and log.is_catching_up(peer):
-        standing = Standing.AT_RISK if voter in {_COUNTS, UNSEEN_LOG} else voter.standing
+        standing = Standing.AT_RISK if voter in {_COUNTS, UNKNOWN_LOG} else voter.standing
         return Voter(standing, _NOT_CAUGHT_UP, Absence.CATCHING_UP)
     return voter
 
@@ -244,7 +244,7 @@ def _doubt(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
         return Voter(Standing.AT_RISK, "is unreachable from another node", takes_part=True)
     if (behind := log.behind.get(peer) or 0.0) > CAUGHT_UP:
         return Voter(Standing.AT_RISK, f"is {behind:.0f} s behind the leader", takes_part=True)
-    return _COUNTS if has_recent_log(member, now) else UNSEEN_LOG
+    return _COUNTS if has_recent_log(member, now) else UNKNOWN_LOG
 
 
 def _lasting_absence(peer: str, log: LogHistory, troubles: Troubles) -> Absence | None:

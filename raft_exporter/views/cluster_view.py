@@ -384,7 +384,7 @@ def _health_view(
             setting_for(need, state, health.sidecar.advice),
             tuple(check.name for check in checks),
         )
-        for need, checks in health.blind.items()
+        for need, checks in health.missing_sources.items()
     )
     return HealthView(
         status=status.word,

@@ -62,7 +62,7 @@ class DiagnosticsInput(Struct, frozen=True):
     """By how many seconds the clock of each member's sidecar is ahead."""
     silent_sidecars: Mapping[str, str]
     """A hint for each sidecar whose last answer was not a valid report."""
-    blind: Mapping[Need, Sequence[HealthCheck]]
+    missing_sources: Mapping[Need, Sequence[HealthCheck]]
     """What the sidecar can't see, and the health checks that need it."""
     store: str | None
     store_errors: int
@@ -100,7 +100,7 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
             *api,
             _source("telemetry", state, around),
             *_members(state, around, now),
-            *_blind(state, around, now, api_fails=api_fails),
+            *_missing_sources(state, around, now, api_fails=api_fails),
             *_sidecar(around),
         )
     )
@@ -297,11 +297,13 @@ def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds
     return Check(name, False, "no answer", "check that its host is up, and reachable from here")
 
 
-def _blind(state: ClusterState, around: DiagnosticsInput, now: float, *, api_fails: bool) -> Iterator[Check]:
+def _missing_sources(
+    state: ClusterState, around: DiagnosticsInput, now: float, *, api_fails: bool
+) -> Iterator[Check]:
     """Yield a check for each missing setting. Unsupported needs share one, and so do those of the API."""
     waiting: list[str] = []
     unsupported: list[str] = []
-    for need, checks in around.blind.items():
+    for need, checks in around.missing_sources.items():
         setting, text = setting_for(need, state, around.advice), need.text
         affected = [check.name for check in checks]
         if need is MAIN_LOOPS and (unheard := unheard_main_loops(state, now)):

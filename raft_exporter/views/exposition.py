@@ -198,7 +198,7 @@ class Exposition:
         yield metrics.HEALTH_CHECK_SINCE, sorted(active.items())
         yield metrics.WRITES, _one(writes)
 
-        blind = {check.name for checks in self._health.blind.values() for check in checks}
+        blind = {check.name for checks in self._health.missing_sources.values() for check in checks}
         yield metrics.BLIND_CHECK, [((name,), 1) for name in sorted(blind)]
 
     def _exporter(self, small: bool, https: bool) -> Iterator[Family]:

@@ -798,7 +798,9 @@ def test_a_sidecar_that_only_lost_its_own_leader_does_not_say_that_the_cluster_h
 def test_a_sidecar_says_what_it_cannot_see(story):
     """Only TLS probes: whether the main loops work, and what the logs contain, is unknown."""
     story.run(70.0, status(leader="n2", contact=0.1), greeted("n2"), greeted("n3"))
-    blind = {need.name: [check.name for check in checks] for need, checks in story.health.blind.items()}
+    blind = {
+        need.name: [check.name for check in checks] for need, checks in story.health.missing_sources.items()
+    }
     assert blind == {
         "main_loop": ["leader_stalled", "peer_stalled"],
         "log": ["replication_stalled", "follower_lagging"],
@@ -810,7 +812,7 @@ def test_a_sidecar_says_what_it_cannot_see(story):
     assert view.blind[0].summary == "whether the main loop of each member works"
     story.sidecar = SidecarStatus(free_disk=2**40, expected_voters=3)
     story.run(110.0, leading(commit_index=10), *ANSWERS, TelemetryHeard())
-    assert {need.name for need in story.health.blind} == {"requests"}
+    assert {need.name for need in story.health.missing_sources} == {"requests"}
 
 
 def test_a_frozen_leader_is_a_problem_only_if_its_followers_elect_no_other(story):

@@ -339,11 +339,11 @@ def test_a_check_that_is_turned_off_is_not_shown(node):
     assert shown == (set() if node == "n1" else {"n1", "n3"})
     assert sidecars[node].names() == set()
     assert "disk_full" not in {
-        check.name for checks in sidecars[node].health.blind.values() for check in checks
+        check.name for checks in sidecars[node].health.missing_sources.values() for check in checks
     }
 
 
-def test_a_sidecar_that_is_blind_for_a_check_does_not_vote_against_it():
+def test_a_sidecar_that_lacks_the_source_of_a_check_does_not_vote_against_it():
     sidecars = Sidecars()
     sidecars["n1"].sidecar = SidecarStatus(expected_voters=5)
     assert sidecars.run(65).answers() == {("n1", True, "voters_missing")}
@@ -351,7 +351,7 @@ def test_a_sidecar_that_is_blind_for_a_check_does_not_vote_against_it():
     assert sidecars.run(2).answers() == {("n1", True)}
 
 
-def test_a_check_that_raises_an_exception_is_blind_and_the_others_go_on(monkeypatch):
+def test_a_check_that_raises_an_exception_cant_tell_and_the_others_go_on(monkeypatch):
     broken = replace(BY_NAME["clock_differs"], condition=lambda _: 1 / 0)
     monkeypatch.setattr(findings, "CHECKS", [broken if each.name == broken.name else each for each in CHECKS])
     sidecars = Sidecars()
@@ -366,7 +366,7 @@ def test_a_check_that_raises_an_exception_is_blind_and_the_others_go_on(monkeypa
     assert sidecars.run(20).answers() == {AT_RISK}
 
 
-def test_an_exception_before_the_checks_makes_all_of_them_blind(monkeypatch):
+def test_an_exception_before_the_checks_stops_all_of_them(monkeypatch):
     sidecars = Sidecars()
     with monkeypatch.context() as patch:
         patch.setattr(health_checks.Trends, "update", lambda *_: 1 / 0)

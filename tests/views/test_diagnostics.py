@@ -34,7 +34,7 @@ def around(**facts):
         "kind": None,
         "hints": {},
         "node_error": "",
-        "blind": {},
+        "missing_sources": {},
         "sources": (),
         "probes": True,
         "sidecars": {},
@@ -88,8 +88,8 @@ def test_a_server_that_is_not_usable_is_no_fault_if_the_members_are_known():
 def test_a_missing_token_is_the_only_advice():
     made = table()
     made.inputs.up["node"] = True
-    blind = {needs.LEADER: [LEADER_STALLED], needs.MAIN_LOOPS: [LEADER_STALLED]}
-    found = checks(made, sources=("node",), hints={"/x": "needs a token"}, blind=blind)
+    missing = {needs.LEADER: [LEADER_STALLED], needs.MAIN_LOOPS: [LEADER_STALLED]}
+    found = checks(made, sources=("node",), hints={"/x": "needs a token"}, missing_sources=missing)
     assert failed(found) == ["/x"]
     assert "can't see" not in found
     assert found["health checks"].text.count("leader_stalled") == 1
@@ -117,7 +117,7 @@ def test_the_members_without_a_known_main_loop_are_named_and_a_known_leader_is_n
         made.take(ProbeResult("n1", ProbeKind.RAFT, Outcome.OK, round_trip=0.001), at)
         made.take(ProbeResult("n2", ProbeKind.TLS, Outcome.OK, round_trip=0.001), at)
         made.detect(at)
-    text = checks(made, blind={needs.MAIN_LOOPS: [LEADER_STALLED, PEER_STALLED]})["can't see"].text
+    text = checks(made, missing_sources={needs.MAIN_LOOPS: [LEADER_STALLED, PEER_STALLED]})["can't see"].text
     assert [word in text for word in ("n1", "n2", "leader_stalled", "peer_stalled")] == [False, True] * 2
 
 
@@ -243,7 +243,7 @@ def test_different_raft_configurations_fail():
 def test_a_service_without_an_api_is_not_asked_for_a_token(need, up, token):
     made = table("n1")
     made.inputs.up = up
-    assert ("token" in checks(made, blind={need: []})["can't see"].hint) is token
+    assert ("token" in checks(made, missing_sources={need: []})["can't see"].hint) is token
 
 
 def test_a_port_for_members_only_is_no_fault_if_the_sidecar_there_reports():
@@ -262,7 +262,7 @@ def test_an_endpoint_that_no_check_needs_is_no_fault():
 
 
 def test_no_setting_is_advised_for_what_the_system_does_not_report():
-    found = checks(table(), advice=VaultAdapter().advice(), blind={needs.TERMS: [TERM_TOO_HIGH]})
+    found = checks(table(), advice=VaultAdapter().advice(), missing_sources={needs.TERMS: [TERM_TOO_HIGH]})
     assert "can't see" not in found
     assert (found["not supported"].hint, "term_too_high" in found["not supported"].text) == ("", True)
 

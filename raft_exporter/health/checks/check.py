@@ -19,7 +19,7 @@ from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.about import About
 from raft_exporter.health.signs import ObservedSigns, all_signs
 from raft_exporter.health.trends import SidecarStatus, Trends
-from raft_exporter.health.voters import Quorum, Troubles, Voter, quorum_of
+from raft_exporter.health.voters import Absence, Quorum, Troubles, Voter, quorum_of
 
 _FULL: Final = 2**20
 """Free bytes below which a disk is full."""
@@ -109,10 +109,14 @@ class Seen:
         }
 
     @cached_property
+    def absent(self) -> dict[str, Absence]:
+        """The voters that are missing, by id."""
+        return {peer: voter.absence for peer, voter in self.voters.items() if voter.absence}
+
+    @cached_property
     def is_whole(self) -> bool:
         """Whether the members are known, all are online, and no voter is missing."""
-        is_missing = any(voter.absence for voter in self.voters.values())
-        return self.state.knows_members and not self.failing and not is_missing
+        return self.state.knows_members and not self.failing and not self.absent
 
     @property
     def is_never_initialized(self) -> bool:

@@ -36,7 +36,7 @@ _STUCK: Final = 30.0
 _RESTORE: Final = 18.0
 """Seconds for which a majority may install a snapshot, as after the restore of a backup."""
 
-_NEW_AND_BLIND: Final = 35.0
+_NEW_SIDECAR: Final = 35.0
 """Seconds until a sidecar that has never seen its cluster pages. The page of its predecessor stays for 45."""
 
 _LINK_REPAIR: Final = 10.0
@@ -447,10 +447,9 @@ def _quorum_at_risk(seen: Seen) -> Iterator[Finding]:
     state, quorum = seen.state, seen.quorum
     if quorum is None or quorum.lost:
         return
-    absent = {peer: voter.absence for peer, voter in seen.voters.items() if voter.absence}
-    missing = {peer: absence for peer, absence in absent.items() if peer not in state.overrides}
+    missing = {peer: absence for peer, absence in seen.absent.items() if peer not in state.overrides}
     planned = {peer for peer, override in state.overrides.items() if override.state != State.ONLINE}
-    remaining = seen.voters.keys() - absent - planned
+    remaining = seen.voters.keys() - seen.absent - planned
     if missing and len(remaining) <= quorum.quorum < len(seen.voters):
         yield _missing_voters(seen, missing, beyond_tolerance=quorum.quorum - len(remaining))
     elif names := _departed(seen, quorum.voters):
@@ -537,7 +536,7 @@ def _writes_unknown(seen: Seen) -> Iterator[Finding]:
         return
     is_sealed, error = seen.sidecar.node_failure == "sealed", seen.sidecar.node_error
     yield Finding(
-        raise_after=None if state.knows_members else _NEW_AND_BLIND,
+        raise_after=None if state.knows_members else _NEW_SIDECAR,
         cause=_ALL_SEALED if is_sealed else None,
         detail=f"The server's API fails: {error}." if error and not is_sealed else "",
         members=(state.node.id or "",),

@@ -25,8 +25,8 @@ def converted(report: Report, *, api_expired: bool = False) -> Report:
         signs=((report.reporter, Sign.EXPIRED),) if api_expired else (),
         leaderless=not report.has_leader and (NO_LEADER.name, "") in (*report.checks, *sent.confirming),
         # After a restart, version 0.3.0 keeps an old problem pending for a minute.
-        unsure=tuple(sorted({check for check, _ in sent.confirming})),
-        unseen=tuple(
+        cant_tell=tuple(sorted({check for check, _ in sent.confirming})),
+        cant_tell_members=tuple(
             voter.peer for voter in sent.voters if voter.standing == Standing.UNKNOWN and not voter.takes_part
         ),
     )

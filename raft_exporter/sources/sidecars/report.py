@@ -15,6 +15,7 @@ from msgspec import Meta, Struct
 from msgspec.structs import asdict, replace
 
 from raft_exporter.cluster.evidence import (
+    ASSESSMENT_KEYS,
     Assessment,
     Configuration,
     Report,
@@ -163,12 +164,12 @@ class _Problem(Struct):
     leader: _Address = ""
 
 
-class _Assessment(Struct, rename={"uptime": "uptime_seconds"}):
+class _Assessment(Struct, rename=ASSESSMENT_KEYS | {"uptime": "uptime_seconds"}):
     # The fields have the names of those of Assessment.
     leader: _Address = ""
     voters: Annotated[list[_Voter], Meta(max_length=MAX_ENTRIES)] = []
     confirming: _Keys = []
-    blind: _Ids = []
+    abstains: _Ids = []
     disabled: _Ids = []
     overrides: Annotated[list[_Override], Meta(max_length=MAX_ENTRIES)] = []
     reserved: _Name | None = ""
@@ -178,8 +179,8 @@ class _Assessment(Struct, rename={"uptime": "uptime_seconds"}):
     """Sidecars before version 0.4.0 send neither this nor the following fields."""
     applies_nothing: bool = False
     signs: _Keys = []
-    unsure: _Ids = []
-    unseen: _Ids = []
+    cant_tell: _Ids = []
+    cant_tell_members: _Ids = []
     unverified: Annotated[list[_Problem], Meta(max_length=MAX_ENTRIES)] = []
     resolved: _Keys = []
     restarted: Annotated[list[tuple[_Id, _Age]], Meta(max_length=MAX_ENTRIES)] = []
@@ -341,7 +342,9 @@ def _with_assessment(report: Report, sent: _Assessment | None) -> Report:
     if sent is None:
         return converted(report)
     in_problems = (peer for problem in sent.unverified for peer in (*problem.members, *problem.sidecars))
-    _check_ids(*{*(voter.peer for voter in sent.voters), *dict(sent.signs), *sent.unseen, *in_problems})
+    _check_ids(
+        *{*(voter.peer for voter in sent.voters), *dict(sent.signs), *sent.cant_tell_members, *in_problems}
+    )
     assessment = msgspec.convert(
         replace(sent, leaderless=bool(sent.leaderless)), Assessment, from_attributes=True
     )
@@ -356,7 +359,7 @@ def _encode_assessment(known: Assessment, reporter: str) -> _Assessment:
             :MAX_ENTRIES
         ],
         confirming=list(known.confirming[:MAX_ENTRIES]),
-        blind=list(known.blind),
+        abstains=list(known.abstains),
         disabled=list(known.disabled),
         overrides=[_Override(**asdict(override)) for override in known.overrides[:MAX_ENTRIES]],
         reserved=known.reserved,
@@ -364,8 +367,8 @@ def _encode_assessment(known: Assessment, reporter: str) -> _Assessment:
         signs=[(peer, sign) for peer, sign in known.signs if is_text(peer, _MAX_ID)][:MAX_ENTRIES],
         leaderless=known.leaderless,
         applies_nothing=known.applies_nothing,
-        unsure=list(known.unsure),
-        unseen=[peer for peer in known.unseen if is_text(peer, _MAX_ID)][:MAX_ENTRIES],
+        cant_tell=list(known.cant_tell),
+        cant_tell_members=[peer for peer in known.cant_tell_members if is_text(peer, _MAX_ID)][:MAX_ENTRIES],
         unverified=[
             _Problem(**asdict(problem))
             for problem in known.unverified[:MAX_ENTRIES]

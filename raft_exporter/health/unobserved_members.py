@@ -11,13 +11,13 @@ from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.health.checks.check import Seen
 from raft_exporter.health.checks.members import PEER_STALLED
 from raft_exporter.health.checks.quorum import LEADER_STALLED
-from raft_exporter.health.following import can_tell_following
+from raft_exporter.health.following import unknown_following
 from raft_exporter.health.voters import Absence
 
 _STALLS: Final = {LEADER_STALLED.name, PEER_STALLED.name}
 
 
-class UnseenMembers:
+class UnobservedMembers:
     """Remembers the faults that a member can still have while it looks online."""
 
     def __init__(self) -> None:
@@ -60,12 +60,11 @@ class UnseenMembers:
 
     def _may_not_follow(self, seen: Seen) -> set[str]:
         state, now = seen.state, seen.now
+        unknown = unknown_following(state, self._not_following_at, now)
         unproven = {
             peer: at
             for peer, at in self._not_following_at.items()
-            if peer in seen.voters
-            and state.members[peer].log_changed_at <= at
-            and not can_tell_following(state, peer, now)
+            if peer in unknown and peer in seen.voters and state.members[peer].log_changed_at <= at
         }
         self._not_following_at = unproven | {
             peer: now for peer, voter in seen.voters.items() if voter.absence is Absence.NOT_FOLLOWING
