@@ -23,7 +23,7 @@ def ballot(received: ReceivedReport, problem: Problem) -> Ballot:
     report, assessment, check = received.report, received.assessment, problem.check
     if problem.key in report.checks:
         return Ballot.FAILING
-    if check.name in assessment.cant_tell:
+    if check.name in assessment.cant_tell or lacks_node_source(received, problem):
         return Ballot.CANT_TELL
     if check.subject is not Subject.NODE and (
         report.isolated or any(peer in assessment.cant_tell_members for peer in problem.members)
@@ -31,6 +31,16 @@ def ballot(received: ReceivedReport, problem: Problem) -> Ballot:
         return Ballot.CANT_TELL
     needs_its_server = check.of_leader and check.needs_one_sidecar and report.reporter == problem.leader
     return Ballot.CANT_TELL if needs_its_server and not (report.leads or report.follows) else Ballot.PASSING
+
+
+def lacks_node_source(received: ReceivedReport, problem: Problem) -> bool:
+    """Return whether a sidecar lacks the only source for a problem of its node.
+
+    A sidecar that has restarted, or runs version 0.4.0, does not know that it has lost this source.
+    """
+    name, assessment = problem.check.name, received.assessment
+    is_its_node = problem.check.subject is Subject.NODE and problem.peer == received.report.reporter
+    return is_its_node and name in assessment.abstains and name not in assessment.cant_tell
 
 
 def missed_removal(received: ReceivedReport, failing: ReceivedReport, problem: Problem) -> bool:

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from enum import Enum, auto
+from collections.abc import Iterable, Mapping
 from typing import Final
 
-from raft_exporter.cluster.states import NEVER
+from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import BY_NAME, CHECKS
-from raft_exporter.health.checks.check import HealthCheck, Need, Seen
+from raft_exporter.health.checks.check import Finding, HealthCheck, Key, Need, Seen, Subject
 from raft_exporter.health.checks.needs import LEADERS_REPORT
+from raft_exporter.health.problem import Phase, Problem, WhyCantTell
 from raft_exporter.health.unobserved_members import UnobservedMembers
 
 _SLOW_CHECKS: Final = [check for check in CHECKS if check.warm_up]
@@ -17,15 +17,8 @@ _NEEDED_BY: Final = {
     need: [other for other in CHECKS if need in other.needs] for check in CHECKS for need in check.needs
 } | {LEADERS_REPORT: [check for check in CHECKS if check.of_leader and check.needs_one_sidecar]}
 
-
-class WhyCantTell(Enum):
-    """Why a sidecar can't tell the result of a check."""
-
-    NO_SOURCE = auto()
-    """It lacks a source, on which no open problem rests. That blocks nothing."""
-    WARMING_UP = auto()
-    """It has not watched for long enough."""
-    INTERNAL_ERROR = auto()
+_OWN_PROBLEM: Final = {State.OFFLINE, State.STALLED, State.ASYMMETRIC}
+"""A member in these states has another problem, which replaces the one without a source."""
 
 
 class CantTell:
@@ -50,8 +43,14 @@ class CantTell:
         """The reason for each check, by name."""
         return self._checks | dict.fromkeys(self.errors, WhyCantTell.INTERNAL_ERROR)
 
-    def update(self, seen: Seen, waiting: Iterable[tuple[str, float]], *, has_started: bool) -> None:
-        """Find the reasons. ``waiting`` has the check and start of each true condition that has not fired."""
+    def update(
+        self, seen: Seen, waiting: Mapping[Key, float], silent: Iterable[Problem], *, has_started: bool
+    ) -> None:
+        """Find the reasons.
+
+        ``waiting`` has the start of each true condition that has not fired. ``silent`` are the open
+        problems that do not fire at this sidecar, although its ballot can end them.
+        """
         self.missing_sources = {
             need: checks for need, checks in _NEEDED_BY.items() if has_started and not need.is_met(seen)
         }
@@ -59,9 +58,16 @@ class CantTell:
             check.name: WhyCantTell.NO_SOURCE for checks in self.missing_sources.values() for check in checks
         }
         self._checks |= dict.fromkeys(self._warming_up(seen, waiting, has_started), WhyCantTell.WARMING_UP)
+        for problem in silent:
+            if _has_lost_source(problem, seen):
+                self._checks[problem.check.name] = WhyCantTell.SOURCE_LOST
+            elif problem.check.can_tell and problem.phase is Phase.UNVERIFIED and problem.key in waiting:
+                self._checks[problem.check.name] = (
+                    WhyCantTell.WARMING_UP
+                )  # the source is back, as is the fault
         self.members = self._unobserved.update(seen)
 
-    def _warming_up(self, seen: Seen, waiting: Iterable[tuple[str, float]], has_started: bool) -> set[str]:
+    def _warming_up(self, seen: Seen, waiting: Mapping[Key, float], has_started: bool) -> set[str]:
         if self._may_have_missed_fault(seen):
             self._cold_at = dict.fromkeys(BY_NAME, seen.now)
         for check in _SLOW_CHECKS:
@@ -70,7 +76,9 @@ class CantTell:
             ):
                 self._cold_at[check.name] = seen.now
         # A condition that was true during the warm-up can be much older than this sidecar knows.
-        maybe_older = {name for name, since in waiting if since <= self._cold_at[name] or not has_started}
+        maybe_older = {
+            name for (name, _), since in waiting.items() if since <= self._cold_at[name] or not has_started
+        }
         return {name for name, at in self._cold_at.items() if at == seen.now} | maybe_older
 
     def _may_have_missed_fault(self, seen: Seen) -> bool:
@@ -80,3 +88,15 @@ class CantTell:
             self._whole_at = seen.now
         slowest_detection = limits.alone_after + 2 * limits.suspect_after
         return self._whole_at <= state.woke_at and seen.now - state.woke_at < slowest_detection
+
+
+def _has_lost_source(problem: Problem, seen: Seen) -> bool:
+    """Return whether this sidecar lacks the source that would show the end of a problem."""
+    check, state = problem.check, seen.state
+    if check.can_tell is None:
+        return False
+    if check.subject is Subject.MEMBER and (
+        problem.peer not in state.members or state.members[problem.peer].detected.state in _OWN_PROBLEM
+    ):
+        return False
+    return not check.can_tell(seen, Finding(problem.peer, cause=problem.cause))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Final
 
 from raft_exporter.cluster.state import ClusterState
@@ -36,17 +36,26 @@ class Findings:
         """Whether the cluster has had time to start. Until then, problems stay pending."""
         self._true: dict[Key, tuple[Finding, float, float]] = {}
         """Each condition that was true lately, with the first and the last time."""
+        self._found: set[Key] = set()
+        """The open problems that have fired at this sidecar."""
         self._settling = Settling()
 
-    def update(self, seen: Seen) -> None:
-        """Run all checks."""
+    def update(self, seen: Seen, open_problems: Mapping[Key, Problem]) -> None:
+        """Run all checks. ``open_problems`` are those of the ledger, whichever sidecar has found them."""
         state, self.cant_tell.errors = seen.state, {}
-        self._add_true_conditions(seen)
+        improved = self._add_true_conditions(seen)
         self._drop_false_conditions(seen)
         self.has_started |= seen.now - state.started_at >= _START or _has_run(state)
         self._update_phases(seen)
-        waiting = [(key[0], since) for key, (_, since, _) in self._true.items() if key not in self.firing]
-        self.cant_tell.update(seen, waiting, has_started=self.has_started)
+        waiting = {key: since for key, (_, since, _) in self._true.items() if key not in self.firing}
+        self._found = {*self.firing, *(self._found & open_problems.keys())}
+        silent = (
+            problem
+            for key, problem in open_problems.items()
+            if key not in self.firing and key not in improved
+            if not problem.check.needs_one_sidecar or key in self._found or state.node.id in problem.sidecars
+        )
+        self.cant_tell.update(seen, waiting, silent, has_started=self.has_started)
         self.absent = seen.absent
 
     def _run_checks(self, seen: Seen) -> Iterator[tuple[Key, Finding]]:
@@ -61,18 +70,22 @@ class Findings:
                 except Exception as error:
                     self.cant_tell.errors[check.name] = error
 
-    def _add_true_conditions(self, seen: Seen) -> None:
+    def _add_true_conditions(self, seen: Seen) -> set[Key]:
+        """Return those that have made progress, which is evidence that their problem has ended."""
+        improved = set()
         for key, finding in self._run_checks(seen):
             since = seen.now if finding.since is None else finding.since
             earlier, earlier_since, _ = self._true.get(key, (finding, since, NEVER))
             if finding.progress > earlier.progress:
                 self._true[key] = finding, since, seen.now
+                improved.add(key)
             else:
                 self._true[key] = (
                     finding._replace(progress=earlier.progress),
                     min(since, earlier_since),
                     seen.now,
                 )
+        return improved
 
     def _drop_false_conditions(self, seen: Seen) -> None:
         """Forget each condition that has been false for one HeartbeatTimeout."""

@@ -12,7 +12,6 @@ from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
-from raft_exporter.health.cant_tell import WhyCantTell
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Need, Seen
 from raft_exporter.health.checks.members import COMMIT_STALLED, PEER_UNREACHABLE, REPLICATION_STALLED
@@ -24,7 +23,8 @@ from raft_exporter.health.ledger import Ledger
 from raft_exporter.health.logs import LogHistory
 from raft_exporter.health.maintenance import Maintenance, muted_members, own_overrides
 from raft_exporter.health.notify import Notices, loss_by_isolation, notices_of
-from raft_exporter.health.problem import Problem
+from raft_exporter.health.parts import LOWER_TOLERANCE
+from raft_exporter.health.problem import Phase, Problem, WhyCantTell
 from raft_exporter.health.published import Published, Witness, alert_ends_at, witness_of
 from raft_exporter.health.signs import ObservedSigns, all_signs, own_signs
 from raft_exporter.health.status import HealthStatus, status_of
@@ -110,7 +110,7 @@ class HealthChecks:
         try:
             self._trends.update(state, now, sidecar)
             seen = self._seen(state, now)
-            self.findings.update(seen)
+            self.findings.update(seen, self.ledger.open)
             self.maintenance.update(seen)
             return self._enter_verdict(state, now)
         except Exception as error:  # all sidecars see the same cluster, so they would all end together
@@ -213,6 +213,11 @@ class HealthChecks:
             full_disk=members(DISK_FULL),
             partitioned=members(PEER_UNREACHABLE),
             not_applying=not_applying(state, self._trends, now),
+            unverified={
+                problem.peer
+                for problem in self.ledger.open.values()
+                if problem.phase is Phase.UNVERIFIED and problem.check.name in LOWER_TOLERANCE
+            },
         )
 
     def _enter_verdict(self, state: ClusterState, now: float) -> tuple[list[Problem], list[Problem]]:

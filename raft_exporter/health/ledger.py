@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import UnverifiedProblem
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
+from raft_exporter.health.ballot import lacks_node_source
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Key, Subject
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
@@ -166,6 +167,8 @@ def _is_refuted(problem: Problem, vote: Vote) -> bool:
     if vote.has_passed(problem):
         return True
     reports = vote.credible.values() if problem.check.needs_one_sidecar else ()
+    if any(lacks_node_source(received, problem) for received in reports):
+        return False  # version 0.4.0 reports such a problem as resolved
     return any(problem.key in received.assessment.resolved for received in reports)
 
 

@@ -134,12 +134,16 @@ class LogHistory:
 
         A follower that returned in the last minute can still catch up.
         """
-        if len(self._samples) < _SAMPLES:
+        if not self._samples:
             return
         (_, first, before), (_, last, followers) = self._samples[0], self._samples[-1]
         for peer, index in followers.items():
-            if peer in before and last - index > 0.9 * max(first - before[peer], 0):
+            if self.has_minute_of(peer) and last - index > 0.9 * max(first - before[peer], 0):
                 yield peer, now - self.exceeded_at(index, now)
+
+    def has_minute_of(self, peer: str) -> bool:
+        """Return whether the log of a follower is known at both ends of a whole minute."""
+        return len(self._samples) == _SAMPLES and peer in self._samples[0][2] and peer in self._samples[-1][2]
 
     def exceeded_at(self, index: int | None, now: float) -> float:
         """Return when the leader first had more entries than ``index``, or ``now`` if that is unknown."""

@@ -26,7 +26,7 @@ from raft_exporter.health.checks.quorum import (
 )
 from raft_exporter.health.maintenance import all_overrides, muted_members
 from raft_exporter.health.parts import whole_of
-from raft_exporter.health.problem import Phase, Problem
+from raft_exporter.health.problem import Phase, Problem, WhyCantTell
 from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.health.verdict import Verdict
 from raft_exporter.health.vote import NO_MAJORITY, is_most
@@ -36,6 +36,10 @@ WRITES_WORK: Final = "Writes still work"
 _MAY_BE_BLOCKED: Final = "Writes may be blocked."
 _SUSPECTED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
 _ISOLATED: Final = "No sidecar that Prometheus scrapes can reach a majority of the voters."
+_CANT_TELL: Final[dict[WhyCantTell | None, str]] = {
+    WhyCantTell.SOURCE_LOST: "has lost the source that shows it",
+    WhyCantTell.INTERNAL_ERROR: "has an internal error",
+}
 _OWN_EFFECT: Final = {TEST_ALERT.name, LEADER_DEPOSED.name, TWO_CLUSTERS.name, WRITES_UNKNOWN.name}
 """The checks whose summary would contradict or repeat a sentence about the writes."""
 
@@ -91,10 +95,9 @@ def worded(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> Pro
     step = check.step_for(problem.cause, about, abandoned=problem.abandoned)
     detail, effect = problem.detail, check.effect
     if problem.phase is Phase.UNVERIFIED:
-        hosts = problem.sidecars & state.members.keys() if check.needs_one_sidecar else ()
-        who = f"The sidecar on {state.names_of(hosts)} does not" if hosts else "No sidecar can"
-        detail, effect = f"This is unverified. {who} report whether it has ended.", effect and _MAY_BE_BLOCKED
-        step = f"Check that all sidecars are running, and whether the problem persists. If it does: {step}"
+        why, first = _why_unverified(problem, state)
+        detail, effect = f"This is unverified. {why}", effect and _MAY_BE_BLOCKED
+        step = f"{first} whether the problem persists. If it does: {step}"
     return replace(
         problem,
         name=problem.peer and state.name_of(problem.peer),
@@ -105,6 +108,19 @@ def worded(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> Pro
         step=step,
         part_of=None,
     )
+
+
+def _why_unverified(problem: Problem, state: ClusterState) -> tuple[str, str]:
+    """Return a sentence with the reason, and the beginning of the first step."""
+    if problem.cant_tell in _CANT_TELL:
+        own = state.name_of(state.node.id or "") or "this node"
+        return (
+            f"The sidecar on {own} {_CANT_TELL[problem.cant_tell]}.",
+            f"Run raft-exporter doctor on {own}, and check",
+        )
+    hosts = problem.sidecars & state.members.keys() if problem.check.needs_one_sidecar else ()
+    who = f"The sidecar on {state.names_of(hosts)} does not" if hosts else "No sidecar can"
+    return f"{who} report whether it has ended.", "Check that all sidecars are running, and"
 
 
 def what_is_wrong(problem: Problem, about: About) -> str:

@@ -21,6 +21,18 @@ class Phase(Enum):
     RESOLVED = auto()
 
 
+class WhyCantTell(Enum):
+    """Why a sidecar can't tell the result of a check."""
+
+    NO_SOURCE = auto()
+    """It lacks a source, on which no open problem rests. That blocks nothing."""
+    WARMING_UP = auto()
+    """It has not watched for long enough."""
+    SOURCE_LOST = auto()
+    """It has lost the source on which an open problem rests."""
+    INTERNAL_ERROR = auto()
+
+
 class Problem(Struct, frozen=True, kw_only=True):
     """A check that fails for a member, or for the cluster (``peer`` is empty). Times are observed times."""
 
@@ -49,6 +61,9 @@ class Problem(Struct, frozen=True, kw_only=True):
     """The leader at that time."""
     blocks_writes: bool | None = False
     """Whether it proves that writes through most servers fail. None: it only suggests that."""
+
+    cant_tell: WhyCantTell | None = None
+    """Why this sidecar can't tell whether an unverified problem has ended."""
 
     # What ``notify.py`` adds.
     name: str = ""

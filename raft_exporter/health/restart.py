@@ -21,7 +21,7 @@ from raft_exporter.health.checks.node import SEAL_FAILING
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.logs import CATCH_UP_TIME, TRAILING_LOGS
 from raft_exporter.health.notify import worded
-from raft_exporter.health.problem import Problem
+from raft_exporter.health.problem import Phase, Problem
 from raft_exporter.health.status import ALONE, JUST_WOKEN, REMOVED
 from raft_exporter.health.verdict import Verdict
 from raft_exporter.health.voters import UNKNOWN_LOG, Absence, Quorum, Standing
@@ -217,7 +217,11 @@ class _Restart:
 
     def _forbidding_problem(self) -> Iterator[str]:
         for problem in self.verdict.problems:
-            if problem.peer != self.peer and (problem.restart is Restart.NO_OTHER or problem.blocks_writes):
+            is_unverified = problem.phase is Phase.UNVERIFIED
+            blocks_writes = (
+                problem.check.blocks_writes(problem.cause) if is_unverified else problem.blocks_writes
+            )
+            if problem.peer != self.peer and (problem.restart is Restart.NO_OTHER or blocks_writes):
                 yield self._worded(problem).summary
                 return
 

@@ -231,20 +231,33 @@ class ApplyProgress:
     """Finds out since when the state machine has applied nothing, although entries wait for it."""
 
     def __init__(self) -> None:
-        self._pending = self._applied = 0
+        self.stuck_since: float | None = None
+        """None: no entry is known to wait."""
+        self.has_worked = False
+        """Whether it has been seen to work since its source was last missing."""
+        self._last: tuple[int, int] | None = None
+        """The entries that waited, and the applied index."""
         self._worked_at = 0.0
 
-    def stuck_since(self, pending: int, applied: int, now: float) -> float | None:
-        """Return the time, or None if no entry is ``pending``.
+    def update(self, pending: int | None, applied: int, now: float) -> None:
+        """Add the number of entries that are ``pending``, or None if it is unknown.
 
         ``applied`` is the last index that Raft handed over. If it grows while the queue does not, or if the
         queue gets shorter, the state machine works.
         """
-        grew = applied > self._applied and pending <= self._pending
-        if not pending or grew or pending < self._pending:
-            self._worked_at = now
-        self._pending, self._applied = pending, applied
-        return self._worked_at if pending else None
+        if pending is None:
+            self.stuck_since, self.has_worked, self._last, self._worked_at = None, False, None, now
+            return
+        pending_before, applied_before = self._last or (pending, applied)
+        works = (
+            not pending
+            or pending < pending_before
+            or (pending == pending_before and applied > applied_before)
+        )
+        self.has_worked |= works
+        self._last = pending, applied
+        self._worked_at = now if works else self._worked_at
+        self.stuck_since = self._worked_at if pending else None
 
 
 class Trends:
@@ -261,13 +274,11 @@ class Trends:
         """How often the observer lately dropped observations."""
         self.store_errors = 0
         """How often the database lately failed."""
-        self.stuck_since: float | None = None
-        """Since when the state machine has applied nothing. None: it works, or nothing waits for it."""
+        self.state_machine = ApplyProgress()
         self.slow_commits = ""
         self.disk = ""
         """What is wrong with the time of the commits, and with the disk. Empty: nothing."""
         self._leader_changes, self._dropped, self._store_errors = Growth(), Growth(), Growth()
-        self._state_machine = ApplyProgress()
         self._commits = CommitTimes()
         self._disk = DiskHistory()
         self.certificate_change: Sign | None = None
@@ -292,8 +303,8 @@ class Trends:
         self.slow_commits = self._commits.problem(*state.node.timers.get(Timer.COMMIT, (0, 0.0)), now, before)
         self.disk = self._disk.problem(sidecar.free_disk, now)
         status = state.recent_status(now)
-        pending, applied = (status.fsm_pending or 0, status.applied_index or 0) if status else (0, 0)
-        self.stuck_since = self._state_machine.stuck_since(pending, applied, now)
+        pending, applied = (status.fsm_pending, status.applied_index or 0) if status else (None, 0)
+        self.state_machine.update(pending, applied, now)
         if sidecar.profile.raft_uses_api_certificate:
             has_leader = status is not None and state.node.has_leader
             self.certificate_change = self._certificates.change(

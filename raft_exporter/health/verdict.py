@@ -87,7 +87,10 @@ def judge(
         quorum = quorum_of(state, voters, now)
     proven = {problem.key: problem for problem in agreed if _is_proven(problem, vote, quorum, alone=alone)}
     if not alone:
-        proven |= ledger.unverified(state, vote, voters, proven.values())
+        proven |= {
+            key: replace(problem, cant_tell=findings.cant_tell.checks.get(problem.check.name))
+            for key, problem in ledger.unverified(state, vote, voters, proven.values()).items()
+        }
     problems, pending = _by_phase(proven.values())
     suspected = _suspected(vote, findings, alone=alone)
     has_leader = None if alone else _has_leader(state, vote, proven.values(), now)

@@ -95,6 +95,8 @@ class Troubles(Struct, frozen=True):
     """The voters that were missing at the last update."""
     not_applying: Collection[str] = ()
     """The members whose state machine hangs."""
+    unverified: Collection[str] = ()
+    """The members with a fault of which no sidecar can tell whether it has ended."""
 
 
 _COUNTS: Final = Voter(Standing.COUNTS, takes_part=True)
@@ -123,7 +125,8 @@ def voters_of(state: ClusterState, log: LogHistory, troubles: Troubles, now: flo
 
 def applies_nothing(state: ClusterState, trends: Trends, now: float) -> bool:
     """Return whether the state machine of this node hangs. It also pauses while it restores a snapshot."""
-    is_stuck = trends.stuck_since is not None and now - trends.stuck_since >= _NOT_APPLYING
+    since = trends.state_machine.stuck_since
+    is_stuck = since is not None and now - since >= _NOT_APPLYING
     return is_stuck and state.node.id not in trends.log.returning
 
 
@@ -242,6 +245,8 @@ def _doubt(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
         return Voter(Standing.AT_RISK, "is not applying log entries", takes_part=True)
     if peer in troubles.partitioned:
         return Voter(Standing.AT_RISK, "is unreachable from another node", takes_part=True)
+    if peer in troubles.unverified:
+        return Voter(Standing.AT_RISK, "has a problem that is unverified", takes_part=True)
     if (behind := log.behind.get(peer) or 0.0) > CAUGHT_UP:
         return Voter(Standing.AT_RISK, f"is {behind:.0f} s behind the leader", takes_part=True)
     return _COUNTS if has_recent_log(member, now) else UNKNOWN_LOG

@@ -32,6 +32,10 @@ class Sidecars:
         """The ways on which no reports are fetched."""
         self.evidence = {node: [] for node in self.stories}
         """More evidence that a sidecar gets again and again."""
+        self.status = {node: {} for node in self.stories}
+        """Other values in the status of each node. None: its API does not answer."""
+        self.answers_with = {node: {} for node in self.stories}
+        """Other values in the answers of each node to probes."""
         self.rewrite = lambda report: report
         self.events = {node: [] for node in self.stories}
         self.run(5)
@@ -141,7 +145,8 @@ class Sidecars:
 
     def _observed(self, node):
         log = {"last_log_index": self.logs[node], "commit_index": self.logs[node]}
-        if node in self.dead:
+        log |= self.status[node] or {}
+        if node in self.dead or self.status[node] is None:
             yield StatusLost()
         elif node == self.leader:
             yield status(Role.LEADER, node, None, **log)
@@ -154,8 +159,10 @@ class Sidecars:
                 yield self.blocked[node, peer](peer)
             elif peer in self.dead:
                 yield (unreachable if peer in self.stopped else refused)(peer)
+            elif peer in self.frozen:
+                yield unanswered(peer)
             else:
-                yield unanswered(peer) if peer in self.frozen else probe(peer, last_log_index=self.logs[peer])
+                yield probe(peer, **{"last_log_index": self.logs[peer]} | self.answers_with[peer])
 
     def _report(self, node):
         story = self[node]

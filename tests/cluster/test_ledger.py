@@ -60,13 +60,22 @@ def test_sidecars_that_restart_in_turn_pass_it_on(unverified, store):
         assert statuses_during(unverified.restart(node, store=store), 5) == {"critical"}
 
 
-def test_its_sidecar_resolves_it_only_after_it_has_watched_for_a_while(unverified):
-    assert statuses_during(unverified.restart("n1"), 15) == {"critical"}
-    assert unverified.run(8).statuses() == {"ok"}
+def test_its_sidecar_resolves_it_only_after_a_request_was_served(unverified):
+    assert statuses_during(unverified.restart("n1"), 30) == {"critical"}
+    unverified.evidence["n1"] = [RequestServed(served=True)]
+    assert unverified.run(2).statuses() == {"ok"}
+
+
+def test_its_sidecar_resolves_a_problem_only_after_it_has_watched_for_a_while():
+    sidecars = Sidecars()
+    sidecars.status["n2"] = {"still_active": True}
+    sidecars.run(25).status["n2"] = {}
+    assert statuses_during(sidecars.restart("n2").run(2), 30) == {"critical"}
+    assert sidecars.run(8).statuses() == {"ok"}
 
 
 def test_a_sidecar_that_misses_the_evidence_learns_the_end_from_another_one(unverified):
-    unverified.deaf = {("n3", "n1")}
+    unverified.deaf, unverified.evidence["n1"] = {("n3", "n1")}, [RequestServed(served=True)]
     assert statuses_during(unverified.restart("n1").run(25), 5) == {"ok"}
 
 

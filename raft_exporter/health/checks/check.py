@@ -229,6 +229,11 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     subject: Subject = Subject.CLUSTER
     needs: tuple[Need, ...] = ()
     """What the sidecar has to see for this check."""
+    can_tell: Callable[[Seen, Finding], bool] | None = None
+    """Returns whether the source of an earlier finding would show its end now. If not, the problem stays.
+
+    ``needs`` can't decide that: they cover all members and causes, and a problem rests on one of each.
+    """
     effect: str = ""
     """The effect on writes. Empty: none, if the cluster has a leader and a quorum."""
     one_sidecar: bool = False

@@ -84,6 +84,11 @@ def broken(seen: Seen) -> Iterator[Finding]:
             )
 
 
+def can_tell(seen: Seen, finding: Finding) -> bool:
+    """Return whether the source of a finding works. Only the server reports gossip and forwarding."""
+    return seen.status is not None or finding.cause not in {_GOSSIP, GOSSIP_OF_LEADER, _NO_FORWARDING}
+
+
 def _failed_connections(seen: Seen) -> Iterator[Finding]:
     state = seen.state
     for peer, member in state.members.items():

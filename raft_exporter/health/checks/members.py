@@ -29,9 +29,11 @@ from raft_exporter.health.checks.needs import (
     LOGS,
     MAIN_LOOPS,
     TERMS,
+    has_commits,
+    has_timers,
 )
 from raft_exporter.health.following import following
-from raft_exporter.health.logs import CATCH_UP_TIME, has_answered
+from raft_exporter.health.logs import CATCH_UP_TIME, CAUGHT_UP, has_answered
 from raft_exporter.health.voters import REJOIN_TIME, Absence
 
 _BEHIND: Final = 15.0
@@ -119,6 +121,16 @@ def _peer_stalled(seen: Seen) -> Iterator[Finding]:
     )
 
 
+def _can_tell_applying(seen: Seen, finding: Finding) -> bool:
+    """Only a member's own sidecar sees its state machine. ``UnobservedMembers`` follows its main loop."""
+    if finding.cause is not _NOT_APPLYING:
+        return True
+    if finding.peer == seen.state.node.id:
+        return seen.trends.state_machine.has_worked
+    received = seen.state.reports.latest().get(finding.peer)
+    return received is not None and PEER_STALLED.name not in received.assessment.cant_tell
+
+
 PEER_STALLED: Final = HealthCheck(
     name="peer_stalled",
     alert="RaftNodeStalled",
@@ -132,6 +144,7 @@ PEER_STALLED: Final = HealthCheck(
     subject=Subject.MEMBER,
     evident=True,
     needs=(MAIN_LOOPS,),
+    can_tell=_can_tell_applying,
     causes=(
         causes.FROZEN,
         causes.MAY_LEAD,
@@ -155,6 +168,14 @@ def _replication_stalled(seen: Seen) -> Iterator[Finding]:
             )
 
 
+def _can_tell_replication(seen: Seen, finding: Finding) -> bool:
+    """Return whether a member's log is known to have caught up or to grow, or it installs a snapshot."""
+    member, behind = seen.state.members[finding.peer], seen.trends.log.behind.get(finding.peer)
+    grows = seen.now - member.log_grew_after < _WITHOUT_ENTRIES
+    installs = member.detected.reason is Reason.INSTALLING_SNAPSHOT
+    return grows or installs or (behind is not None and behind <= CAUGHT_UP)
+
+
 REPLICATION_STALLED: Final = HealthCheck(
     name="replication_stalled",
     alert="RaftReplicationStalled",
@@ -167,6 +188,7 @@ REPLICATION_STALLED: Final = HealthCheck(
     condition=_replication_stalled,
     subject=Subject.MEMBER,
     needs=(LOGS,),
+    can_tell=_can_tell_replication,
     causes=(causes.FULL_DISK, *causes.CATCHING_UP, *causes.OBSERVED, causes.MOVED),
     warm_up=2 * _WITHOUT_ENTRIES,
 )
@@ -193,6 +215,7 @@ COMMIT_STALLED: Final = HealthCheck(
     effect=NO_WRITES,
     one_sidecar=True,
     needs=(COMMITS,),
+    can_tell=has_commits,
     of_leader=True,
 )
 
@@ -215,6 +238,7 @@ COMMIT_SLOW: Final = HealthCheck(
     condition=_commit_slow,
     one_sidecar=True,
     needs=(COMMIT_TIMES,),
+    can_tell=has_timers,
     of_leader=True,
     warm_up=65.0,
 )
@@ -282,6 +306,7 @@ PEER_UNREACHABLE: Final = HealthCheck(
     subject=Subject.MEMBER,
     one_sidecar=True,
     evident=True,
+    can_tell=connections.can_tell,
     causes=(*connections.CAUSES, *causes.OBSERVED, causes.MOVED, causes.NOT_FOLLOWING),
 )
 
@@ -303,6 +328,13 @@ def _follower_lagging(seen: Seen) -> Iterator[Finding]:
             yield Finding(peer=peer, detail=f"Its log is {behind:.0f} s behind.")
 
 
+def _can_tell_lag(seen: Seen, finding: Finding) -> bool:
+    """Return whether a member's lag is known to be small, or has been measured for a whole minute."""
+    log = seen.trends.log
+    behind = log.behind.get(finding.peer)
+    return behind is not None and (behind <= _BEHIND or log.has_minute_of(finding.peer))
+
+
 FOLLOWER_LAGGING: Final = HealthCheck(
     name="follower_lagging",
     alert="RaftFollowerLagging",
@@ -315,6 +347,7 @@ FOLLOWER_LAGGING: Final = HealthCheck(
     subject=Subject.MEMBER,
     one_sidecar=True,
     needs=(LOGS,),
+    can_tell=_can_tell_lag,
     causes=(*causes.CATCHING_UP, causes.MOVED),
     of_leader=True,
     warm_up=65.0,
@@ -325,6 +358,12 @@ def _term_too_high(seen: Seen) -> Iterator[Finding]:
     return (
         Finding(peer=peer, detail=text) for peer in seen.state.members if (text := _higher_term(seen, peer))
     )
+
+
+def _can_tell_terms(seen: Seen, finding: Finding) -> bool:
+    """Return whether both terms are known. A sidecar compares a member's term with that of its own node."""
+    known = seen.status and seen.status.term, seen.state.members[finding.peer].term, seen.leader.exists
+    return finding.peer != seen.state.node.id and None not in known
 
 
 TERM_TOO_HIGH: Final = HealthCheck(
@@ -338,6 +377,7 @@ TERM_TOO_HIGH: Final = HealthCheck(
     condition=_term_too_high,
     subject=Subject.MEMBER,
     needs=(TERMS,),
+    can_tell=_can_tell_terms,
 )
 
 
@@ -379,6 +419,14 @@ def _certificates(seen: Seen) -> Iterator[tuple[str, float, float | None]]:
         yield own.server.id, api.unix_end - seen.sidecar.unix_time, api.lifetime
 
 
+def _can_tell_expiry(seen: Seen, finding: Finding) -> bool:
+    """Return whether the member's certificates are known. A cause rests on the signs of any sidecar."""
+    if finding.cause is not None:
+        return True
+    may_be_of_api = finding.peer == seen.state.node.id and seen.state.is_api_down
+    return not may_be_of_api and any(peer == finding.peer for peer, _, _ in _certificates(seen))
+
+
 CERTIFICATE_EXPIRING: Final = HealthCheck(
     name="certificate_expiring",
     alert="RaftCertificateExpiring",
@@ -390,6 +438,7 @@ CERTIFICATE_EXPIRING: Final = HealthCheck(
     condition=_certificate_expiring,
     subject=Subject.MEMBER,
     needs=(CERTIFICATES,),
+    can_tell=_can_tell_expiry,
     causes=(causes.EXPIRED, causes.API_EXPIRED),
     one_sidecar=True,
     warm_up=15.0,

@@ -9,7 +9,7 @@ from raft_exporter.cluster.evidence import ProbeKind, Role, Timer
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
-from raft_exporter.health.checks.check import Need, Seen
+from raft_exporter.health.checks.check import Finding, Need, Seen
 
 _RECENT: Final = 30.0
 """Seconds. Every source reports more often."""
@@ -56,9 +56,7 @@ def _has_leaders_report(seen: Seen) -> bool:
 
 
 def _commits(seen: Seen) -> bool:
-    status = seen.status
-    known = status is not None and None not in {status.commit_index, status.last_log_index}
-    return known or not _leads(seen)
+    return has_commits(seen, Finding()) or not _leads(seen)
 
 
 def _timers(seen: Seen) -> bool:
@@ -84,6 +82,26 @@ def _certificates(seen: Seen) -> bool:
     return all(
         seen.now - max(member.evidence.opaque_at, member.evidence.process_at) >= _RECENT for member in others
     )
+
+
+def has_status(seen: Seen, _: Finding) -> bool:
+    """Return whether the node reports its status."""
+    return seen.status is not None
+
+
+def has_commits(seen: Seen, _: Finding) -> bool:
+    """Return whether the node reports what it has stored and committed."""
+    return seen.status is not None and None not in {seen.status.commit_index, seen.status.last_log_index}
+
+
+def has_timers(seen: Seen, _: Finding) -> bool:
+    """Return whether a source would deliver the time of a commit."""
+    return seen.now - seen.state.node.telemetry_at < _RECENT or bool(seen.state.inputs.up.get("observer"))
+
+
+def has_disk(seen: Seen, _: Finding) -> bool:
+    """Return whether the sidecar can measure the node's disk."""
+    return seen.sidecar.free_disk is not None
 
 
 MAIN_LOOPS: Final = Need(
@@ -146,7 +164,7 @@ DISK: Final = Need(
     "disk",
     "how full the node's disk is",
     "set node.data_dir or --data-dir, and let the sidecar's user enter the directories above it",
-    lambda seen: seen.sidecar.free_disk is not None,
+    lambda seen: has_disk(seen, Finding()),
 )
 LEADERS_REPORT: Final = Need(
     "leaders_report",

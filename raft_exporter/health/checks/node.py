@@ -23,7 +23,7 @@ from raft_exporter.health.checks.check import (
     in_words,
     seconds,
 )
-from raft_exporter.health.checks.needs import DISK, SNAPSHOTS
+from raft_exporter.health.checks.needs import DISK, SNAPSHOTS, has_disk, has_status
 from raft_exporter.health.trends import CLOCK_DIFFERENCE
 from raft_exporter.health.voters import Absence
 
@@ -126,18 +126,23 @@ ADDRESS_CHANGED: Final = HealthCheck(
     step="Give {member} its old address back, or add it to the cluster again with the new one.",
     condition=_address_changed,
     subject=Subject.NODE,
+    can_tell=has_status,
     causes=(_ID_TWICE,),
 )
 
 
-def _log_growing(seen: Seen) -> Iterator[Finding]:
+def _unsaved_entries(seen: Seen) -> int | None:
     status = seen.status
     if status is None or status.last_log_index is None or status.snapshot_index is None:
-        return
-    entries = status.last_log_index - status.snapshot_index
-    if entries > max(_UNSAVED, 2 * (seen.state.node.opinion.snapshot_threshold or 0)):
+        return None
+    return status.last_log_index - status.snapshot_index
+
+
+def _log_growing(seen: Seen) -> Iterator[Finding]:
+    status, entries = seen.status, _unsaved_entries(seen) or 0
+    if status and entries > max(_UNSAVED, 2 * (seen.state.node.opinion.snapshot_threshold or 0)):
         detail = f"Its log has grown by {entries} entries since the last one."
-        yield Finding(progress=status.snapshot_index, detail=detail)
+        yield Finding(progress=status.snapshot_index or 0, detail=detail)
 
 
 LOG_GROWING: Final = HealthCheck(
@@ -151,6 +156,7 @@ LOG_GROWING: Final = HealthCheck(
     condition=_log_growing,
     subject=Subject.NODE,
     needs=(SNAPSHOTS,),
+    can_tell=lambda seen, _: _unsaved_entries(seen) is not None,
 )
 DISK_FULL: Final = HealthCheck(
     name="disk_full",
@@ -164,6 +170,7 @@ DISK_FULL: Final = HealthCheck(
     subject=Subject.NODE,
     evident=True,
     needs=(DISK,),
+    can_tell=has_disk,
 )
 DISK_FULL_SOON: Final = HealthCheck(
     name="disk_full_soon",
@@ -176,6 +183,7 @@ DISK_FULL_SOON: Final = HealthCheck(
     condition=lambda seen: [Finding(detail=seen.trends.disk)] if seen.trends.disk else [],
     subject=Subject.NODE,
     needs=(DISK,),
+    can_tell=has_disk,
 )
 
 
@@ -191,6 +199,7 @@ SEAL_FAILING: Final = HealthCheck(
     condition=lambda seen: [Finding()] if seen.state.recent_opinion(seen.now).seal_fails else [],
     subject=Subject.NODE,
     evident=True,
+    can_tell=has_status,
     of_leader=True,
     warm_up=65.0,
 )
@@ -339,11 +348,14 @@ STATE_UNKNOWN: Final = HealthCheck(
 )
 
 
+def _other_clocks(seen: Seen) -> list[float]:
+    reporting = seen.state.reports.credible(seen.state.thresholds, seen.now)
+    return [ahead for peer, ahead in seen.sidecar.clocks.items() if peer in reporting]
+
+
 def _clock_differs(seen: Seen) -> Iterator[Finding]:
     """Yield this node if its clock differs from that of most hosts. Of two hosts, both differ."""
-    state = seen.state
-    reporting = state.reports.credible(state.thresholds, seen.now)
-    others = [ahead for peer, ahead in seen.sidecar.clocks.items() if peer in reporting]
+    others = _other_clocks(seen)
     differing = [ahead for ahead in others if abs(ahead) >= CLOCK_DIFFERENCE]
     if 2 * len(differing) > len(others):
         ahead = min(differing, key=abs)
@@ -362,6 +374,7 @@ CLOCK_DIFFERS: Final = HealthCheck(
     "certificates expire at the wrong time there.",
     condition=_clock_differs,
     subject=Subject.NODE,
+    can_tell=lambda seen, _: bool(_other_clocks(seen)),
 )
 OBSERVATIONS_DROPPED: Final = HealthCheck(
     name="observations_dropped",

@@ -26,7 +26,7 @@ from raft_exporter.health.checks.check import (
     recovery_time,
     seconds,
 )
-from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUESTS
+from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUESTS, has_commits, has_status
 from raft_exporter.health.logs import CATCH_UP_TIME
 from raft_exporter.health.voters import REJOIN_TIME, Absence, Standing
 
@@ -347,6 +347,16 @@ def _unserved(seen: Seen) -> Iterator[Finding]:
         yield Finding(peer=own.server.id, since=since, progress=since, cause=cause)
 
 
+def _can_tell_service(seen: Seen, finding: Finding) -> bool:
+    """Return whether the source that has shown an unresponsive leader still works."""
+    node = seen.state.node
+    if finding.cause is _NO_COMMITS:
+        return has_commits(seen, finding)
+    if finding.cause in {None, _AUDIT, _API_DOWN}:
+        return _serves_or_follows(seen) or seen.now - node.requested_at < _SLOW_ANSWER
+    return connections.can_tell(seen, finding)
+
+
 def _serves_or_follows(seen: Seen) -> bool:
     """Return whether this node is a follower, or a leader that has served its last request."""
     node = seen.state.node
@@ -368,6 +378,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     one_sidecar=True,
     evident=True,
     needs=(REQUESTS,),
+    can_tell=_can_tell_service,
     restart=Restart.FIRST,
     causes=(
         _AUDIT,
@@ -384,7 +395,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
 
 
 def _apply_stalled(seen: Seen) -> Iterator[Finding]:
-    since = seen.trends.stuck_since
+    since = seen.trends.state_machine.stuck_since
     if since is not None and seen.now - since >= _STUCK and seen.state.role(seen.now) is Role.LEADER:
         yield Finding(peer=seen.state.node.id or "", since=since)
 
@@ -403,6 +414,7 @@ APPLY_STALLED: Final = HealthCheck(
     effect="Writes hang.",
     one_sidecar=True,
     needs=(COMMITS,),
+    can_tell=lambda seen, _: seen.trends.state_machine.has_worked,
     restart=Restart.FIRST,
     of_leader=True,
     warm_up=_STUCK + 5,
@@ -419,6 +431,7 @@ LEADER_DEPOSED: Final = HealthCheck(
     step=f"Send clients to the other servers. Then restart {{member}} {causes.IF_SAFE}.",
     condition=lambda seen: [Finding()] if seen.status and seen.status.still_active else [],
     subject=Subject.NODE,
+    can_tell=has_status,
     warm_up=35.0,
 )
 

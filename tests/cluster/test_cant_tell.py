@@ -1,0 +1,327 @@
+"""A problem stays while its check has lost the source, and ends when the source shows a repair."""
+
+from collections.abc import Callable
+from typing import NamedTuple
+
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import RequestServed, ServerOpinion, TelemetryHeard, Timed, Timer
+from raft_exporter.health.checks import BY_NAME, CHECKS
+from raft_exporter.health.problem import Phase
+from tests.cluster.sidecars import Sidecars
+from tests.cluster.story import greeted, names_all, unanswered
+from tests.cluster.test_published import firing
+
+ALL = ("n1", "n2", "n3")
+DAY = 86_400.0
+
+
+def sidecar(node, **values):
+    def change(sidecars):
+        sidecars[node].sidecar = replace(sidecars[node].sidecar, **values)
+
+    return change
+
+
+def status(node, **values):
+    return lambda sidecars: sidecars.status.update({node: values})
+
+
+def no_status(*nodes):
+    return lambda sidecars: sidecars.status.update(dict.fromkeys(nodes))
+
+
+def evidence(node, *repeated):
+    return lambda sidecars: sidecars.evidence.update({node: list(repeated)})
+
+
+def answers(node, **values):
+    return lambda sidecars: sidecars.answers_with.update({node: values})
+
+
+def probes(node, result=None):
+    """Give all probes of a node this result, or let them work."""
+    return lambda sidecars: setattr(sidecars, "blocked", {(each, node): result for each in ALL if result})
+
+
+def log(node, **index):
+    """Let all sources report this index of a node's log, or the true one."""
+    return both(status(node, **index), answers(node, **index))
+
+
+def lags(node, entries):
+    def change(sidecars):
+        log(node, last_log_index=sidecars.logs[node] - entries)(sidecars)
+
+    return change
+
+
+def deaf(node, *others):
+    return lambda sidecars: setattr(sidecars, "deaf", {(node, other) for other in others})
+
+
+def both(*changes):
+    return lambda sidecars: [change(sidecars) for change in changes]
+
+
+class Case(NamedTuple):
+    """The ``fault`` fires ``problem`` within ``seconds``. Each change is repeated once per second."""
+
+    problem: str
+    seconds: int
+    fault: Callable
+    loss: Callable
+    repair: Callable
+    writes: bool = False
+
+
+def commits_take(seconds):
+    return evidence("n1", TelemetryHeard(), Timed(Timer.COMMIT, 1, seconds))
+
+
+def unapplied(node):
+    return status(node, fsm_pending=3), status(node, fsm_pending=None), status(node)
+
+
+def disk(free):
+    return sidecar("n3", free_disk=free), sidecar("n3", free_disk=None), sidecar("n3", free_disk=2**40)
+
+
+def opinion(node, **values):
+    repaired = both(status(node), evidence(node, ServerOpinion()))
+    return both(status(node), evidence(node, ServerOpinion(**values))), no_status(node), repaired
+
+
+def stall(node):
+    return (
+        probes(node, unanswered),
+        both(probes(node, greeted), no_status(node)),
+        both(probes(node), status(node)),
+    )
+
+
+NO_LOG = both(no_status("n3"), probes("n3", greeted))
+WITH_LOG = both(probes("n3"), log("n3"))
+CASES = {
+    "leader_stalled": Case("leader_stalled n1", 20, *stall("n1")),
+    "leader_unresponsive": Case(
+        "leader_unresponsive n1",
+        25,
+        evidence("n1", RequestServed(served=False, waiting=20.0)),
+        evidence("n1"),
+        evidence("n1", RequestServed(served=True)),
+    ),
+    "leader_unresponsive, no commits": Case(
+        "leader_unresponsive n1",
+        65,
+        status("n1", commit_index=5),
+        status("n1", commit_index=None),
+        status("n1"),
+    ),
+    "apply_stalled": Case("apply_stalled n1", 35, *unapplied("n1")),
+    "leader_deposed": Case(
+        "leader_deposed n3", 25, status("n3", still_active=True), no_status("n3"), status("n3")
+    ),
+    "peer_stalled": Case("peer_stalled n3", 20, *stall("n3")),
+    "peer_stalled, not applying": Case("peer_stalled n3", 75, *unapplied("n3")),
+    "replication_stalled": Case(
+        "replication_stalled n3",
+        20,
+        both(probes("n3"), log("n3", last_log_index=10)),
+        NO_LOG,
+        WITH_LOG,
+        writes=True,
+    ),
+    "commit_stalled": Case(
+        "commit_stalled", 65, status("n1", commit_index=5), status("n1", commit_index=None), status("n1")
+    ),
+    "commit_slow": Case("commit_slow", 95, commits_take(0.6), evidence("n1"), commits_take(0.01)),
+    "peer_unreachable": Case("peer_unreachable n3", 25, *opinion("n2", failed_in_gossip=("n3",))),
+    "follower_lagging": Case(
+        "follower_lagging n3", 85, both(probes("n3"), lags("n3", 40)), NO_LOG, WITH_LOG, writes=True
+    ),
+    "term_too_high": Case(
+        "term_too_high n3",
+        35,
+        both(*map(status, ALL), status("n3", term=7), answers("n3", term=7)),
+        both(*(status(node, term=None) for node in ALL)),
+        both(*map(status, ALL), answers("n3")),
+    ),
+    "certificate_expiring": Case(
+        "certificate_expiring n3",
+        65,
+        answers("n3", certificate_left=3600.0),
+        answers("n3"),
+        answers("n3", certificate_left=300 * DAY),
+    ),
+    "address_changed": Case(
+        "address_changed n3",
+        20,
+        *opinion("n3", address="10.0.0.33:7000", moved=(("n3", "10.0.0.33:7000"),)),
+    ),
+    "log_growing": Case(
+        "log_growing n3",
+        605,
+        status("n3", snapshot_index=-200_000),
+        status("n3", snapshot_index=None),
+        status("n3"),
+    ),
+    "disk_full": Case("disk_full n3", 25, *disk(0)),
+    "disk_full_soon": Case("disk_full_soon n3", 65, *disk(2**27)),
+    "seal_failing": Case("seal_failing n1", 35, *opinion("n1", seal_fails=True)),
+    "clock_differs": Case(
+        "clock_differs n3",
+        65,
+        both(deaf("n3"), sidecar("n3", clocks={"n1": 30.0, "n2": 30.0})),
+        deaf("n3", "n1", "n2"),
+        both(deaf("n3"), sidecar("n3", clocks={"n1": 0.0, "n2": 0.0})),
+    ),
+}
+EXCEPTIONS = {"no_leader", "voters_missing"}
+"""The checks whose problems end without their source. Each has a test of its own."""
+
+
+def during(sidecars, change, seconds):
+    """Return the problems that all sidecars have had all the time."""
+    always = None
+    for _ in range(seconds):
+        change(sidecars)
+        sidecars.run(1)
+        assert not any(story.health.errors for story in sidecars.stories.values())
+        now = set.intersection(
+            *({" ".join(key).strip() for key in sidecars[node].health.ledger.open} for node in ALL)
+        )
+        always = now if always is None else always & now
+    return always
+
+
+def fired(case, size=3):
+    sidecars = Sidecars(size, writes=case.writes)
+    during(sidecars, case.fault, case.seconds)
+    assert case.problem in sidecars["n1"].agreed()
+    return sidecars
+
+
+def test_each_check_with_a_source_has_a_case():
+    with_source = {check.name for check in CHECKS if check.needs or check.can_tell}
+    assert {case.problem.split()[0] for case in CASES.values()} == with_source - EXCEPTIONS
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("case", CASES.values(), ids=CASES)
+def test_a_problem_stays_without_its_source_until_that_shows_a_repair(case):
+    sidecars, check = fired(case), BY_NAME[case.problem.split()[0]]
+    alerts, released = firing(sidecars), sidecars.released()
+    assert case.problem in during(sidecars, case.loss, 100)
+    phases = {each.phase for each in sidecars["n1"].verdict().problems if each.check is check}
+    assert phases == {Phase.UNVERIFIED}
+    assert alerts <= firing(sidecars)
+    assert "ok" not in sidecars.statuses()
+    assert sidecars.released() <= released | {case.problem.split()[-1]}
+    during(sidecars, case.repair, 25)
+    assert (sidecars.answers(), sidecars.released()) == ({("n1", True)}, set(ALL))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "name", ["disk_full_soon", "apply_stalled", "replication_stalled", "follower_lagging", "term_too_high"]
+)
+def test_a_problem_has_no_gap_if_its_source_returns_without_a_repair(name):
+    case = CASES[name]
+    sidecars = fired(case)
+    during(sidecars, case.loss, 75)
+    assert case.problem in during(sidecars, case.fault, case.seconds)
+    assert {each.phase for each in sidecars["n1"].verdict().problems} == {Phase.FIRING}
+
+
+@pytest.mark.slow
+def test_a_busy_leader_ends_an_unverified_problem_by_its_progress():
+    case = CASES["commit_stalled"]
+    sidecars = fired(case)
+    during(sidecars, case.loss, 10)
+    sidecars.writes = True
+    during(sidecars, lambda _: status("n1", commit_index=sidecars.logs["n1"])(sidecars), 5)
+    assert sidecars.answers() == {("n1", True)}
+
+
+@pytest.mark.parametrize("name", ["disk_full", "replication_stalled", "leader_deposed"])
+def test_a_problem_stays_while_all_sidecars_restart_in_turn_without_the_source(name):
+    case = CASES[name]
+    sidecars = fired(case)
+    during(sidecars, case.loss, 15)
+    for node in reversed(ALL):
+        during(sidecars.restart(node), case.loss, 3)
+        assert case.problem in during(sidecars, case.loss, 37)
+
+
+def test_a_full_disk_that_cannot_be_measured_pages_and_names_the_reason():
+    case = CASES["disk_full"]
+    sidecars = fired(case)
+    during(sidecars, case.loss, 30)
+    assert (sidecars.statuses(), sidecars.released()) == ({"critical"}, {"n3"})
+    assert {each.quorum.failure_tolerance for each in sidecars.verdicts()} == {0}
+    (problem,) = (each for each in sidecars["n3"].verdict().problems if each.peer)
+    assert names_all(f"{problem.text} {problem.step}", "unverified", "lost the source", "doctor on n3")
+
+
+def test_an_unverified_problem_of_one_of_five_voters_lowers_the_failure_tolerance():
+    case = CASES["replication_stalled"]
+    sidecars = fired(case, size=5)
+    during(sidecars, case.loss, 20)
+    assert {each.quorum.failure_tolerance for each in sidecars.verdicts()} == {1}
+    assert sidecars.released() <= {"n3"}
+
+
+def test_a_full_disk_stays_if_version_0_4_0_loses_its_source():
+    def as_released(report):
+        if report.reporter != "n3" or ("disk_full", "n3") in report.checks:
+            return report
+        sent = replace(report.assessment, cant_tell=(), unverified=(), resolved=(("disk_full", "n3"),))
+        return replace(report, checks=(), assessment=sent)
+
+    case = CASES["disk_full"]
+    sidecars = fired(case)
+    sidecars.rewrite = as_released
+    assert case.problem in during(sidecars, case.loss, 20)
+    assert not sidecars.advice("n1", "n2").safe
+
+
+def test_a_problem_without_its_source_ends_when_its_member_goes_offline():
+    case = CASES["replication_stalled"]
+    sidecars = fired(case)
+    during(sidecars, case.loss, 15)
+    sidecars.blocked, sidecars.dead = {}, {"n3"}
+    assert case.problem not in sidecars.run(5)["n1"].agreed()
+
+
+def test_a_source_that_never_worked_keeps_no_problem_from_ending():
+    """With TLS probes alone, no sidecar ever sees the main loop of n1."""
+    sidecars = Sidecars()
+    probes("n1", greeted)(sidecars)
+    sidecars.run(35).blocked |= {(node, "n3"): unanswered for node in ALL}
+    assert (
+        "peer_stalled" in sidecars["n2"].health.report(sidecars["n2"].table, sidecars.now).assessment.abstains
+    )
+    assert "peer_stalled n3" in sidecars.run(15)["n1"].agreed()
+    probes("n1", greeted)(sidecars)
+    assert sidecars.run(10).answers() == {("n1", True)}
+
+
+def test_missing_voters_end_without_an_expected_size():
+    sidecars = Sidecars()
+    during(sidecars, sidecar("n1", expected_voters=5), 62)
+    assert sidecars.answers() == {("n1", True, "voters_missing")}
+    during(sidecars, sidecar("n1", expected_voters=None), 3)
+    assert sidecars.answers() == {("n1", True)}
+
+
+def test_a_missing_leader_becomes_unknown_writes_without_its_source():
+    sidecars = Sidecars()
+    sidecars.leader = ""
+    assert firing(sidecars.run(10)) == {"no_leader"}
+    for story in sidecars.stories.values():
+        story.table.inputs.up["node"] = False
+    during(sidecars, no_status(*ALL), 70)
+    assert {each.check.name for each in sidecars["n1"].verdict().suspected} == {"writes_unknown"}
+    assert "no_leader" not in sidecars["n1"].agreed()
