@@ -20,6 +20,7 @@ from raft_exporter.health.checks.check import Severity
 _SIDECAR_DOWN: Final = "RaftExporterDown"
 OF_PROMETHEUS: Final = (
     _SIDECAR_DOWN,
+    "RaftExporterInternalError",
     "RaftExporterOutdated",
     "RaftNoReporters",
     "RaftOverrideTooOld",

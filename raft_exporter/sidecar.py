@@ -25,6 +25,7 @@ from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.restart import RestartAdvice, restart_advice
 from raft_exporter.health.trends import SidecarStatus
 from raft_exporter.health.writes import WriteHistory
+from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import event, setup
 from raft_exporter.runtime.observed_clock import ObservedClock
 from raft_exporter.runtime.secret import Secret
@@ -48,7 +49,14 @@ from raft_exporter.views.diagnostics import DiagnosticsInput, checkup
 from raft_exporter.views.discovery import RUNBOOK_PATH, TargetGroup, own_url, target_groups
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.web.access import HTTP_REASONS, Access, token_from
-from raft_exporter.web.alertmanager import Alertmanager, Origin, alert, pod_namespace
+from raft_exporter.web.alertmanager import (
+    Alertmanager,
+    Origin,
+    RecentErrors,
+    alert,
+    internal_error_alert,
+    pod_namespace,
+)
 from raft_exporter.web.api import Parts
 from raft_exporter.web.app import make_app
 from raft_exporter.web.server import FULL, WebServer
@@ -107,6 +115,7 @@ class Sidecar:
         self._server = self._make_server()
         self._namespace, self._host = pod_namespace(), socket.gethostname()
         self._alertmanager = Alertmanager(config.alertmanager, self._alerts)
+        self._recent_errors = RecentErrors()
         self._data = DataDirectory(config.node.data_dir, lambda: self._node.data_dir)
         self._reloader = Reloader(config, load or (lambda: config), self._apply, self._wall)
         self._tasks = Tasks()
@@ -150,7 +159,8 @@ class Sidecar:
             due = max(due + self.state.detection_interval(self._now()), self._real())
             await asyncio.wait([stopping], timeout=due - self._real())
             self._lag = max(self._real() - due, 0.0)
-            self._detect()
+            with INTERNAL_ERRORS.caught("failure detector"):
+                self._tick()
             alive()
 
     async def stop(self) -> None:
@@ -233,6 +243,13 @@ class Sidecar:
         self._evidence.add_evidence(evidence, now)
         self.state.take(evidence, now)
 
+    def _tick(self) -> None:
+        try:
+            self._detect()
+        except Exception as error:
+            self.health.fail(error)  # the state may be outdated, so it must not prove anything
+            raise
+
     def _detect(self) -> None:
         self._notice_pause()
         now = self._clock.tick(self._real())
@@ -260,19 +277,26 @@ class Sidecar:
         for check in sorted(self.health.errors.keys() - failed):
             error = repr(self.health.errors[check])
             event(_log, logging.ERROR, "internal error in a health check", check=check, error=error)
+        if self.health.errors.keys() - self.health.sidecar.disabled:
+            INTERNAL_ERRORS.total += 1
         self._writes.add(self.health.writes, self._wall())
         self._events.raised(began)
         self._events.cleared(ended)
 
     def _alerts(self) -> list[dict[str, Any]]:
         """Return the alerts for Alertmanager."""
-        now, wall, config = self._now(), self._wall(), self._config
-        if not (self.health.active or self.health.ledger.open):
-            return []
-        notices = self.health.notices(self.state, self.health.verdict(self.state, now), now)
-        problems = notices.for_alertmanager(self.state)
-        origin = Origin(config.alertmanager, config.cluster.name, self._namespace, self._own_url())
-        return [alert(problem, origin, now - problem.since, wall) for problem in problems]
+        now, wall, alerts = self._now(), self._wall(), []
+        with INTERNAL_ERRORS.caught("alerts"):
+            if self.health.active or self.health.ledger.open:
+                notices = self.health.notices(self.state, self.health.verdict(self.state, now), now)
+                problems, origin = notices.for_alertmanager(self.state), self._origin(self._own_url())
+                alerts = [alert(problem, origin, now - problem.since, wall) for problem in problems]
+        if self._recent_errors.is_active(self._real()):  # without the URL, which depends on the state
+            alerts.append(internal_error_alert(self._origin(""), self._host, wall))
+        return alerts
+
+    def _origin(self, url: str) -> Origin:
+        return Origin(self._config.alertmanager, self._config.cluster.name, self._namespace, url)
 
     def _mutes(self) -> list[Override]:
         now, wall = self._now(), self._wall()

@@ -137,6 +137,23 @@ groups:
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftstaleleader{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
+  - alert: RaftExporterInternalError
+    expr: |
+      # The sidecar exports this counter even if its health checks fail.
+      topk by (cluster, namespace) (1,
+        group by (cluster, namespace, instance, raft_url) (increase(raft_exporter_internal_errors_total[10m]) > 0)
+      )
+    labels:
+      severity: warning
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      instance: ""
+      raft_url: ""
+    annotations:
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: A sidecar has an internal error. Alerts may be missing or outdated."
+      description: "Read the log of the sidecar at {{$labels.instance}}, and check the cluster by hand."
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterinternalerror{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
+
 - name: raft.prometheus
   interval: 30s
   rules:

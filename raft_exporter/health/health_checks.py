@@ -40,7 +40,7 @@ _DISSENT_AFTER: Final = 60.0
 
 
 class HealthChecks:
-    """The health of the cluster at one sidecar. Only :meth:`update` changes it."""
+    """The health of the cluster at one sidecar. Only :meth:`update` and :meth:`fail` change it."""
 
     def __init__(self) -> None:
         self.findings = Findings()
@@ -114,8 +114,12 @@ class HealthChecks:
             self.maintenance.update(seen)
             return self._enter_verdict(state, now)
         except Exception as error:  # all sidecars see the same cluster, so they would all end together
-            self.findings.cant_tell.errors = dict.fromkeys(BY_NAME, error)
+            self.fail(error)
             return [], []
+
+    def fail(self, error: Exception) -> None:
+        """Record that the whole evaluation has failed. Until the next update, no check can tell."""
+        self.findings.cant_tell.errors = dict.fromkeys(BY_NAME, error)
 
     def report(self, state: ClusterState, now: float) -> Report | None:
         """Return the report for the other sidecars. None while the id of the node is unknown."""
@@ -257,7 +261,8 @@ class HealthChecks:
         return loss_by_isolation(state, self.sidecar, isolation.since)
 
     def _report(self, state: ClusterState, voters: Mapping[str, Voter], now: float) -> Report:
-        firing = self.findings.firing
+        # A result from before an error would keep the problem firing at the other sidecars after a repair.
+        firing = {key: problem for key, problem in self.findings.firing.items() if key[0] not in self.errors}
         return replace(
             state.report(now) or Report("", (), isolated=state.isolated),
             checks=tuple(firing),
@@ -279,7 +284,7 @@ class HealthChecks:
                 for peer, voter in voters.items()
                 if not (has_just_woken and voter.standing is Standing.COUNTS)
             ),
-            confirming=tuple(findings.pending),
+            confirming=tuple(key for key in findings.pending if key[0] not in self.errors),
             abstains=tuple(sorted(reasons)),
             cant_tell=tuple(
                 sorted(name for name, why in reasons.items() if why is not WhyCantTell.NO_SOURCE)

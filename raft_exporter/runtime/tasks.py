@@ -8,6 +8,7 @@ from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any, Final, TypeVar
 
 from raft_exporter.runtime.errors import RaftExporterError
+from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import event
 
 _log = logging.getLogger(__name__)
@@ -62,6 +63,7 @@ async def _keep_running(name: str, work: Callable[[], Awaitable[None]]) -> None:
         try:
             return await work()
         except Exception as error:
+            INTERNAL_ERRORS.total += 1
             if task is not None and task.cancelling():
                 event(_log, logging.ERROR, "internal error in a task", task=name, exc_info=error)
                 return None
@@ -74,4 +76,5 @@ async def _keep_running(name: str, work: Callable[[], Awaitable[None]]) -> None:
 def _log_bug(task: asyncio.Task[Any]) -> None:
     error = None if task.cancelled() else task.exception()
     if isinstance(error, Exception) and not isinstance(error, RaftExporterError):
+        INTERNAL_ERRORS.total += 1
         event(_log, logging.ERROR, "internal error in a task", task=task.get_name(), exc_info=error)

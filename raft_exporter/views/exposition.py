@@ -18,6 +18,7 @@ from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.health.verdict import Verdict
+from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import OUTPUT
 from raft_exporter.views import metrics
 from raft_exporter.views.cluster_view import NodeView, node_view
@@ -92,10 +93,16 @@ class Exposition:
         url: str = "",
     ) -> str:
         """Return the text of a scrape: all metrics, or those with one of these ``names``."""
-        families: Iterable[Family] = chain(self.collect(small=small, url=url), process_metrics())
-        if names:
-            families = ((metric, samples) for metric, samples in families if metric.names & names)
-        return render(families, openmetrics=openmetrics)
+
+        def rendered(own: Iterable[Family]) -> str:
+            families = chain(own, process_metrics())
+            wanted = (family for family in families if not names or family[0].names & names)
+            return render(wanted, openmetrics=openmetrics)
+
+        with INTERNAL_ERRORS.caught("metrics"):
+            return rendered(self.collect(small=small, url=url))
+        # A part of the cluster's metrics would look like the end of its problems.
+        return rendered([_internal_errors(url)])
 
     def collect(self, *, small: bool = False, url: str = "") -> Iterator[Family]:
         """Yield every metric family of :mod:`raft_exporter.views.metrics`.
@@ -114,6 +121,7 @@ class Exposition:
         for metric, samples in chain(self._cluster(verdict, now, small), members):
             yield metric, self._with_ended(metric, samples, now) if metric.name in sparse else samples
         yield from self._exporter(small, url.startswith("https:"))
+        yield _internal_errors(url)
         yield metrics.SCRAPE_DURATION, _one(self._perf() - started)
 
     def _with_ended(self, metric: Metric, samples: Iterable[Sample], now: float) -> list[Sample]:
@@ -223,6 +231,10 @@ class Exposition:
         yield metrics.LOG_MESSAGES, [((level,), count) for level, count in OUTPUT.written.items()]
         yield metrics.LOG_MESSAGES_SUPPRESSED, _one(OUTPUT.suppressed)
         yield metrics.STORE_ERRORS, _one(self._store_errors())
+
+
+def _internal_errors(url: str) -> Family:
+    return metrics.INTERNAL_ERROR_COUNT, [((url,), INTERNAL_ERRORS.total)]
 
 
 def _one(value: float | None) -> list[Sample]:

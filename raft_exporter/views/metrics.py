@@ -482,6 +482,13 @@ LOG_MESSAGES_SUPPRESSED: Final = Metric(
 STORE_ERRORS: Final = Metric(
     "raft_exporter_store_errors_total", _C, "Database errors. The sidecar continues without the database."
 )
+INTERNAL_ERROR_COUNT: Final = Metric(
+    "raft_exporter_internal_errors_total",
+    _C,
+    "Unexpected exceptions in the sidecar. Its log has the details. If one occurs during a scrape, that "
+    "scrape has only this metric and those of the process.",
+    ("raft_url",),
+)
 SCRAPE_DURATION: Final = Metric(
     "raft_exporter_scrape_duration_seconds", _G, "Time taken to generate this scrape."
 )

@@ -13,6 +13,7 @@ import ssl
 from collections.abc import Callable, Sequence
 from datetime import UTC, datetime
 from functools import partial
+from math import inf
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 from urllib.parse import urlencode
@@ -23,6 +24,7 @@ from raft_exporter.config.alert_labels import dashboard_link
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
 from raft_exporter.health.problem import Problem
 from raft_exporter.runtime.errors import RaftExporterError, StartError, system_reason
+from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.tasks import Tasks
 from raft_exporter.runtime.watched_files import WatchedFiles
@@ -40,6 +42,8 @@ _RETRY_SECONDS: Final = 1.0
 _VALID_SECONDS: Final = 300.0
 """Alertmanager ends an alert by its own clock, which can be four minutes ahead."""
 _TIMEOUT: Final = 5.0
+_ERROR_SECONDS: Final = 300.0
+"""The alert for an internal error repeats for so long. It then expires together with that of the rule."""
 _NAMESPACE_FILE: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
 
 
@@ -95,12 +99,43 @@ def alert(problem: Problem, origin: Origin, age: float, wall: float) -> dict[str
         "peer": problem.peer,
         "severity": check.severity,
     }
+    return _alert(labels, problem.title, f"{problem.text} {problem.step}".strip(), origin, age=age, wall=wall)
+
+
+class RecentErrors:
+    """Finds out whether there was an internal error lately. That needs no health check."""
+
+    def __init__(self) -> None:
+        self._total, self._until = INTERNAL_ERRORS.total, -inf
+
+    def is_active(self, now: float) -> bool:
+        """Return whether the alert fires at the monotonic time ``now``."""
+        if INTERNAL_ERRORS.total > self._total:
+            self._total, self._until = INTERNAL_ERRORS.total, now + _ERROR_SECONDS
+        return now < self._until
+
+
+def internal_error_alert(origin: Origin, host: str, wall: float) -> dict[str, Any]:
+    """Return the same alert as the rule RaftExporterInternalError."""
+    return _alert(
+        {"alertname": "RaftExporterInternalError", "severity": "warning"},
+        "A sidecar has an internal error. Alerts may be missing or outdated.",
+        f"Read the log of the sidecar at {host}, and check the cluster by hand.",
+        origin,
+        age=0.0,
+        wall=wall,
+    )
+
+
+def _alert(
+    labels: dict[str, str], title: str, text: str, origin: Origin, *, age: float, wall: float
+) -> dict[str, Any]:
     return {
         "labels": origin.labels | {label: value for label, value in labels.items() if value},
         "annotations": {
-            "summary": f"{origin.place}: {problem.title}",
-            "description": f"{problem.text} {problem.step}".strip(),
-            **origin.links(check.alert),
+            "summary": f"{origin.place}: {title}",
+            "description": text,
+            **origin.links(labels["alertname"]),
         },
         "startsAt": _rfc3339(wall - age),
         "endsAt": _rfc3339(wall + _VALID_SECONDS),

@@ -15,6 +15,7 @@ from aiohttp.typedefs import Handler
 
 from raft_exporter.config.urls import parse_sidecar_url
 from raft_exporter.runtime.errors import ConfigError
+from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.text import one_line, shown
 from raft_exporter.views.api_responses import Fault
@@ -133,6 +134,7 @@ async def _errors_as_json(request: web.Request, handler: Handler) -> web.StreamR
     except ConnectionError:
         raise  # the client has closed the connection
     except Exception as error:
+        INTERNAL_ERRORS.total += 1
         event(_log, logging.ERROR, "request failed", path=request.path, error=repr(error))
         return _error(500, "internal error")
 

@@ -325,3 +325,14 @@ def test_a_missing_leader_becomes_unknown_writes_without_its_source():
     during(sidecars, no_status(*ALL), 70)
     assert {each.check.name for each in sidecars["n1"].verdict().suspected} == {"writes_unknown"}
     assert "no_leader" not in sidecars["n1"].agreed()
+
+
+def test_a_sidecar_whose_evaluation_fails_keeps_no_problem_firing_at_the_others():
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
+    broken = sidecars.run(20)["n2"].health
+    broken.findings.update = lambda *_: 1 / 0
+    assert "quorum_at_risk" in sidecars.run(10)["n1"].agreed()
+    sidecars.dead, sidecars.stopped = set(), set()
+    assert sidecars.run(15)["n1"].agreed() == set()
+    assert not sidecars.advice("n2", "n3").safe

@@ -36,6 +36,7 @@ ON_NO_PANEL = {
     "raft_exporter_api_requests_total",  # it is for a comparison with the limits of the server
     "raft_peer_transitions_total",  # it draws the marks of the state changes
     "raft_health_check_blind",  # raft-exporter doctor explains it
+    "raft_exporter_internal_errors_total",  # its alert is on the panel of the problems
     "raft_exporter_log_messages_total",
     "raft_exporter_log_messages_suppressed_total",
 }

@@ -251,3 +251,17 @@ def test_an_alert_names_a_sidecar_that_does_not_know_its_node(scenario, run):
     cluster.report("source_down", n2=ON)
     scenario.fires(300, "RaftSourceDown", cluster.alert("source_down", via="n2"))
     run(scenario)
+
+
+def test_an_internal_error_opens_one_ticket_without_any_verdict(scenario, run):
+    cluster, alert = scenario.cluster(), "RaftExporterInternalError"
+    for node in cluster.nodes:
+        errors = {0: 0, 120: 4, 180: 9} if node == "n2" else 3
+        cluster.set(node, "raft_exporter_internal_errors_total", errors, raft_url=f"http://{node}:19641")
+    title = "A sidecar has an internal error. Alerts may be missing or outdated."
+    text = "Read the log of the sidecar at n2:19641, and check the cluster by hand."
+    scenario.firing(110)
+    scenario.fires(240, alert, other(alert, title, text, via="n2"))
+    scenario.firing(660, alert)
+    scenario.firing(900)
+    run(scenario)
