@@ -52,7 +52,7 @@ def log(node, **index):
 
 def lags(node, entries):
     def change(sidecars):
-        log(node, last_log_index=sidecars.logs[node] - entries)(sidecars)
+        log(node, last_log_index=sidecars.logs["n1"] - entries)(sidecars)
 
     return change
 
