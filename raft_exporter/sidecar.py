@@ -21,10 +21,10 @@ from raft_exporter.config import Config, web_file
 from raft_exporter.config.protection import check_kept
 from raft_exporter.config.reloader import Reloader
 from raft_exporter.config.web_file import WebSettings
-from raft_exporter.health.health_checks import HealthChecks
-from raft_exporter.health.restart import RestartAdvice, restart_advice
-from raft_exporter.health.trends import SidecarStatus
-from raft_exporter.health.writes import WriteHistory
+from raft_exporter.health.advice.restart import RestartAdvice, restart_advice
+from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.health.verdict.write_history import WriteHistory
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import event, setup
 from raft_exporter.runtime.observed_clock import ObservedClock

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from raft_exporter.health.checks import BY_NAME
-from raft_exporter.health.parts import PARTS, covers_all_members
+from raft_exporter.health.problems.inhibition import PARTS, covers_all_members
 
 
 def rules() -> Iterator[str]:

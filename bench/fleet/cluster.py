@@ -26,7 +26,7 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.histogram import BOUNDS
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
-from raft_exporter.health.health_checks import HealthChecks
+from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.views.metrics import METRICS
 

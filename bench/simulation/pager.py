@@ -11,9 +11,9 @@ from bench.shared.simulator.raft import STEP
 from bench.shared.simulator.spans import Spans
 from bench.shared.simulator.world import World
 from bench.simulation.operators import SCRAPE_INTERVAL, Answers, Scrape
+from raft_exporter.health.alerts.prometheus_series import keep_firing
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.quorum import NO_LEADER, QUORUM_LOST, WRITES_UNKNOWN
-from raft_exporter.health.published import keep_firing
 
 WRITES_FAIL: Final = 30.0
 AT_RISK: Final = 60.0

@@ -14,7 +14,7 @@ import msgspec
 
 from raft_exporter import __version__
 from raft_exporter.cluster.override import FORCED, MAX_TEXT, Override
-from raft_exporter.health.restart import RestartAdvice
+from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.sources.sidecars.proof import SCHEME
 from raft_exporter.sources.sidecars.report import MAX_ENTRIES, ReportDocument
 from raft_exporter.views.api_responses import (

@@ -13,8 +13,8 @@ from raft_exporter.cli.exit_codes import reported
 from raft_exporter.cli.output import show, show_json
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.cli.terminal import Terminal
+from raft_exporter.health.alerts.status import MUTED, OK, UNKNOWN, headline
 from raft_exporter.health.checks.check import Severity
-from raft_exporter.health.status import MUTED, OK, UNKNOWN, headline
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.cluster_view import HealthView
 from raft_exporter.views.terminal.problems import Paragraph, problems

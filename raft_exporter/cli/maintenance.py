@@ -18,7 +18,7 @@ from raft_exporter.cli.safe_to_restart import THIS_NODE, described, wait_until_s
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.cluster.override import IGNORE, MAX_SECONDS
-from raft_exporter.health.restart import RestartAdvice
+from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.api_responses import ActiveOverride
 from raft_exporter.views.terminal.problems import Paragraph

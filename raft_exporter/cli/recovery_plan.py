@@ -7,7 +7,7 @@ from rich.table import Table
 
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.cli.terminal import Terminal, plain_table
-from raft_exporter.health.recovery import is_stopped, runs
+from raft_exporter.health.advice.recovery import is_stopped, runs
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.cluster_view import ClusterView, MemberView
 from raft_exporter.views.member_lookup import find_members, why_not_one

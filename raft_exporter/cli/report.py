@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cli.bundle_file import CLUSTER, ERROR, EVENTS, INDEX, WRITES, Index, read
 from raft_exporter.cli.duration import Duration
-from raft_exporter.health.writes import WritePeriod
+from raft_exporter.health.verdict.write_history import WritePeriod
 from raft_exporter.runtime.errors import StoreError
 from raft_exporter.runtime.text import one_line
 from raft_exporter.views import incident

@@ -15,7 +15,7 @@ from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.output import show
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.cli.terminal import Terminal
-from raft_exporter.health.restart import RestartAdvice
+from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.runtime.errors import ClientError, UnknownMemberError
 from raft_exporter.views.terminal.problems import Paragraph
 from raft_exporter.views.wording import duration

@@ -10,7 +10,7 @@ from typing import Any, Final
 import msgspec
 import yaml
 
-from raft_exporter.health.profile import Profile
+from raft_exporter.health.inputs.profile import Profile
 
 _FILE: Final[dict[str, dict[str, Any]]] = yaml.safe_load(Path(__file__).with_suffix(".yml").read_bytes())
 _SEALS: Final = {True: "auto_unseal", False: "unseal_keys", None: ""}

@@ -1,4 +1,5 @@
-# The words of the first steps and of the recovery plan, for each system. health/profile.py describes the keys.
+# The words of the first steps and of the recovery plan, for each system.
+# health/inputs/profile.py describes the keys.
 # {member} stands for one or more members. {it}, {they}, {its}, {is} and {has} follow their number.
 # {id} is the id of the first one. {id_kind} is "address" if only its address is known, else "id".
 # `when` has the words that depend on the kind of seal, or that apply since a version.

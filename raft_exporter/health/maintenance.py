@@ -17,8 +17,8 @@ from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import DOWN, State
 from raft_exporter.health.checks.check import Seen
-from raft_exporter.health.logs import CAUGHT_UP
-from raft_exporter.health.problem import Problem
+from raft_exporter.health.history.log_lag import CAUGHT_UP
+from raft_exporter.health.problems.problem import Problem
 
 _SETTLED: Final = 20.0
 """Seconds, besides a HeartbeatTimeout, until Prometheus has scraped the end of a problem at all sidecars."""

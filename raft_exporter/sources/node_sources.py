@@ -17,9 +17,9 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.config import Config
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.config.schema import ApiKind, NodeConfig
-from raft_exporter.health.certificates import Certificate
 from raft_exporter.health.checks import needs
-from raft_exporter.health.profile import Profile
+from raft_exporter.health.inputs.certificates import Certificate
+from raft_exporter.health.inputs.profile import Profile
 from raft_exporter.runtime.errors import NodeError, StartError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret

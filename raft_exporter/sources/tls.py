@@ -9,7 +9,7 @@ from typing import Any, Final
 
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.config.schema import TlsConfig
-from raft_exporter.health.certificates import Certificate
+from raft_exporter.health.inputs.certificates import Certificate
 from raft_exporter.runtime.errors import NodeError, TlsError, system_reason
 
 _PIECE: Final = 64 * 1024

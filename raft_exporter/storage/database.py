@@ -22,7 +22,7 @@ from msgspec.json import Decoder
 from raft_exporter.cluster.override import FORCED, Override
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.config.schema import StoreConfig
-from raft_exporter.health.writes import WritePeriod
+from raft_exporter.health.verdict.write_history import WritePeriod
 from raft_exporter.runtime.errors import StoreError, UnusableDatabaseError, system_reason
 from raft_exporter.storage.events import Entry
 

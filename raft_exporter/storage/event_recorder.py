@@ -11,7 +11,7 @@ from raft_exporter.cluster.member import Transition
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
-from raft_exporter.health.problem import Problem
+from raft_exporter.health.problems.problem import Problem
 from raft_exporter.runtime.logs import event
 from raft_exporter.storage.events import Entry, EntryKind, EventLog, evidence_ages
 

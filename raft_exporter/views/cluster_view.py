@@ -21,15 +21,15 @@ from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.config.schema import DEFAULT_LISTEN
+from raft_exporter.health.alerts.prometheus_series import alert_ends_at
+from raft_exporter.health.alerts.status import OK, headline
 from raft_exporter.health.checks import past_summary
 from raft_exporter.health.checks.check import Need, Severity
-from raft_exporter.health.health_checks import HealthChecks
-from raft_exporter.health.parts import is_form, main_problem
-from raft_exporter.health.problem import Phase, Problem
-from raft_exporter.health.published import alert_ends_at
-from raft_exporter.health.status import OK, headline
-from raft_exporter.health.verdict import Verdict
-from raft_exporter.health.voters import Quorum, Standing
+from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.health.problems.inhibition import is_form, main_problem
+from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.verdict.verdict import Verdict
+from raft_exporter.health.voters.standing import Quorum, Standing
 from raft_exporter.views.discovery import RUNBOOK_PATH
 
 

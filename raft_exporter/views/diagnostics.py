@@ -25,7 +25,7 @@ from raft_exporter.health.checks.needs import (
     unheard_main_loops,
 )
 from raft_exporter.health.checks.quorum import LEADER_STALLED
-from raft_exporter.health.trends import CLOCK_DIFFERENCE
+from raft_exporter.health.history.trends import CLOCK_DIFFERENCE
 from raft_exporter.sources.node_api.adapter import NO_SETTING, OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of
 from raft_exporter.views.api_responses import NOT_USED, Check, Checkup

@@ -16,8 +16,8 @@ from raft_exporter.config.reloader import Reloads
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.node import NODE_ISOLATED
-from raft_exporter.health.health_checks import HealthChecks
-from raft_exporter.health.verdict import Verdict
+from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import OUTPUT
 from raft_exporter.views import metrics

@@ -13,8 +13,8 @@ from msgspec import Struct
 from raft_exporter.health.checks import CHECKS, importance, past_summary
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.node import TEST_ALERT
-from raft_exporter.health.parts import LOWER_TOLERANCE
-from raft_exporter.health.writes import Impact, WritePeriod, impact, union
+from raft_exporter.health.problems.inhibition import LOWER_TOLERANCE
+from raft_exporter.health.verdict.write_history import Impact, WritePeriod, impact, union
 from raft_exporter.runtime.text import one_line
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event

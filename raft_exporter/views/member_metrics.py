@@ -14,7 +14,7 @@ from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.override import FORCED, IGNORE, Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
-from raft_exporter.health.health_checks import HealthChecks
+from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.views import metrics
 from raft_exporter.views.cluster_view import MemberView, member_view
 from raft_exporter.views.metrics import Metric

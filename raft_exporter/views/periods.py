@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec import Struct
 
-from raft_exporter.health.writes import Span
+from raft_exporter.health.verdict.write_history import Span
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import CheckView

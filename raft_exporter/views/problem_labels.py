@@ -8,11 +8,11 @@ from typing import Final
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
-from raft_exporter.health.about import About
+from raft_exporter.health.alerts.notifications import what_is_wrong
 from raft_exporter.health.checks.check import Key
-from raft_exporter.health.notify import what_is_wrong
-from raft_exporter.health.problem import Problem
-from raft_exporter.health.trends import SidecarStatus
+from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.inputs.templates import About
+from raft_exporter.health.problems.problem import Problem
 from raft_exporter.views.text_format import Sample
 
 LENGTH: Final = 200

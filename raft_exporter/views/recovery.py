@@ -12,9 +12,7 @@ from raft_exporter.cluster.evidence import Suffrage
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import REASONS
 from raft_exporter.config.profiles import profile_of
-from raft_exporter.health.about import About
-from raft_exporter.health.profile import Profile
-from raft_exporter.health.recovery import (
+from raft_exporter.health.advice.recovery import (
     RecoveryPlan,
     Remedy,
     hangs,
@@ -23,6 +21,8 @@ from raft_exporter.health.recovery import (
     plan_recovery,
     runs,
 )
+from raft_exporter.health.inputs.profile import Profile
+from raft_exporter.health.inputs.templates import About
 from raft_exporter.runtime.text import one_line
 from raft_exporter.views.cluster_view import ClusterView, MemberView, NodeView
 

@@ -9,11 +9,11 @@ from typing import Final
 
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.state import ClusterState
+from raft_exporter.health.alerts.prometheus_series import Witness
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Subject
-from raft_exporter.health.health_checks import HealthChecks
-from raft_exporter.health.published import Witness
-from raft_exporter.health.verdict import Verdict
+from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.views import metrics
 from raft_exporter.views.problem_labels import LENGTH, EndedSeries, SteadyTexts, short
 from raft_exporter.views.text_format import Family, Sample

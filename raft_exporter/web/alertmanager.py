@@ -22,7 +22,7 @@ import aiohttp
 
 from raft_exporter.config.alert_labels import dashboard_link
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
-from raft_exporter.health.problem import Problem
+from raft_exporter.health.problems.problem import Problem
 from raft_exporter.runtime.errors import RaftExporterError, StartError, system_reason
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import event

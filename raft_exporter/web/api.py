@@ -15,8 +15,8 @@ from msgspec import Meta, Struct
 from raft_exporter.cluster.override import DEFAULT_SECONDS, FORCED, MAX_SECONDS, MAX_TEXT, Override
 from raft_exporter.cluster.thresholds import WITHOUT_EFFECT
 from raft_exporter.config import Config
-from raft_exporter.health.restart import RestartAdvice
-from raft_exporter.health.writes import WritePeriod
+from raft_exporter.health.advice.restart import RestartAdvice
+from raft_exporter.health.verdict.write_history import WritePeriod
 from raft_exporter.runtime.errors import RaftExporterError, StoreError
 from raft_exporter.runtime.text import is_text, one_line, shown
 from raft_exporter.sources.sidecars.report import SEALED_WITHOUT_ID, WITHOUT_ID

@@ -22,7 +22,7 @@ from urllib3.connectionpool import HTTPConnectionPool
 
 from raft_exporter import __version__
 from raft_exporter.config.schema import TlsConfig
-from raft_exporter.health.restart import RestartAdvice
+from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.errors import ClientError, UnknownMemberError, system_reason
 from raft_exporter.runtime.secret import Secret

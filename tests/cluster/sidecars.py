@@ -4,7 +4,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Role, StatusLost
 from raft_exporter.cluster.override import IGNORE, Override
-from raft_exporter.health.restart import restart_advice
+from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import EventLog
 from raft_exporter.storage.overrides import OverrideService

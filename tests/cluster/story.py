@@ -22,11 +22,11 @@ from raft_exporter.cluster.histogram import BOUNDS
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
-from raft_exporter.health.about import About
-from raft_exporter.health.health_checks import HealthChecks
-from raft_exporter.health.notify import worded
-from raft_exporter.health.problem import Problem
-from raft_exporter.health.trends import SidecarStatus
+from raft_exporter.health.alerts.notifications import worded
+from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.inputs.templates import About
+from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.health.problems.problem import Problem
 from raft_exporter.sources.sidecars.earlier_reports import converted
 from raft_exporter.views.cluster_view import cluster_view, member_view, node_view
 from raft_exporter.views.recovery import plan_of

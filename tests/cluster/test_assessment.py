@@ -16,11 +16,11 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.override import FORCED
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.health.notify import WRITES_WORK
-from raft_exporter.health.recovery import Remedy, runs
-from raft_exporter.health.restart import restart_advice
-from raft_exporter.health.trends import SidecarStatus
-from raft_exporter.health.voters import Quorum, Standing
+from raft_exporter.health.advice.recovery import Remedy, runs
+from raft_exporter.health.advice.restart import restart_advice
+from raft_exporter.health.alerts.notifications import WRITES_WORK
+from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.voters.standing import Quorum, Standing
 from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.recovery import plan_of
 from tests.cluster.sidecars import Sidecars

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import RequestServed, ServerOpinion, TelemetryHeard, Timed, Timer
 from raft_exporter.health.checks import BY_NAME, CHECKS
-from raft_exporter.health.problem import Phase
+from raft_exporter.health.problems.problem import Phase
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import greeted, names_all, unanswered
 from tests.cluster.test_published import firing

@@ -18,10 +18,10 @@ from raft_exporter.cluster.evidence import (
     Timer,
 )
 from raft_exporter.config.profiles import profile_of
-from raft_exporter.health.about import About
+from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.restart import restart_advice
-from raft_exporter.health.trends import SidecarStatus
+from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.inputs.templates import About
 from tests.cluster.story import (
     FIVE,
     N1,

@@ -26,14 +26,14 @@ from raft_exporter.cluster.override import IGNORE
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
+from raft_exporter.health.alerts.notifications import WRITES_WORK
+from raft_exporter.health.alerts.prometheus_series import keep_firing
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
-from raft_exporter.health.health_checks import HealthChecks
-from raft_exporter.health.notify import WRITES_WORK
-from raft_exporter.health.published import keep_firing
-from raft_exporter.health.trends import SidecarStatus
-from raft_exporter.health.voters import Quorum
+from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.health.voters.standing import Quorum
 from raft_exporter.views.cluster_view import cluster_view
 from tests.cluster.story import (
     FIVE,

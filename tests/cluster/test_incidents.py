@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_exporter.health.parts import main_problem
+from raft_exporter.health.problems.inhibition import main_problem
 
 AT_RISK, LOST = ("quorum_at_risk", ""), ("quorum_lost", "")
 LINK = [("peer_unreachable", "n1"), ("peer_unreachable", "n2")]

@@ -14,10 +14,10 @@ from raft_exporter.cluster.evidence import (
     StatusLost,
     Suffrage,
 )
+from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import BY_NAME
+from raft_exporter.health.history.trends import SidecarStatus
 from raft_exporter.health.maintenance import CAUSED_BY_RESTART
-from raft_exporter.health.restart import restart_advice
-from raft_exporter.health.trends import SidecarStatus
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import (
     N1,

@@ -10,13 +10,13 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import StatusLost
 from raft_exporter.config.profiles import profile_of
+from raft_exporter.health.alerts.notifications import with_writes, worded
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.causes import MAY_LEAD
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.quorum import QUORUM_LOST
-from raft_exporter.health.notify import with_writes, worded
-from raft_exporter.health.problem import Problem
-from raft_exporter.health.trends import SidecarStatus
+from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.problems.problem import Problem
 from raft_exporter.views.problem_labels import LENGTH
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import unanswered

@@ -11,8 +11,8 @@ from raft_exporter.cluster.evidence import (
     Server,
 )
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.health.recovery import runs
-from raft_exporter.health.restart import restart_advice
+from raft_exporter.health.advice.recovery import runs
+from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.views.cluster_view import cluster_view
 from tests.cluster.story import (
     FIVE,

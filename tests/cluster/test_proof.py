@@ -15,10 +15,10 @@ from raft_exporter.cluster.evidence import (
     StatusLost,
     TelemetryHeard,
 )
+from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import causes
-from raft_exporter.health.links import failed_connections
-from raft_exporter.health.restart import restart_advice
-from raft_exporter.health.trends import SidecarStatus
+from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.voters.links import failed_connections
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import (
     N1,

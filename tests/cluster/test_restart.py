@@ -4,8 +4,8 @@ import pytest
 
 from raft_exporter.cluster.evidence import Server, Suffrage
 from raft_exporter.cluster.override import IGNORE, Override
-from raft_exporter.health.logs import LogHistory
-from raft_exporter.health.restart import restart_advice
+from raft_exporter.health.advice.restart import restart_advice
+from raft_exporter.health.history.log_lag import LogHistory
 from tests.cluster.story import (
     FIVE,
     N1,

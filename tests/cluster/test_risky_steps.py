@@ -8,8 +8,8 @@ import re
 
 import pytest
 
+from raft_exporter.health.advice.recovery import Remedy
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.recovery import Remedy
 from raft_exporter.views.recovery import advice
 from tests.cluster.sidecars import Sidecars
 

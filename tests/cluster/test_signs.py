@@ -18,10 +18,10 @@ from raft_exporter.cluster.evidence import (
     Suffrage,
 )
 from raft_exporter.config.profiles import profile_of
-from raft_exporter.health.about import About
-from raft_exporter.health.certificates import Certificate
 from raft_exporter.health.checks.causes import REPLACED
-from raft_exporter.health.trends import DiskHistory, SidecarStatus
+from raft_exporter.health.history.trends import DiskHistory, SidecarStatus
+from raft_exporter.health.inputs.certificates import Certificate
+from raft_exporter.health.inputs.templates import About
 from raft_exporter.views.cluster_view import member_view
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import (

@@ -14,12 +14,13 @@ from raft_exporter.cluster.evidence import (
     SidecarPaused,
 )
 from raft_exporter.cluster.override import IGNORE
-from raft_exporter.health import findings, health_checks
+from raft_exporter.health import pipeline
+from raft_exporter.health.advice.recovery import Remedy
 from raft_exporter.health.checks import BY_NAME, CHECKS
-from raft_exporter.health.parts import PARTS, is_part
-from raft_exporter.health.recovery import Remedy
-from raft_exporter.health.trends import SidecarStatus
-from raft_exporter.health.voters import Standing
+from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.problems import findings
+from raft_exporter.health.problems.inhibition import PARTS, is_part
+from raft_exporter.health.voters.standing import Standing
 from raft_exporter.sources.sidecars.earlier_reports import converted
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import examples, probe, refused, status, unreachable
@@ -369,7 +370,7 @@ def test_a_check_that_raises_an_exception_cant_tell_and_the_others_go_on(monkeyp
 def test_an_exception_before_the_checks_stops_all_of_them(monkeypatch):
     sidecars = Sidecars()
     with monkeypatch.context() as patch:
-        patch.setattr(health_checks.Trends, "update", lambda *_: 1 / 0)
+        patch.setattr(pipeline.Trends, "update", lambda *_: 1 / 0)
         assert {each.status for each in sidecars.run(1).verdicts()} == {"unknown"}
         assert sidecars.released() == set()
     assert {each.status for each in sidecars.run(1).verdicts()} == {"ok"}

@@ -4,7 +4,14 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raft_exporter.cluster.evidence import RequestServed
-from raft_exporter.health.writes import WriteHistory, WritePeriod, WriteSample, impact, union, without
+from raft_exporter.health.verdict.write_history import (
+    WriteHistory,
+    WritePeriod,
+    WriteSample,
+    impact,
+    union,
+    without,
+)
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import examples
 

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.config.programs import PROGRAMS, SYSTEM_NAMES
-from raft_exporter.health.profile import GO_SERVICE
+from raft_exporter.health.inputs.profile import GO_SERVICE
 from tests.views.test_recovery import lost, member, steps, view
 
 HEALTH = Path(__file__).parents[2] / "raft_exporter" / "health"

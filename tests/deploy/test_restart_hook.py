@@ -12,7 +12,7 @@ from click.testing import CliRunner
 from msgspec.structs import replace
 
 from raft_exporter.cli import main
-from raft_exporter.health.restart import RestartAdvice
+from raft_exporter.health.advice.restart import RestartAdvice
 from tests.cli.conftest import clock
 from tests.web.fake_sidecar import TOKEN, FakeSidecar, cluster, member
 

@@ -8,9 +8,9 @@ from collections.abc import Mapping
 import yaml
 
 from raft_exporter import __version__
+from raft_exporter.health.alerts.prometheus_series import Witness
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Subject
-from raft_exporter.health.published import Witness
 from raft_exporter.runtime.packaged_files import ALERT_FILE, rule_texts
 from tests.harness.monitoring import ADDED_LABEL, with_added_label
 

@@ -2,9 +2,9 @@
 
 import pytest
 
+from raft_exporter.health.alerts.prometheus_series import Witness
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
-from raft_exporter.health.published import Witness
 from tests.rules.scenario import WITHOUT_DETAILS, Scenario, other, sidecar_down
 
 pytestmark = pytest.mark.slow

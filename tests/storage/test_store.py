@@ -18,7 +18,7 @@ from pathlib import Path
 import pytest
 
 from raft_exporter.config import StoreConfig
-from raft_exporter.health.writes import WritePeriod
+from raft_exporter.health.verdict.write_history import WritePeriod
 from raft_exporter.runtime.errors import StoreError
 from raft_exporter.storage import database
 from raft_exporter.storage import store as store_module

@@ -15,7 +15,7 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
-from raft_exporter.health.health_checks import HealthChecks
+from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.views.cluster_view import cluster_view
 from tests.cluster.story import Story, probe, refused
 

@@ -43,8 +43,8 @@ from raft_exporter.config.reloader import Reloads
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
-from raft_exporter.health.health_checks import HealthChecks
-from raft_exporter.health.problem import Problem
+from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.health.problems.problem import Problem
 from raft_exporter.runtime.log_rate import LogRate
 from raft_exporter.runtime.logs import Output
 from raft_exporter.views.cluster_view import cluster_view

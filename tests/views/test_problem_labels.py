@@ -3,8 +3,8 @@
 import pytest
 
 from raft_exporter.config.profiles import profile_of
-from raft_exporter.health.about import About
 from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.inputs.templates import About
 from raft_exporter.views import metrics
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.views.problem_labels import LENGTH, SteadyTexts

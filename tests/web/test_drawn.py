@@ -12,7 +12,7 @@ from raft_exporter.cluster.evidence import Role, Suffrage
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.config import Config
 from raft_exporter.config.schema import ClusterConfig
-from raft_exporter.health.status import headline
+from raft_exporter.health.alerts.status import headline
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
 from raft_exporter.views.cluster_view import BlindSpot, HealthView, SightView
 from raft_exporter.views.discovery import TargetGroup

@@ -8,10 +8,10 @@ from typing import Final
 from raft_exporter.cluster.addresses import differ, host_of
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.health import progress
 from raft_exporter.health.checks.check import Cause, Seen
-from raft_exporter.health.logs import CATCH_UP_TIME
-from raft_exporter.health.voters import REJOIN_TIME, Absence
+from raft_exporter.health.history.log_lag import CATCH_UP_TIME
+from raft_exporter.health.voters import participation
+from raft_exporter.health.voters.standing import REJOIN_TIME, Absence
 
 IF_SAFE: Final = "if raft-exporter safe-to-restart allows it"
 """A first step restarts a voter that still runs only with this condition."""
@@ -227,7 +227,7 @@ def _by_probe(seen: Seen, peer: str) -> Cause | None:
         return PROXY if is_told or not seen.sidecar.profile.has_seal else None
     if may_lead(seen, peer):
         return MAY_LEAD
-    if progress.runs_but_refuses(state, member, seen.now):
+    if participation.runs_but_refuses(state, member, seen.now):
         return FIREWALL
     return _BY_REASON.get(member.detected.reason)
 
@@ -244,7 +244,7 @@ def may_lead(seen: Seen, peer: str) -> bool:
     if seen.leader.exists is not None or not (member.is_voter and member.hangs):
         return False
     since = max(member.answered_at, member.evidence.armed_at) + seen.state.thresholds.suspect_after
-    return not progress.any_log_changed(seen.state, since)
+    return not participation.any_log_changed(seen.state, since)
 
 
 def _raft_has_expired(seen: Seen, peer: str) -> bool:

@@ -16,10 +16,10 @@ from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.cluster.thresholds import Thresholds
-from raft_exporter.health.about import About
-from raft_exporter.health.signs import ObservedSigns, all_signs
-from raft_exporter.health.trends import SidecarStatus, Trends
-from raft_exporter.health.voters import Absence, Quorum, Troubles, Voter, quorum_of
+from raft_exporter.health.history.trends import SidecarStatus, Trends
+from raft_exporter.health.inputs.templates import About
+from raft_exporter.health.voters.cause_signs import ObservedSigns, all_signs
+from raft_exporter.health.voters.standing import Absence, Quorum, Troubles, Voter, quorum_of
 
 _FULL: Final = 2**20
 """Free bytes below which a disk is full."""

@@ -7,9 +7,9 @@ from typing import Final
 
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.states import NEVER, State
-from raft_exporter.health import links, progress
 from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import Cause, Finding, Seen
+from raft_exporter.health.voters import links, participation
 
 _LOOPBACK: Final = Cause(
     "loopback",
@@ -100,7 +100,7 @@ def _failed_connections(seen: Seen) -> Iterator[Finding]:
             yield _one_way(seen, peer)
     if seen.leader.exists is not False:  # otherwise, this node is the one behind the firewall
         for peer, member in seen.failing.items():
-            if seen.is_refuted(peer) or progress.runs_but_refuses(state, member, seen.now):
+            if seen.is_refuted(peer) or participation.runs_but_refuses(state, member, seen.now):
                 yield _one_way(seen, peer)
 
 
@@ -114,7 +114,7 @@ def _one_way(seen: Seen, peer: str) -> Finding:
 def unreachable_leader(seen: Seen) -> Iterator[Finding]:
     """Yield the leader if it works, but the sidecars of most voters can't connect to it any more."""
     state, thresholds = seen.state, seen.state.thresholds
-    leader = progress.leader_of_any(state, seen.now) or ""
+    leader = participation.leader_of_any(state, seen.now) or ""
     if leader not in seen.voters or not seen.voters[leader].takes_part:
         return
     reports = state.reports.credible(thresholds, seen.now)

@@ -32,9 +32,9 @@ from raft_exporter.health.checks.needs import (
     has_commits,
     has_timers,
 )
-from raft_exporter.health.following import following
-from raft_exporter.health.logs import CATCH_UP_TIME, CAUGHT_UP, has_answered
-from raft_exporter.health.voters import REJOIN_TIME, Absence
+from raft_exporter.health.history.log_lag import CATCH_UP_TIME, CAUGHT_UP, has_answered
+from raft_exporter.health.voters.following import following
+from raft_exporter.health.voters.standing import REJOIN_TIME, Absence
 
 _BEHIND: Final = 15.0
 """Seconds that the log of a follower can be behind that of the leader."""

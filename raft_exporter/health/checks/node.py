@@ -24,8 +24,8 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.checks.needs import DISK, SNAPSHOTS, has_disk, has_status
-from raft_exporter.health.trends import CLOCK_DIFFERENCE
-from raft_exporter.health.voters import Absence
+from raft_exporter.health.history.trends import CLOCK_DIFFERENCE
+from raft_exporter.health.voters.standing import Absence
 
 _UNSAVED: Final = 100_000
 """Log entries since the last snapshot: more than ten times what hashicorp/raft and its products expect."""

@@ -11,7 +11,6 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import Role, Sign
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import DOWN, NEVER, Reason, State
-from raft_exporter.health import links, progress
 from raft_exporter.health.checks import causes, connections
 from raft_exporter.health.checks.check import (
     NO_WRITES,
@@ -27,8 +26,9 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUESTS, has_commits, has_status
-from raft_exporter.health.logs import CATCH_UP_TIME
-from raft_exporter.health.voters import REJOIN_TIME, Absence, Standing
+from raft_exporter.health.history.log_lag import CATCH_UP_TIME
+from raft_exporter.health.voters import links, participation
+from raft_exporter.health.voters.standing import REJOIN_TIME, Absence, Standing
 
 _STUCK: Final = 30.0
 """Seconds in which a busy state machine always applies an entry."""
@@ -317,7 +317,7 @@ def _leader_unresponsive(seen: Seen) -> Iterator[Finding]:
 def _refuses_clients(seen: Seen) -> Iterator[Finding]:
     """Yield this node if it leads, and new connections to its API fail for every client."""
     own = seen.state.node.id or ""
-    if (cause := _REFUSES_CLIENTS.get(seen.sidecar.api_sign)) and progress.leader_of_any(
+    if (cause := _REFUSES_CLIENTS.get(seen.sidecar.api_sign)) and participation.leader_of_any(
         seen.state, seen.now
     ) == own:
         yield Finding(peer=own, cause=cause)

@@ -14,7 +14,7 @@ from typing import Final
 from urllib.parse import urlsplit
 
 from raft_exporter.cluster.evidence import Sign
-from raft_exporter.health.certificates import Certificate
+from raft_exporter.health.inputs.certificates import Certificate
 from raft_exporter.sources.tls import certificate_of, sign_of
 
 INTERVAL: Final = 30.0

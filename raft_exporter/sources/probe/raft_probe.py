@@ -16,7 +16,7 @@ from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, expires_soon
 from raft_exporter.config.addresses import parse_address
-from raft_exporter.health.certificates import Certificate
+from raft_exporter.health.inputs.certificates import Certificate
 from raft_exporter.runtime.errors import ConfigError, GrpcError, WireError
 from raft_exporter.runtime.text import is_text, shown
 from raft_exporter.sources.probe.connection import Connection, connect

@@ -9,7 +9,7 @@ import pytest
 import trustme
 
 from raft_exporter.cluster.evidence import Sign
-from raft_exporter.health.certificates import Certificate
+from raft_exporter.health.inputs.certificates import Certificate
 from raft_exporter.sources.http import open_session
 from raft_exporter.sources.node_api import new_connection as reader
 from raft_exporter.sources.node_api.source import ApiTiming

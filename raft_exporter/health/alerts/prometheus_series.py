@@ -14,14 +14,14 @@ from typing import Final, NamedTuple
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.alerts.notifications import Notices
 from raft_exporter.health.checks.check import HealthCheck, Key, Subject
 from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_LOST, WRITES_UNKNOWN
-from raft_exporter.health.notify import Notices
-from raft_exporter.health.parts import is_part
-from raft_exporter.health.problem import Problem
-from raft_exporter.health.verdict import Verdict
-from raft_exporter.health.vote import NO_MAJORITY
+from raft_exporter.health.problems.inhibition import is_part
+from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.verdict.verdict import Verdict
+from raft_exporter.health.verdict.vote import NO_MAJORITY
 
 HELD = 20.0
 """Seconds for which Prometheus still gets a problem that has ended."""

@@ -17,10 +17,10 @@ from raft_exporter.cluster.override import IGNORE
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.health import progress
-from raft_exporter.health.following import following
-from raft_exporter.health.logs import CAUGHT_UP, LogHistory, has_recent_log
-from raft_exporter.health.trends import Trends
+from raft_exporter.health.history.log_lag import CAUGHT_UP, LogHistory, has_recent_log
+from raft_exporter.health.history.trends import Trends
+from raft_exporter.health.voters import participation
+from raft_exporter.health.voters.following import following
 
 REJOIN_TIME: Final = 25.0
 """Seconds that a running voter gets to find the leader, besides those for its restart."""
@@ -118,7 +118,9 @@ def voters_of(state: ClusterState, log: LogHistory, troubles: Troubles, now: flo
             continue
         absence = voters[peer].absence
         cannot_catch_up = absence is Absence.CATCHING_UP and peer in troubles.partitioned
-        if (not absence or cannot_catch_up) and not progress.stores_entries(state.members[peer], log, now):
+        if (not absence or cannot_catch_up) and not participation.stores_entries(
+            state.members[peer], log, now
+        ):
             voters[peer] = _NOT_FOLLOWING
     return voters
 
@@ -156,7 +158,7 @@ def quorum_of(state: ClusterState, voters: Mapping[str, Voter], now: float) -> Q
         counting += voter.standing is Standing.COUNTS and forced in {IGNORE, State.ONLINE}
         without_log += voter == UNKNOWN_LOG and forced in {IGNORE, State.ONLINE}
         possible += voter.standing is not Standing.LOST
-    lost = possible < needed and not progress.leads_fewer_members(state, now)
+    lost = possible < needed and not participation.leads_fewer_members(state, now)
     tolerance = counting + without_log - needed if lost else max(counting + without_log - needed, 0)
     is_known = not unknown and not (without_log and tolerance > 0)
     return Quorum(len(present), needed, online, unknown, tolerance if is_known else None, lost)
@@ -217,10 +219,10 @@ def _unless_refuted(
     failure: Voter, state: ClusterState, member: Member, log: LogHistory, now: float
 ) -> Voter:
     """Progress beats inference: a voter that takes part is not lost, whatever refusals or free space say."""
-    if progress.is_behind_firewall(state, member, now):
+    if participation.is_behind_firewall(state, member, now):
         return _UNREACHABLE
-    if not progress.stores_entries(member, log, now):
-        may_confirm = progress.may_take_part(state, member, now)
+    if not participation.stores_entries(member, log, now):
+        may_confirm = participation.may_take_part(state, member, now)
         return replace(failure, standing=Standing.AT_RISK) if may_confirm else failure
     if member.detected.state in {State.OFFLINE, State.STALLED}:
         return _UNREACHABLE
@@ -239,7 +241,7 @@ def _doubt(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
         return Voter(
             Standing.AT_RISK,
             "is reachable from only some nodes",
-            takes_part=progress.leader_reaches(state, peer, now),
+            takes_part=participation.leader_reaches(state, peer, now),
         )
     if peer in troubles.not_applying:
         return Voter(Standing.AT_RISK, "is not applying log entries", takes_part=True)

@@ -7,7 +7,7 @@ from enum import Enum, auto
 from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.quorum import DEPARTED, QUORUM_AT_RISK
-from raft_exporter.health.problem import Problem
+from raft_exporter.health.problems.problem import Problem
 
 
 class Ballot(Enum):

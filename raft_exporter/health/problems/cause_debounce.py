@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping
 from msgspec.structs import replace
 
 from raft_exporter.health.checks.check import SETTLES_IN, Key, Seen
-from raft_exporter.health.logs import CATCH_UP_TIME
-from raft_exporter.health.problem import Problem
+from raft_exporter.health.history.log_lag import CATCH_UP_TIME
+from raft_exporter.health.problems.problem import Problem
 
 
 class Settling:

@@ -7,7 +7,7 @@ from typing import TypeAlias
 
 from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.progress import leader_of_any
+from raft_exporter.health.voters.participation import leader_of_any
 
 Ends: TypeAlias = frozenset[str]
 """The ids of the members at both ends of a link."""

@@ -13,11 +13,11 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import importance
 from raft_exporter.health.checks.quorum import QUORUM_LOST, WRITES_UNKNOWN
-from raft_exporter.health.findings import Findings
-from raft_exporter.health.ledger import Ledger
-from raft_exporter.health.problem import Phase, Problem
-from raft_exporter.health.vote import NO_MAJORITY, Vote
-from raft_exporter.health.voters import Quorum, Standing, Voter, quorum_of
+from raft_exporter.health.problems.findings import Findings
+from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.verdict.ledger import Ledger
+from raft_exporter.health.verdict.vote import NO_MAJORITY, Vote
+from raft_exporter.health.voters.standing import Quorum, Standing, Voter, quorum_of
 
 QUORUM_IS_LOST: Final = "The quorum is lost."
 

@@ -8,15 +8,15 @@ from typing import Final, NamedTuple, Protocol
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.health.alerts.notifications import Notices
 from raft_exporter.health.checks.causes import MAY_LEAD
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.members import VOTERS_MISSING
 from raft_exporter.health.checks.node import NODE_ISOLATED, STATE_UNKNOWN, TEST_ALERT
-from raft_exporter.health.notify import Notices
-from raft_exporter.health.problem import Problem
-from raft_exporter.health.trends import FAULT_TOLERANT_VOTERS, SidecarStatus
-from raft_exporter.health.verdict import Verdict
-from raft_exporter.health.voters import Standing
+from raft_exporter.health.history.trends import FAULT_TOLERANT_VOTERS, SidecarStatus
+from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.verdict.verdict import Verdict
+from raft_exporter.health.voters.standing import Standing
 
 OK: Final = "ok"
 UNKNOWN: Final = "unknown"

@@ -10,14 +10,14 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import UnverifiedProblem
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
-from raft_exporter.health.ballot import lacks_node_source
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Key, Subject
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
-from raft_exporter.health.parts import LOWER_TOLERANCE, is_form
-from raft_exporter.health.problem import Phase, Problem
-from raft_exporter.health.vote import NO_MAJORITY, Vote
-from raft_exporter.health.voters import Standing, Voter
+from raft_exporter.health.problems.inhibition import LOWER_TOLERANCE, is_form
+from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.verdict.ballot import lacks_node_source
+from raft_exporter.health.verdict.vote import NO_MAJORITY, Vote
+from raft_exporter.health.voters.standing import Standing, Voter
 
 _KEPT: Final = 120.0
 """Seconds for which the ledger keeps a resolved problem. Its alert ends within this time."""

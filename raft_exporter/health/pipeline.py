@@ -12,27 +12,34 @@ from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.alerts.notifications import Notices, loss_by_isolation, notices_of
+from raft_exporter.health.alerts.prometheus_series import Published, Witness, alert_ends_at, witness_of
+from raft_exporter.health.alerts.status import HealthStatus, status_of
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Need, Seen
 from raft_exporter.health.checks.members import COMMIT_STALLED, PEER_UNREACHABLE, REPLICATION_STALLED
 from raft_exporter.health.checks.needs import LEADERS_REPORT, WORKING_CODE
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED, NODE_REMOVED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
-from raft_exporter.health.findings import Findings
-from raft_exporter.health.ledger import Ledger
-from raft_exporter.health.logs import LogHistory
+from raft_exporter.health.history.log_lag import LogHistory
+from raft_exporter.health.history.trends import SidecarStatus, Trends
 from raft_exporter.health.maintenance import Maintenance, muted_members, own_overrides
-from raft_exporter.health.notify import Notices, loss_by_isolation, notices_of
-from raft_exporter.health.parts import LOWER_TOLERANCE
-from raft_exporter.health.problem import Phase, Problem, WhyCantTell
-from raft_exporter.health.published import Published, Witness, alert_ends_at, witness_of
-from raft_exporter.health.signs import ObservedSigns, all_signs, own_signs
-from raft_exporter.health.status import HealthStatus, status_of
-from raft_exporter.health.trends import SidecarStatus, Trends
-from raft_exporter.health.verdict import Verdict, judge
-from raft_exporter.health.vote import Vote
-from raft_exporter.health.voters import Standing, Troubles, Voter, applies_nothing, not_applying, voters_of
-from raft_exporter.health.writes import SAMPLE_INTERVAL, WriteSample, sample_of
+from raft_exporter.health.problems.findings import Findings
+from raft_exporter.health.problems.inhibition import LOWER_TOLERANCE
+from raft_exporter.health.problems.problem import Phase, Problem, WhyCantTell
+from raft_exporter.health.verdict.ledger import Ledger
+from raft_exporter.health.verdict.verdict import Verdict, judge
+from raft_exporter.health.verdict.vote import Vote
+from raft_exporter.health.verdict.write_history import SAMPLE_INTERVAL, WriteSample, sample_of
+from raft_exporter.health.voters.cause_signs import ObservedSigns, all_signs, own_signs
+from raft_exporter.health.voters.standing import (
+    Standing,
+    Troubles,
+    Voter,
+    applies_nothing,
+    not_applying,
+    voters_of,
+)
 
 _NOTHING: Final = SidecarStatus()
 _DISSENT_AFTER: Final = 60.0

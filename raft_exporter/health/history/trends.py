@@ -11,11 +11,11 @@ from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Sign, Timer
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.certificates import Certificate, CertificateHistory
-from raft_exporter.health.departures import Departures
-from raft_exporter.health.elections import Elections
-from raft_exporter.health.logs import LogHistory
-from raft_exporter.health.profile import GO_SERVICE, Profile
+from raft_exporter.health.history.departures import Departures
+from raft_exporter.health.history.elections import Elections
+from raft_exporter.health.history.log_lag import LogHistory
+from raft_exporter.health.inputs.certificates import Certificate, CertificateHistory
+from raft_exporter.health.inputs.profile import GO_SERVICE, Profile
 
 SEALED_FAILURES: Final = frozenset({"sealed", "not_initialized", "removed"})
 """The reasons for a failed request to a sealed server. A new or removed server is sealed, too."""

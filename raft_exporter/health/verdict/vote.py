@@ -17,13 +17,13 @@ from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.reports import MAX_REPORTERS, ReceivedReport
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.ballot import Ballot, ballot, missed_removal
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Key, Subject
 from raft_exporter.health.checks.quorum import DEPARTED, NO_LEADER, QUORUM_AT_RISK, QUORUM_LOST, UNNAMED_LINK
-from raft_exporter.health.links import broken_links
-from raft_exporter.health.problem import Phase, Problem
-from raft_exporter.health.voters import UNKNOWN_LOG, Absence, Standing, Voter
+from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.verdict.ballot import Ballot, ballot, missed_removal
+from raft_exporter.health.voters.links import broken_links
+from raft_exporter.health.voters.standing import UNKNOWN_LOG, Absence, Standing, Voter
 
 NO_MAJORITY: Final = frozenset({QUORUM_LOST.name, NO_LEADER.name})
 """The checks that say that no majority works. To a node that is cut off, it always looks like that."""

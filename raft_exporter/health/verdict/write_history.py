@@ -10,8 +10,8 @@ from msgspec import Struct
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.checks.quorum import LEADER_UNRESPONSIVE
-from raft_exporter.health.problem import Problem
-from raft_exporter.health.verdict import Verdict
+from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.verdict.verdict import Verdict
 
 Span: TypeAlias = tuple[float, float]
 """Two Unix times."""

@@ -13,7 +13,6 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
-from raft_exporter.health.about import About
 from raft_exporter.health.checks.causes import HOST_SILENT
 from raft_exporter.health.checks.check import NO_WRITES, Subject
 from raft_exporter.health.checks.node import TEST_ALERT
@@ -24,13 +23,14 @@ from raft_exporter.health.checks.quorum import (
     TWO_CLUSTERS,
     WRITES_UNKNOWN,
 )
+from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.inputs.templates import About
 from raft_exporter.health.maintenance import all_overrides, muted_members
-from raft_exporter.health.parts import whole_of
-from raft_exporter.health.problem import Phase, Problem, WhyCantTell
-from raft_exporter.health.trends import SidecarStatus
-from raft_exporter.health.verdict import Verdict
-from raft_exporter.health.vote import NO_MAJORITY, is_most
-from raft_exporter.health.voters import Absence
+from raft_exporter.health.problems.inhibition import whole_of
+from raft_exporter.health.problems.problem import Phase, Problem, WhyCantTell
+from raft_exporter.health.verdict.verdict import Verdict
+from raft_exporter.health.verdict.vote import NO_MAJORITY, is_most
+from raft_exporter.health.voters.standing import Absence
 
 WRITES_WORK: Final = "Writes still work"
 _MAY_BE_BLOCKED: Final = "Writes may be blocked."

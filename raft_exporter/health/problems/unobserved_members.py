@@ -11,8 +11,8 @@ from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.health.checks.check import Seen
 from raft_exporter.health.checks.members import PEER_STALLED
 from raft_exporter.health.checks.quorum import LEADER_STALLED
-from raft_exporter.health.following import unknown_following
-from raft_exporter.health.voters import Absence
+from raft_exporter.health.voters.following import unknown_following
+from raft_exporter.health.voters.standing import Absence
 
 _STALLS: Final = {LEADER_STALLED.name, PEER_STALLED.name}
 

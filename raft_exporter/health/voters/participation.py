@@ -9,7 +9,7 @@ from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.reports import ReportedContact
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.health.logs import CAUGHT_UP, LogHistory
+from raft_exporter.health.history.log_lag import CAUGHT_UP, LogHistory
 
 _RECENT: Final = 5.0
 """Seconds for which a new entry proves that a member works."""

@@ -12,19 +12,19 @@ from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason
-from raft_exporter.health import progress
+from raft_exporter.health.alerts.notifications import worded
+from raft_exporter.health.alerts.status import ALONE, JUST_WOKEN, REMOVED
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.causes import EXPIRED
 from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.needs import LEADERS_REPORT, LOGS
 from raft_exporter.health.checks.node import SEAL_FAILING
-from raft_exporter.health.health_checks import HealthChecks
-from raft_exporter.health.logs import CATCH_UP_TIME, TRAILING_LOGS
-from raft_exporter.health.notify import worded
-from raft_exporter.health.problem import Phase, Problem
-from raft_exporter.health.status import ALONE, JUST_WOKEN, REMOVED
-from raft_exporter.health.verdict import Verdict
-from raft_exporter.health.voters import UNKNOWN_LOG, Absence, Quorum, Standing
+from raft_exporter.health.history.log_lag import CATCH_UP_TIME, TRAILING_LOGS
+from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.verdict.verdict import Verdict
+from raft_exporter.health.voters import participation
+from raft_exporter.health.voters.standing import UNKNOWN_LOG, Absence, Quorum, Standing
 
 _NO_RESERVATION: Final = (
     "Reports are turned off, so nothing is reserved. Make sure that no other server restarts."
@@ -271,7 +271,7 @@ class _Restart:
         """Return what a yes assumes without reports. A follower that keeps up is connected to its leader."""
         state, others = self.state, self._others
         keep_up = all(
-            progress.stores_entries(state.members[other], self.health.log, self.now) for other in others
+            participation.stores_entries(state.members[other], self.health.log, self.now) for other in others
         )
         if (
             not state.members[self.peer].is_voter

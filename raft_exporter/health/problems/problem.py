@@ -65,7 +65,7 @@ class Problem(Struct, frozen=True, kw_only=True):
     cant_tell: WhyCantTell | None = None
     """Why this sidecar can't tell whether an unverified problem has ended."""
 
-    # What ``notify.py`` adds.
+    # What ``alerts/notifications.py`` adds.
     name: str = ""
     title: str = ""
     """The members, the cause and the effect: all that a locked phone shows."""

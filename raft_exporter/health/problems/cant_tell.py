@@ -9,8 +9,8 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.checks.check import Finding, HealthCheck, Key, Need, Seen, Subject
 from raft_exporter.health.checks.needs import LEADERS_REPORT
-from raft_exporter.health.problem import Phase, Problem, WhyCantTell
-from raft_exporter.health.unobserved_members import UnobservedMembers
+from raft_exporter.health.problems.problem import Phase, Problem, WhyCantTell
+from raft_exporter.health.problems.unobserved_members import UnobservedMembers
 
 _SLOW_CHECKS: Final = [check for check in CHECKS if check.warm_up]
 _NEEDED_BY: Final = {

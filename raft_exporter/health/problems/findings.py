@@ -7,14 +7,14 @@ from typing import Final
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
-from raft_exporter.health.cant_tell import CantTell
 from raft_exporter.health.checks import ABOUT_WRITES, BY_NAME, CHECKS, importance
 from raft_exporter.health.checks.check import Finding, Key, Seen, Subject
 from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS, WRITES_UNKNOWN
-from raft_exporter.health.problem import Phase, Problem
-from raft_exporter.health.settling import Settling
-from raft_exporter.health.voters import Absence
+from raft_exporter.health.problems.cant_tell import CantTell
+from raft_exporter.health.problems.cause_debounce import Settling
+from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.voters.standing import Absence
 
 _START: Final = 60.0
 """Seconds after which a cluster is no longer starting, even if not all voters were online yet."""

@@ -1,0 +1,1 @@
+"""Whether a restart is safe, and how to recover a lost quorum."""

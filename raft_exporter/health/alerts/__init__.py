@@ -1,0 +1,1 @@
+"""Turns the verdict into pages, tickets and the status, with mutes and texts."""

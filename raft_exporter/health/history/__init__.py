@@ -1,0 +1,1 @@
+"""How logs, elections, commits and disks change over time."""

@@ -1,0 +1,1 @@
+"""What the sidecars agree on, and for how long a problem stays."""

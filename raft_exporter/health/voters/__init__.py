@@ -1,0 +1,1 @@
+"""Whether each voter counts for this sidecar, and the failure tolerance that follows."""
