@@ -22,7 +22,7 @@ from raft_exporter.config.protection import check_kept
 from raft_exporter.config.reloader import Reloader
 from raft_exporter.config.web_file import WebSettings
 from raft_exporter.health.advice.restart import RestartAdvice, restart_advice
-from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.verdict.write_history import WriteHistory
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS

@@ -9,8 +9,9 @@ from raft_exporter.cli.site_rules import EXTERNAL, PLACE, TEXT_LABELS
 from raft_exporter.health.alerts.prometheus_series import keep_firing
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
+from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
 from raft_exporter.health.checks.node import SOURCE_DOWN, STATE_UNKNOWN, TEST_ALERT, TOKEN_REFUSED
-from raft_exporter.health.checks.quorum import NO_LEADER, QUORUM_LOST, WRITES_UNKNOWN
+from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.views.discovery import RUNBOOK_PATH
 
 _GROUP_SIZE: Final = 20

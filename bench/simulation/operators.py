@@ -21,7 +21,7 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.override import IGNORE
 from raft_exporter.cluster.saved_state import Memory
 from raft_exporter.health.advice.restart import restart_advice
-from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import EventLog

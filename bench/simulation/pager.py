@@ -13,7 +13,8 @@ from bench.shared.simulator.world import World
 from bench.simulation.operators import SCRAPE_INTERVAL, Answers, Scrape
 from raft_exporter.health.alerts.prometheus_series import keep_firing
 from raft_exporter.health.checks import BY_NAME
-from raft_exporter.health.checks.quorum import NO_LEADER, QUORUM_LOST, WRITES_UNKNOWN
+from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
+from raft_exporter.health.checks.quorum import QUORUM_LOST
 
 WRITES_FAIL: Final = 30.0
 AT_RISK: Final = 60.0

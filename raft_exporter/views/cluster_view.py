@@ -29,7 +29,8 @@ from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.inhibition import is_form, main_problem
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.verdict import Verdict
-from raft_exporter.health.voters.standing import Quorum, Standing
+from raft_exporter.health.voters.failure_tolerance import Quorum
+from raft_exporter.health.voters.standing import Standing
 from raft_exporter.views.discovery import RUNBOOK_PATH
 
 

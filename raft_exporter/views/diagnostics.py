@@ -16,6 +16,7 @@ from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.config.programs import PROGRAMS
 from raft_exporter.health.checks.check import HealthCheck, Need
+from raft_exporter.health.checks.leader import LEADER_STALLED
 from raft_exporter.health.checks.needs import (
     ADD_STATSD,
     ADD_TELEMETRY,
@@ -24,8 +25,7 @@ from raft_exporter.health.checks.needs import (
     WORKING_CODE,
     unheard_main_loops,
 )
-from raft_exporter.health.checks.quorum import LEADER_STALLED
-from raft_exporter.health.history.trends import CLOCK_DIFFERENCE
+from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.sources.node_api.adapter import NO_SETTING, OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of
 from raft_exporter.views.api_responses import NOT_USED, Check, Checkup

@@ -10,7 +10,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.alerts.notifications import what_is_wrong
 from raft_exporter.health.checks.check import Key
-from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import About
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.views.text_format import Sample

@@ -20,7 +20,7 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import About
 from tests.cluster.story import (
     FIVE,

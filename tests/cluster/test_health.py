@@ -31,9 +31,9 @@ from raft_exporter.health.alerts.prometheus_series import keep_firing
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
-from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.pipeline import HealthChecks
-from raft_exporter.health.voters.standing import Quorum
+from raft_exporter.health.voters.failure_tolerance import Quorum
 from raft_exporter.views.cluster_view import cluster_view
 from tests.cluster.story import (
     FIVE,

@@ -11,7 +11,7 @@ from raft_exporter.cluster.evidence import (
     StatusLost,
     UnverifiedProblem,
 )
-from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.sources.sidecars.earlier_reports import converted
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import N1, N2, greeted, probe, unanswered, unreachable

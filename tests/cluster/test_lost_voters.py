@@ -3,7 +3,7 @@
 import pytest
 
 from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Role, Server, ServerOpinion
-from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import (
     FIVE,
     N1,

@@ -16,7 +16,7 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import BY_NAME
-from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.maintenance import CAUSED_BY_RESTART
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import (

@@ -15,7 +15,7 @@ from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.causes import MAY_LEAD
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.quorum import QUORUM_LOST
-from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.views.problem_labels import LENGTH
 from tests.cluster.sidecars import Sidecars

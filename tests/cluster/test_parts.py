@@ -10,7 +10,8 @@ from msgspec.structs import asdict
 
 from raft_exporter.cluster.histogram import BOUNDS, Histogram
 from raft_exporter.cluster.thresholds import Policy, Thresholds
-from raft_exporter.health.history.trends import CommitTimes, DiskHistory
+from raft_exporter.health.history.commit_times import CommitTimes
+from raft_exporter.health.history.disk_space import DiskHistory
 from raft_exporter.runtime.observed_clock import ObservedClock
 from tests.cluster.story import Story, examples, leading, probe, refused
 

@@ -3,7 +3,7 @@
 import pytest
 
 from raft_exporter.health.alerts.prometheus_series import Published, Witness
-from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import N2, N3, Configuration, Story, unreachable
 

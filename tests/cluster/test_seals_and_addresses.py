@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import Role, ServerOpinion, StatusLost, expires_soon
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.advice.restart import restart_advice
-from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import About
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import N1, N2, N3, Server, Story, probe, refused, status, unreachable

@@ -19,8 +19,9 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.checks.causes import REPLACED
-from raft_exporter.health.history.trends import DiskHistory, SidecarStatus
+from raft_exporter.health.history.disk_space import DiskHistory
 from raft_exporter.health.inputs.certificates import Certificate
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import About
 from raft_exporter.views.cluster_view import member_view
 from tests.cluster.sidecars import Sidecars

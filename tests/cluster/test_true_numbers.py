@@ -17,9 +17,9 @@ from raft_exporter.cluster.evidence import (
     Timed,
     Timer,
 )
-from raft_exporter.health.history.trends import SidecarStatus
 from raft_exporter.health.inputs.certificates import Certificate
 from raft_exporter.health.inputs.profile import Profile
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.exposition import Exposition
 from tests.cluster.story import Story, greeted, leading, probe, refused, report, row, status

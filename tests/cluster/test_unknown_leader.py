@@ -3,7 +3,7 @@
 from raft_exporter.cluster.evidence import LeaderHeard, NodeIdentity, NodeStatus, RequestServed, Role
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.health.checks.causes import FROZEN, MAY_LEAD
-from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import (
     N1,
     N2,

@@ -17,7 +17,7 @@ from raft_exporter.cluster.override import IGNORE
 from raft_exporter.health import pipeline
 from raft_exporter.health.advice.recovery import Remedy
 from raft_exporter.health.checks import BY_NAME, CHECKS
-from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems import findings
 from raft_exporter.health.problems.inhibition import PARTS, is_part
 from raft_exporter.health.voters.standing import Standing

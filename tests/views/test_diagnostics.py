@@ -19,8 +19,8 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.checks import needs
+from raft_exporter.health.checks.leader import LEADER_STALLED
 from raft_exporter.health.checks.members import PEER_STALLED, TERM_TOO_HIGH
-from raft_exporter.health.checks.quorum import LEADER_STALLED
 from raft_exporter.sources.node_api.adapter import OptionalHint
 from raft_exporter.sources.node_api.vault import VaultAdapter
 from raft_exporter.views.api_responses import Check

@@ -24,7 +24,8 @@ from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.voters import participation
-from raft_exporter.health.voters.standing import UNKNOWN_LOG, Absence, Quorum, Standing
+from raft_exporter.health.voters.failure_tolerance import Quorum
+from raft_exporter.health.voters.standing import UNKNOWN_LOG, Absence, Standing
 
 _NO_RESERVATION: Final = (
     "Reports are turned off, so nothing is reserved. Make sure that no other server restarts."

@@ -15,15 +15,10 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks.causes import HOST_SILENT
 from raft_exporter.health.checks.check import NO_WRITES, Subject
+from raft_exporter.health.checks.leader import LEADER_DEPOSED, WRITES_UNKNOWN
 from raft_exporter.health.checks.node import TEST_ALERT
-from raft_exporter.health.checks.quorum import (
-    LEADER_DEPOSED,
-    QUORUM_AT_RISK,
-    QUORUM_LOST,
-    TWO_CLUSTERS,
-    WRITES_UNKNOWN,
-)
-from raft_exporter.health.history.trends import SidecarStatus
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import About
 from raft_exporter.health.maintenance import all_overrides, muted_members
 from raft_exporter.health.problems.inhibition import whole_of

@@ -16,8 +16,9 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.alerts.notifications import Notices
 from raft_exporter.health.checks.check import HealthCheck, Key, Subject
+from raft_exporter.health.checks.leader import WRITES_UNKNOWN
 from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
-from raft_exporter.health.checks.quorum import QUORUM_LOST, WRITES_UNKNOWN
+from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.problems.inhibition import is_part
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict

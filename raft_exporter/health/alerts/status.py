@@ -13,7 +13,8 @@ from raft_exporter.health.checks.causes import MAY_LEAD
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.members import VOTERS_MISSING
 from raft_exporter.health.checks.node import NODE_ISOLATED, STATE_UNKNOWN, TEST_ALERT
-from raft_exporter.health.history.trends import FAULT_TOLERANT_VOTERS, SidecarStatus
+from raft_exporter.health.history.voter_counts import FAULT_TOLERANT_VOTERS
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.voters.standing import Standing

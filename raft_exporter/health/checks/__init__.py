@@ -4,19 +4,19 @@ from __future__ import annotations
 
 from typing import Final
 
-from raft_exporter.health.checks import members, node, quorum
+from raft_exporter.health.checks import leader, members, node, quorum
 from raft_exporter.health.checks.check import Key
 
 CHECKS: Final = (
     quorum.QUORUM_LOST,
     quorum.TWO_CLUSTERS,
-    quorum.NO_LEADER,
-    quorum.LEADER_STALLED,
-    quorum.LEADER_UNRESPONSIVE,
-    quorum.APPLY_STALLED,
-    quorum.LEADER_DEPOSED,
+    leader.NO_LEADER,
+    leader.LEADER_STALLED,
+    leader.LEADER_UNRESPONSIVE,
+    leader.APPLY_STALLED,
+    leader.LEADER_DEPOSED,
     quorum.QUORUM_AT_RISK,
-    quorum.WRITES_UNKNOWN,
+    leader.WRITES_UNKNOWN,
     members.PEER_OFFLINE,
     members.PEER_STALLED,
     members.REPLICATION_STALLED,

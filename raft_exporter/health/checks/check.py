@@ -16,10 +16,12 @@ from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.cluster.thresholds import Thresholds
-from raft_exporter.health.history.trends import SidecarStatus, Trends
+from raft_exporter.health.history.trends import Trends
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import About
 from raft_exporter.health.voters.cause_signs import ObservedSigns, all_signs
-from raft_exporter.health.voters.standing import Absence, Quorum, Troubles, Voter, quorum_of
+from raft_exporter.health.voters.failure_tolerance import Quorum, quorum_of
+from raft_exporter.health.voters.standing import Absence, Troubles, Voter
 
 _FULL: Final = 2**20
 """Free bytes below which a disk is full."""

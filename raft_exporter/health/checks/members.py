@@ -33,6 +33,7 @@ from raft_exporter.health.checks.needs import (
     has_timers,
 )
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME, CAUGHT_UP, has_answered
+from raft_exporter.health.history.trends import CHURN
 from raft_exporter.health.voters.following import following
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence
 
@@ -384,7 +385,7 @@ TERM_TOO_HIGH: Final = HealthCheck(
 def _leader_unstable(seen: Seen) -> Iterator[Finding]:
     changes = seen.trends.leader_changes
     # A rolling restart can change the leader once for each voter.
-    if changes > seen.trends.voters.most(seen.now) > 0:
+    if changes > seen.trends.voters.most(CHURN, seen.now) > 0:
         yield Finding(detail=f"That happened {changes} times in the last 15 minutes.")
 
 

@@ -24,7 +24,7 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.checks.needs import DISK, SNAPSHOTS, has_disk, has_status
-from raft_exporter.health.history.trends import CLOCK_DIFFERENCE
+from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.health.voters.standing import Absence
 
 _UNSAVED: Final = 100_000

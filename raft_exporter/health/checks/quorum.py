@@ -1,17 +1,15 @@
-"""The checks of the quorum and of the leader: the cluster accepts no writes, or soon will not."""
+"""The checks of the quorum: it is lost or split, or one more failure loses it. Each of them pages."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from itertools import chain, islice
 from typing import Final
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Role, Sign
 from raft_exporter.cluster.names import listed
-from raft_exporter.cluster.states import DOWN, NEVER, Reason, State
-from raft_exporter.health.checks import causes, connections
+from raft_exporter.cluster.states import State
+from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import (
     NO_WRITES,
     Cause,
@@ -25,28 +23,18 @@ from raft_exporter.health.checks.check import (
     recovery_time,
     seconds,
 )
-from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUESTS, has_commits, has_status
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
-from raft_exporter.health.voters import links, participation
+from raft_exporter.health.voters import links
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence, Standing
-
-_STUCK: Final = 30.0
-"""Seconds in which a busy state machine always applies an entry."""
 
 _RESTORE: Final = 18.0
 """Seconds for which a majority may install a snapshot, as after the restore of a backup."""
-
-_NEW_SIDECAR: Final = 35.0
-"""Seconds until a sidecar that has never seen its cluster pages. The page of its predecessor stays for 45."""
 
 _LINK_REPAIR: Final = 10.0
 """Seconds that a broken link gets in addition to those of a dead voter: TCP is slow to notice a repair."""
 
 _PROMOTION: Final = 45.0
 """Seconds that a removed server gets to join again, besides those for its restart."""
-
-_SLOW_ANSWER: Final = 2.0
-"""Seconds that a busy leader can need for an answer."""
 
 _NO_CRASH: Final = frozenset({causes.SEALED, causes.HOST_SILENT, causes.FIREWALL})
 """The first step for crashes does not bring these voters back."""
@@ -71,7 +59,6 @@ def _for_quorum(cause: Cause, warning: str) -> Cause:
     return replace(cause, step=f"{cause.step} {warning}")
 
 
-_KEEP_DATA: Final = "Do not remove members or delete data."
 _NO_RESTART: Final = "Do not restart {others} until {they} {is} back."
 _INSTEAD: Final = {
     causes.MAY_LEAD: causes.FROZEN,
@@ -80,7 +67,7 @@ _INSTEAD: Final = {
 }
 """A cluster without a quorum has no leader, and can't add or remove members."""
 _WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
-    cause: _for_quorum(_INSTEAD.get(cause, cause), _KEEP_DATA)
+    cause: _for_quorum(_INSTEAD.get(cause, cause), causes.KEEP_DATA)
     for cause in causes.LOST
     if cause not in {causes.STRANGER, causes.OTHER_CLUSTER, causes.NOT_FOLLOWING, causes.REPLACED}
 }
@@ -117,7 +104,7 @@ QUORUM_LOST: Final = HealthCheck(
     summary="The quorum is lost.",
     solved="The quorum was lost.",
     step="Start the voters that are down, and check the network between the others. {unseal_too} "
-    f"{_KEEP_DATA}",
+    f"{causes.KEEP_DATA}",
     condition=_quorum_lost,
     effect=NO_WRITES,
     evident=True,
@@ -158,284 +145,6 @@ TWO_CLUSTERS: Final = HealthCheck(
     causes=(_BOOTSTRAPPED,),
     warm_up=20.0,
 )
-_NOT_ACTIVE: Final = Cause(
-    "not_active",
-    "Search the server logs for post-unseal setup failed. The usual cause is an audit device that can't be "
-    "opened: repair its file or socket on all servers.",
-    "Raft elects leaders, but no server becomes active.",
-)
-_NO_ELECTION_OR_AUDIT: Final = Cause(
-    "no_election_or_audit",
-    "Read the voters' logs. If elections fail, check the network between them. If a new leader does "
-    "not become active, check the audit devices.",
-)
-_SHORT_LIVED: Final = Cause(
-    "short_lived",
-    "Look for a panic or an OOM kill in the voters' logs. If there is none, check CPU, disks and network.",
-    "New leaders last only seconds.",
-)
-_PREVENT_ELECTIONS: Final = tuple(
-    cause for cause in causes.OBSERVED if cause not in {causes.REMOVED, causes.API_EXPIRED}
-)
-
-
-def _no_leader(seen: Seen) -> Iterator[Finding]:
-    quorum = seen.quorum
-    if quorum is None or quorum.lost:
-        return
-    since = seen.leader.missing_since
-    has_seal = seen.sidecar.profile.has_seal
-    if since is None and has_seal and seen.status is not None and seen.status.leader_id == "":
-        # The heartbeats of a leader that is not active serve no client.
-        since = max(seen.state.node.leader_since, seen.state.started_at)
-    if since is None:
-        return
-    finding = _why_no_leader(seen)
-    yield finding._replace(since=since, raise_after=0.0 if _leaders_keep_failing(seen) else None)
-
-
-def _leaders_keep_failing(seen: Seen) -> bool:
-    return seen.leader.exists is False and seen.trends.elections.keep_failing
-
-
-def _why_no_leader(seen: Seen) -> Finding:
-    state, has_seal = seen.state, seen.sidecar.profile.has_seal
-    # The last entries of the old leader can be committed after this node has lost it.
-    commits = state.node.committed_at > state.node.leader_since + _SLOW_ANSWER
-    if has_seal and commits and state.reports.leader(state.thresholds, seen.now) is None:
-        return Finding(cause=_NOT_ACTIVE)
-    if finding := _with_sign(seen):
-        return finding
-    if crashing := [peer for peer in seen.voters if state.members[peer].is_flapping(seen.now)]:
-        return Finding(cause=causes.CRASHES, members=crashing)
-    if has_seal:
-        return Finding(cause=_NO_ELECTION_OR_AUDIT)
-    return Finding(cause=_SHORT_LIVED if _leaders_keep_failing(seen) else None)
-
-
-def _with_sign(seen: Seen) -> Finding | None:
-    """Return the voters with the first cause of which there is a sign, if that can prevent an election."""
-    for cause in _PREVENT_ELECTIONS:
-        if voters := [peer for peer in seen.voters if causes.observed(seen, peer) is cause]:
-            return Finding(cause=cause, members=voters, detail=causes.details(seen, voters))
-    return None
-
-
-NO_LEADER: Final = HealthCheck(
-    name="no_leader",
-    alert="RaftNoLeader",
-    severity=Severity.CRITICAL,
-    raise_after=lambda thresholds: thresholds.no_leader_after,
-    summary="The cluster has no leader.",
-    solved="The cluster had no leader.",
-    step="Look for failed elections in the voters' logs, and check the network between them.",
-    condition=_no_leader,
-    effect=NO_WRITES,
-    evident=True,
-    needs=(LEADER,),
-    restart=Restart.NO_OTHER,
-    causes=(_NOT_ACTIVE, _NO_ELECTION_OR_AUDIT, *_PREVENT_ELECTIONS, causes.CRASHES, _SHORT_LIVED),
-)
-
-
-def _leader_stalled(seen: Seen) -> Iterator[Finding]:
-    member = seen.failing.get(seen.leader.id or "")
-    if member is None or member.detected.state is not State.STALLED or seen.is_refuted(member.server.id):
-        return
-    if member.detected.reason is Reason.MAIN_LOOP_SILENT and (heard_at := member.main_loop_heard_at) > NEVER:
-        # Its heartbeats continue, so its followers elect no other leader: don't wait for that.
-        yield Finding(peer=member.server.id, since=heard_at, raise_after=5.5 * seen.state.thresholds.unit)
-    else:
-        yield Finding(peer=member.server.id, since=member.detected.since)
-
-
-LEADER_STALLED: Final = HealthCheck(
-    name="leader_stalled",
-    alert="RaftLeaderStalled",
-    severity=Severity.CRITICAL,
-    raise_after=lambda thresholds: thresholds.leader_stalled_after,
-    summary="The leader {member} is stalled.",
-    solved="The leader {member} was stalled.",
-    step="Run kill -9 on the server process of {member}, so that the others elect a new leader. A normal "
-    "stop may hang. Keep it stopped until its disk works.",
-    condition=_leader_stalled,
-    subject=Subject.MEMBER,
-    effect=NO_WRITES,
-    evident=True,
-    needs=(MAIN_LOOPS, LEADER),
-    restart=Restart.FIRST,
-    of_leader=True,
-)
-
-
-_AUDIT: Final = Cause(
-    "audit",
-    "Check each audit device on {member}. A full or hung one blocks all requests, even after a restart. If "
-    f"they all work, restart the server {causes.IF_SAFE}.",
-)
-_API_DOWN: Final = Cause(
-    "api_down",
-    "On {member}, check the firewall rules for the API port, and the number of open files. If both look "
-    f"fine, restart the server {causes.IF_SAFE}.",
-    "The API of the leader {member} is not responding.",
-    blocks_writes=False,  # the other servers forward their writes to another port
-    urgent=False,
-)
-_NO_COMMITS: Final = Cause(
-    "no_commits",
-    "Check the followers' disks with df and iostat -x 1, then the disk of {member}. A commit needs most "
-    "voters to store the entry.",
-    "The leader {member} can't commit entries.",
-    urgent=False,  # the followers can be the cause
-)
-_REFUSES_CLIENTS: Final[dict[Sign | None, Cause]] = {
-    sign: replace(cause, blocks_writes=False, urgent=False)  # existing connections still carry writes
-    for sign, cause in (
-        (Sign.NO_NEW_CONNECTIONS, causes.NO_NEW_CONNECTIONS),
-        (Sign.EXPIRED, causes.API_EXPIRED),
-    )
-}
-
-
-def _leader_unresponsive(seen: Seen) -> Iterator[Finding]:
-    """Yield the leader if clients can't write, although it stays leader. One cause is enough."""
-    gossip = (
-        Finding(peer=peer, cause=connections.GOSSIP_OF_LEADER)
-        for peer in connections.failed_in_gossip(seen)
-        if peer == seen.leader.id
-    )
-    findings = (
-        connections.unreachable_leader(seen),
-        gossip,
-        _refuses_clients(seen),
-        _unserved(seen),
-        _no_commits(seen),
-    )
-    return islice(chain(*findings), 1)
-
-
-def _refuses_clients(seen: Seen) -> Iterator[Finding]:
-    """Yield this node if it leads, and new connections to its API fail for every client."""
-    own = seen.state.node.id or ""
-    if (cause := _REFUSES_CLIENTS.get(seen.sidecar.api_sign)) and participation.leader_of_any(
-        seen.state, seen.now
-    ) == own:
-        yield Finding(peer=own, cause=cause)
-
-
-def _no_commits(seen: Seen) -> Iterator[Finding]:
-    """Yield this node if it commits nothing, and no other page says why. RaftCommitStalled is a ticket."""
-    own = seen.state.node.id or ""
-    if seen.commits_nothing and own not in seen.failing and not (seen.quorum and seen.quorum.lost):
-        yield Finding(peer=own, raise_after=0.0, cause=_NO_COMMITS)
-
-
-def _unserved(seen: Seen) -> Iterator[Finding]:
-    """Yield this node if its Raft works, and no other one leads. Its API may report nothing at all."""
-    state, node, own = seen.state, seen.state.node, seen.state.own
-    if node.unserved_since is None or own is None or own.detected.state is not State.ONLINE:
-        return
-    if seen.failing and seen.sidecar.api_may_wait:
-        return
-    since = max(node.unserved_since, own.detected.since)
-    waits = node.requested_at - since >= _SLOW_ANSWER and seen.now - node.requested_at < 2 * _SLOW_ANSWER
-    if waits and state.reports.leader(state.thresholds, seen.now) in {None, node.id}:
-        cause = _AUDIT if seen.sidecar.profile.has_seal else None
-        if state.is_api_down:
-            cause = _API_DOWN
-        # With ``progress``, each answer restarts the time.
-        yield Finding(peer=own.server.id, since=since, progress=since, cause=cause)
-
-
-def _can_tell_service(seen: Seen, finding: Finding) -> bool:
-    """Return whether the source that has shown an unresponsive leader still works."""
-    node = seen.state.node
-    if finding.cause is _NO_COMMITS:
-        return has_commits(seen, finding)
-    if finding.cause in {None, _AUDIT, _API_DOWN}:
-        return _serves_or_follows(seen) or seen.now - node.requested_at < _SLOW_ANSWER
-    return connections.can_tell(seen, finding)
-
-
-def _serves_or_follows(seen: Seen) -> bool:
-    """Return whether this node is a follower, or a leader that has served its last request."""
-    node = seen.state.node
-    return node.role is Role.FOLLOWER or (node.requested_at > NEVER and node.unserved_since is None)
-
-
-LEADER_UNRESPONSIVE: Final = HealthCheck(
-    name="leader_unresponsive",
-    alert="RaftLeaderUnresponsive",
-    severity=Severity.CRITICAL,
-    raise_after=seconds(10),
-    summary="The leader {member} is not serving requests.",
-    solved="The leader {member} was not serving requests.",
-    step="Check the log on {member} for what blocks it, such as a full disk. If you find "
-    f"nothing, restart the server {causes.IF_SAFE}.",
-    condition=_leader_unresponsive,
-    subject=Subject.MEMBER,
-    effect="Writes may be blocked.",
-    one_sidecar=True,
-    evident=True,
-    needs=(REQUESTS,),
-    can_tell=_can_tell_service,
-    restart=Restart.FIRST,
-    causes=(
-        _AUDIT,
-        _API_DOWN,
-        connections.GOSSIP_OF_LEADER,
-        connections.PORT_OF_LEADER,
-        _NO_COMMITS,
-        *_REFUSES_CLIENTS.values(),
-    ),
-    of_leader=True,
-    warm_up=20.0,
-    is_warm=_serves_or_follows,
-)
-
-
-def _apply_stalled(seen: Seen) -> Iterator[Finding]:
-    since = seen.trends.state_machine.stuck_since
-    if since is not None and seen.now - since >= _STUCK and seen.state.role(seen.now) is Role.LEADER:
-        yield Finding(peer=seen.state.node.id or "", since=since)
-
-
-APPLY_STALLED: Final = HealthCheck(
-    name="apply_stalled",
-    alert="RaftApplyStalled",
-    severity=Severity.CRITICAL,
-    raise_after=seconds(_STUCK),
-    summary="The leader {member} is not applying entries.",
-    solved="The leader {member} was not applying entries.",
-    step=f"Restart {{member}} {causes.IF_SAFE}, so that another member takes over. Then check its log for "
-    "what blocked it.",
-    condition=_apply_stalled,
-    subject=Subject.MEMBER,
-    effect="Writes hang.",
-    one_sidecar=True,
-    needs=(COMMITS,),
-    can_tell=lambda seen, _: seen.trends.state_machine.has_worked,
-    restart=Restart.FIRST,
-    of_leader=True,
-    warm_up=_STUCK + 5,
-)
-
-
-LEADER_DEPOSED: Final = HealthCheck(
-    name="leader_deposed",
-    alert="RaftLeaderDeposed",
-    severity=Severity.CRITICAL,
-    raise_after=seconds(20),
-    summary="{member} wrongly claims to be active. Writes to it fail.",
-    solved="{member} wrongly claimed to be active.",
-    step=f"Send clients to the other servers. Then restart {{member}} {causes.IF_SAFE}.",
-    condition=lambda seen: [Finding()] if seen.status and seen.status.still_active else [],
-    subject=Subject.NODE,
-    can_tell=has_status,
-    warm_up=35.0,
-)
-
-
 DEPARTED: Final = Cause(
     "departed",
     "Add a voter. If the server did not leave on purpose, read its log for why it can't rejoin. Do not "
@@ -534,48 +243,4 @@ QUORUM_AT_RISK: Final = HealthCheck(
     "servers with empty data directories. Do not restart {others} until then.",
     restart=Restart.NO_OTHER,
     causes=(*_AT_RISK.values(), _BROKEN_LINK, DEPARTED),
-)
-_ALL_SEALED: Final = Cause(
-    "sealed",
-    "{unseal} Do the same for each other server that is sealed. " + _KEEP_DATA,
-    "{member} is sealed, and all other servers may be sealed too.",
-)
-
-
-def _writes_unknown(seen: Seen) -> Iterator[Finding]:
-    """True if this sidecar sees no leader, and no other page says so. It catches what the others miss."""
-    state, reports = seen.state, seen.state.reports.credible(seen.state.thresholds, seen.now).values()
-    if seen.leader.exists or any(received.leader for received in reports) or _sees_enough(seen):
-        return
-    is_sealed, error = seen.sidecar.node_failure == "sealed", seen.sidecar.node_error
-    yield Finding(
-        raise_after=None if state.knows_members else _NEW_SIDECAR,
-        cause=_ALL_SEALED if is_sealed else None,
-        detail=f"The server's API fails: {error}." if error and not is_sealed else "",
-        members=(state.node.id or "",),
-    )
-
-
-def _sees_enough(seen: Seen) -> bool:
-    """Return whether another check has the answer, or a quorum works in a set-up that shows no leader."""
-    quorum, own = seen.quorum, seen.state.own
-    if quorum is None:
-        return False
-    if seen.outage_is_named or seen.leader.exists is False:
-        return seen.outage_is_named
-    has_lost_api = seen.state.is_api_down and not (own and own.detected.state in DOWN)
-    return not has_lost_api and sum(voter.takes_part for voter in seen.voters.values()) >= quorum.quorum
-
-
-WRITES_UNKNOWN: Final = HealthCheck(
-    name="writes_unknown",
-    alert="RaftWritesUnknown",
-    severity=Severity.CRITICAL,
-    raise_after=seconds(60),
-    summary="No sidecar can see a leader. Writes may be blocked.",
-    solved="This sidecar could not see a leader.",
-    step="Try a write. If it fails, check that the servers are running, and read their logs. If it works, "
-    "run raft-exporter doctor on {member}.",
-    condition=_writes_unknown,
-    causes=(_ALL_SEALED,),
 )

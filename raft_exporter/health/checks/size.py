@@ -7,7 +7,7 @@ from math import inf
 from typing import Final
 
 from raft_exporter.health.checks.check import Cause, Finding, Seen
-from raft_exporter.health.history.trends import FAULT_TOLERANT_VOTERS
+from raft_exporter.health.history.voter_counts import FAULT_TOLERANT_VOTERS
 
 _PROMOTION: Final = 60.0
 """Seconds within which an autopilot promotes a new server."""

@@ -14,8 +14,8 @@ from raft_exporter.cluster.addresses import host_of
 from raft_exporter.cluster.evidence import Server
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.history.trends import SidecarStatus
 from raft_exporter.health.inputs.profile import GO_SERVICE, Profile
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 
 _ONE: Final = {"it": "it", "they": "it", "its": "its", "is": "is", "has": "has", "keeps": "keeps"}
 _SEVERAL: Final = {"it": "them", "they": "they", "its": "their", "is": "are", "has": "have", "keeps": "keep"}

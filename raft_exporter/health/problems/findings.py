@@ -9,8 +9,9 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import ABOUT_WRITES, BY_NAME, CHECKS, importance
 from raft_exporter.health.checks.check import Finding, Key, Seen, Subject
+from raft_exporter.health.checks.leader import WRITES_UNKNOWN
 from raft_exporter.health.checks.members import PEER_OFFLINE
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS, WRITES_UNKNOWN
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS
 from raft_exporter.health.problems.cant_tell import CantTell
 from raft_exporter.health.problems.cause_debounce import Settling
 from raft_exporter.health.problems.problem import Phase, Problem

@@ -9,8 +9,8 @@ from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.health.checks.check import Seen
+from raft_exporter.health.checks.leader import LEADER_STALLED
 from raft_exporter.health.checks.members import PEER_STALLED
-from raft_exporter.health.checks.quorum import LEADER_STALLED
 from raft_exporter.health.voters.following import unknown_following
 from raft_exporter.health.voters.standing import Absence
 

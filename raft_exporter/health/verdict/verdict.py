@@ -12,12 +12,14 @@ from raft_exporter.cluster.leadership import leadership, may_have_restarted
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import importance
-from raft_exporter.health.checks.quorum import QUORUM_LOST, WRITES_UNKNOWN
+from raft_exporter.health.checks.leader import WRITES_UNKNOWN
+from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.problems.findings import Findings
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.ledger import Ledger
 from raft_exporter.health.verdict.vote import NO_MAJORITY, Vote
-from raft_exporter.health.voters.standing import Quorum, Standing, Voter, quorum_of
+from raft_exporter.health.voters.failure_tolerance import Quorum, quorum_of
+from raft_exporter.health.voters.standing import Standing, Voter
 
 QUORUM_IS_LOST: Final = "The quorum is lost."
 

@@ -19,7 +19,8 @@ from raft_exporter.cluster.reports import MAX_REPORTERS, ReceivedReport
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Key, Subject
-from raft_exporter.health.checks.quorum import DEPARTED, NO_LEADER, QUORUM_AT_RISK, QUORUM_LOST, UNNAMED_LINK
+from raft_exporter.health.checks.leader import NO_LEADER
+from raft_exporter.health.checks.quorum import DEPARTED, QUORUM_AT_RISK, QUORUM_LOST, UNNAMED_LINK
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.ballot import Ballot, ballot, missed_removal
 from raft_exporter.health.voters.links import broken_links

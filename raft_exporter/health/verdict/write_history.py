@@ -9,7 +9,7 @@ from typing import Final, NamedTuple, TypeAlias
 from msgspec import Struct
 
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.checks.quorum import LEADER_UNRESPONSIVE
+from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict
 

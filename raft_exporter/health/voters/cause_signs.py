@@ -9,7 +9,8 @@ from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.facts import probe_unanswered
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
-from raft_exporter.health.history.trends import SidecarStatus, Trends
+from raft_exporter.health.history.trends import Trends
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 
 ObservedSigns: TypeAlias = Mapping[tuple[str, str], Set[str]]
 """The members whose sidecars observe a sign, by the id of the affected member and that sign."""

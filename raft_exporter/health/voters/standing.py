@@ -1,4 +1,4 @@
-"""Whether each voter counts for one sidecar, and the quorum that follows from any such standings.
+"""Whether each voter counts for one sidecar.
 
 A voter counts if it can confirm a write now. It is lost only if there is evidence that it can't.
 """
@@ -13,8 +13,6 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raft_exporter.cluster.member import Member
-from raft_exporter.cluster.override import IGNORE
-from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.history.log_lag import CAUGHT_UP, LogHistory, has_recent_log
@@ -65,23 +63,6 @@ class Voter(Struct, frozen=True):
     def is_unknown(self) -> bool:
         """Whether nothing is known about it. With an unknown log alone, it still confirms writes."""
         return self.standing is Standing.UNKNOWN and not self.takes_part
-
-
-class Quorum(Struct, frozen=True):
-    """The quorum of a cluster. Non-voters do not count.
-
-    ``voters_online`` and ``voters_unknown`` follow the overrides. ``failure_tolerance`` is the number of
-    voters that can fail, whichever they are. It is negative only if the quorum is ``lost``, and None while
-    it depends on a voter whose state or log is unknown. An override can lower it, but never raises it.
-    """
-
-    voters: int
-    quorum: int
-    voters_online: int
-    voters_unknown: int
-    failure_tolerance: int | None
-    lost: bool = False
-    """The majority is lost, even if all voters that are unknown or at risk can confirm a write."""
 
 
 class Troubles(Struct, frozen=True):
@@ -140,28 +121,6 @@ def not_applying(state: ClusterState, trends: Trends, now: float) -> set[str]:
         if received.assessment.applies_nothing and not state.members[peer].failed_since(received.at)
     }
     return reported | {state.own.server.id} if state.own and applies_nothing(state, trends, now) else reported
-
-
-def quorum_of(state: ClusterState, voters: Mapping[str, Voter], now: float) -> Quorum | None:
-    """Return the quorum of these voters, or None if the members are unknown."""
-    if not state.knows_members:
-        return None
-    present = {peer: voter for peer, voter in voters.items() if not state.members[peer].removed}
-    needed = majority(len(present)) if present else 0
-    online = unknown = counting = without_log = possible = 0
-    for peer, voter in present.items():
-        forced = state.overrides[peer].state if peer in state.overrides else IGNORE
-        is_online = state.members[peer].detected.state is State.ONLINE
-        works = voter.takes_part or (is_online and voter.standing is not Standing.LOST)
-        online += works if forced == IGNORE else forced == State.ONLINE
-        unknown += voter.is_unknown if forced == IGNORE else forced == State.UNKNOWN
-        counting += voter.standing is Standing.COUNTS and forced in {IGNORE, State.ONLINE}
-        without_log += voter == UNKNOWN_LOG and forced in {IGNORE, State.ONLINE}
-        possible += voter.standing is not Standing.LOST
-    lost = possible < needed and not participation.leads_fewer_members(state, now)
-    tolerance = counting + without_log - needed if lost else max(counting + without_log - needed, 0)
-    is_known = not unknown and not (without_log and tolerance > 0)
-    return Quorum(len(present), needed, online, unknown, tolerance if is_known else None, lost)
 
 
 def _removed(state: ClusterState, peer: str) -> Voter:

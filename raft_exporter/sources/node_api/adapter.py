@@ -19,8 +19,8 @@ from raft_exporter.config.addresses import parse_address, same_host_key
 from raft_exporter.config.schema import ApiKind, NodeConfig
 from raft_exporter.health.checks import needs
 from raft_exporter.health.checks.check import Need
+from raft_exporter.health.checks.leader import LEADER_DEPOSED
 from raft_exporter.health.checks.node import SEAL_FAILING
-from raft_exporter.health.checks.quorum import LEADER_DEPOSED
 from raft_exporter.runtime.errors import ConfigError, NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.this_host import is_this_host

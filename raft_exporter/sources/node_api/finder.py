@@ -15,7 +15,7 @@ from raft_exporter.cluster.evidence import Evidence, NodeIdentity
 from raft_exporter.config.addresses import split_address
 from raft_exporter.config.programs import PROGRAMS, with_defaults
 from raft_exporter.config.schema import NodeConfig, TlsConfig
-from raft_exporter.health.history.trends import SEALED_FAILURES
+from raft_exporter.health.inputs.sidecar_status import SEALED_FAILURES
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.sources.node_api.adapter import Adapter

@@ -10,8 +10,8 @@ from msgspec.json import Decoder
 
 from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Server, ServerOpinion
 from raft_exporter.health.checks import needs
+from raft_exporter.health.checks.leader import APPLY_STALLED
 from raft_exporter.health.checks.members import FOLLOWER_LAGGING
-from raft_exporter.health.checks.quorum import APPLY_STALLED
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.text import version_or_empty

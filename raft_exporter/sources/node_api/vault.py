@@ -41,9 +41,9 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.health.checks import needs
+from raft_exporter.health.checks.leader import LEADER_DEPOSED
 from raft_exporter.health.checks.members import PEER_STALLED
 from raft_exporter.health.checks.node import SEAL_FAILING
-from raft_exporter.health.checks.quorum import LEADER_DEPOSED
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.text import version_or_empty

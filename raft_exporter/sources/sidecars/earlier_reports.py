@@ -9,8 +9,8 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Assessment, Report, ReportedVoter, Sign
 from raft_exporter.cluster.thresholds import Thresholds
+from raft_exporter.health.checks.leader import LEADER_STALLED, NO_LEADER
 from raft_exporter.health.checks.members import PEER_OFFLINE, PEER_STALLED, REPLICATION_STALLED
-from raft_exporter.health.checks.quorum import LEADER_STALLED, NO_LEADER
 from raft_exporter.health.voters.standing import Absence, Standing
 
 _LOST: Final = {check.name for check in (PEER_OFFLINE, PEER_STALLED, REPLICATION_STALLED, LEADER_STALLED)}

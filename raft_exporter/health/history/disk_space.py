@@ -1,0 +1,46 @@
+"""Whether the disk will be full soon."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Sequence
+from itertools import pairwise
+from typing import Final
+
+_LITTLE_DISK: Final = 256 * 2**20
+_DISK_HOURS: Final = 12.0
+"""Bytes and hours until the disk is full, below which this is a problem."""
+
+_FEWEST_SAMPLES: Final = 11
+"""The rate at which the disk fills up is known after ten minutes."""
+
+
+class DiskHistory:
+    """The free disk space in the last hour, once per minute."""
+
+    def __init__(self) -> None:
+        self._samples: deque[tuple[float, int]] = deque(maxlen=60)
+        self._rate = 0.0
+        """The bytes per second by which it shrinks."""
+
+    def problem(self, free: int | None, now: float) -> str:
+        """Return what is wrong, or an empty text. ``free`` is the free space in bytes."""
+        if free is None:
+            return ""
+        if not self._samples or now - self._samples[-1][0] >= 60:
+            self._samples.append((now, free))
+            samples = list(self._samples)
+            self._rate = max(_steady_rate(samples), _steady_rate(samples[-_FEWEST_SAMPLES:]))
+        if free < _LITTLE_DISK:
+            return f"Only {free // 2**20} MiB are left."
+        if free >= self._rate * _DISK_HOURS * 3600:
+            return ""
+        return f"At the current rate, the disk will be full in {free / self._rate / 3600:.1f} hours."
+
+
+def _steady_rate(samples: Sequence[tuple[float, int]]) -> float:
+    """Return the bytes per second in the slowest third of the time, so that one large file does not count."""
+    if len(samples) < _FEWEST_SAMPLES:
+        return 0.0
+    bounds = (samples[(len(samples) - 1) * third // 3] for third in range(4))
+    return min((before - after) / (end - start) for (start, before), (end, after) in pairwise(bounds))

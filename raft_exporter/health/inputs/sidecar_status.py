@@ -1,0 +1,71 @@
+"""What a sidecar knows about itself and its host."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final
+
+from msgspec import Struct
+
+from raft_exporter.cluster.evidence import Sign
+from raft_exporter.health.inputs.certificates import Certificate
+from raft_exporter.health.inputs.profile import GO_SERVICE, Profile
+
+SEALED_FAILURES: Final = frozenset({"sealed", "not_initialized", "removed"})
+"""The reasons for a failed request to a sealed server. A new or removed server is sealed, too."""
+
+CLOCK_DIFFERENCE: Final = 10.0
+"""Seconds of difference from which the clocks of two hosts are out of sync."""
+
+
+class SidecarStatus(Struct, frozen=True):
+    """What a sidecar reports about itself. ``store_errors`` is a counter."""
+
+    reload_failed: bool = False
+    store_errors: int = 0
+    expected_voters: int | None = None
+    """The configured number of voters."""
+    free_disk: int | None = None
+    """The free bytes of the node's data directory."""
+    data_bytes: Mapping[str, int] = {}
+    """The size of each part of the node's Raft data."""
+    api_certificate: Certificate | None = None
+    api_sign: Sign | None = None
+    """What the node's API shows about a fault of the server."""
+    unix_time: float = 0.0
+    node_error: str = ""
+    """Why the API of the node does not report its state, or an empty text."""
+    refused_token: str = ""
+    """What the system answers if it refuses the token of the sidecar."""
+    token_ends_in: float | None = None
+    """Seconds until the token of the sidecar ends, if that is soon and it can't be renewed."""
+    advice: Mapping[str, str] = {}
+    """How to meet a need on the system of the node, by its name, if that is not the usual way."""
+    server_dir: str = ""
+    """The directory with the folder ``raft`` of the node, if it is known."""
+    data_owner: str = ""
+    """The user who owns that folder."""
+    profile: Profile = GO_SERVICE
+    auto_unseal: bool | None = None
+    """Whether the server unseals itself when it starts. None if that is unknown."""
+    host: str = ""
+    """The name of this host."""
+    api_may_wait: bool = False
+    """The endpoint of the node can wait for other members before it answers."""
+    node_failure: str = ""
+    """The kind of ``node_error``, such as ``sealed``."""
+    clocks: Mapping[str, float] = {}
+    """By how many seconds the clock of each member's sidecar is ahead."""
+    booted_at: float = 0.0
+    """The Unix time at which this host booted, or 0."""
+    uses_reports: bool = True
+    """False if the configuration turns the reports off."""
+    test_alert: bool = False
+    """An operator tests alert delivery."""
+    disabled: frozenset[str] = frozenset()
+    """The names of the checks that the configuration turns off."""
+
+    @property
+    def is_sealed(self) -> bool:
+        """Whether the server answers that it is sealed."""
+        return self.node_failure in SEALED_FAILURES
