@@ -16,7 +16,7 @@ from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import DOWN, State
-from raft_exporter.health.checks.check import Seen
+from raft_exporter.health.checks.check import CheckInput
 from raft_exporter.health.history.log_lag import CAUGHT_UP
 from raft_exporter.health.problems.problem import Problem
 
@@ -91,7 +91,7 @@ class Maintenance:
         """The maintenances whose restart has begun. After a reboot, the member's sidecar can't know that."""
         return tuple(self._away_at)
 
-    def update(self, seen: Seen) -> None:
+    def update(self, seen: CheckInput) -> None:
         """Follow each maintenance, and choose the member for the next restart."""
         state, now = seen.state, seen.now
         overrides = {(override.peer, override.set_at): override for override in _requests(state, now)}
@@ -162,7 +162,7 @@ def _requests(state: ClusterState, now: float) -> list[ReportedOverride]:
     return [*all_overrides(state, now), *(override for override in shared if override.peer in state.members)]
 
 
-def _has_restarted(seen: Seen, override: ReportedOverride, start: _Start) -> bool:
+def _has_restarted(seen: CheckInput, override: ReportedOverride, start: _Start) -> bool:
     """Return whether anything shows a restart. Lost packets alone do not, and neither does a new sidecar."""
     state, member = seen.state, seen.state.members[override.peer]
     if member.detected.state in DOWN or member.failed_since(start.at):
@@ -183,7 +183,7 @@ def _has_restarted(seen: Seen, override: ReportedOverride, start: _Start) -> boo
     return is_new and _timeouts(member) > start.timeouts
 
 
-def _is_back(seen: Seen, peer: str) -> bool:
+def _is_back(seen: CheckInput, peer: str) -> bool:
     """Return whether a member is online, follows the leader, and has caught up."""
     log, voter = seen.trends.log, seen.voters.get(peer)
     has_caught_up = peer not in log.returning and (log.behind.get(peer) or 0.0) <= CAUGHT_UP

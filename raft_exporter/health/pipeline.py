@@ -16,7 +16,7 @@ from raft_exporter.health.alerts.notifications import Notices, loss_by_isolation
 from raft_exporter.health.alerts.prometheus_series import Published, Witness, alert_ends_at, witness_of
 from raft_exporter.health.alerts.status import HealthStatus, status_of
 from raft_exporter.health.checks import BY_NAME, CHECKS
-from raft_exporter.health.checks.check import HealthCheck, Need, Seen
+from raft_exporter.health.checks.check import CheckInput, HealthCheck, Need
 from raft_exporter.health.checks.members import COMMIT_STALLED, PEER_UNREACHABLE, REPLICATION_STALLED
 from raft_exporter.health.checks.needs import LEADERS_REPORT, WORKING_CODE
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED, NODE_REMOVED
@@ -34,8 +34,8 @@ from raft_exporter.health.verdict.vote import Vote
 from raft_exporter.health.verdict.write_history import SAMPLE_INTERVAL, WriteSample, sample_of
 from raft_exporter.health.voters.cause_signs import ObservedSigns, all_signs, own_signs
 from raft_exporter.health.voters.standing import (
+    MemberFaults,
     Standing,
-    Troubles,
     Voter,
     applies_nothing,
     not_applying,
@@ -135,7 +135,7 @@ class HealthChecks:
 
     def voters(self, state: ClusterState, now: float) -> dict[str, Voter]:
         """Return the standing of each voter for this sidecar alone."""
-        return voters_of(state, self.log, self._troubles(state, now), now)
+        return voters_of(state, self.log, self._faults(state, now), now)
 
     def signs(self, state: ClusterState, now: float) -> ObservedSigns:
         """Return the signs of causes that any sidecar observes."""
@@ -201,25 +201,25 @@ class HealthChecks:
             if problem.key not in agreed and now - problem.since >= problem.raise_after + _DISSENT_AFTER
         ]
 
-    def _seen(self, state: ClusterState, now: float) -> Seen:
-        troubles = self._troubles(state, now)
-        return Seen(
+    def _seen(self, state: ClusterState, now: float) -> CheckInput:
+        faults = self._faults(state, now)
+        return CheckInput(
             state,
             now,
             self.sidecar,
             self._trends,
-            voters_of(state, self.log, troubles, now),
-            troubles,
+            voters_of(state, self.log, faults, now),
+            faults,
             commits_nothing=(COMMIT_STALLED.name, "") in self.findings.firing,
             outage_is_named=any(problem.check.affects_writes for problem in self.ledger.fired.values()),
         )
 
-    def _troubles(self, state: ClusterState, now: float) -> Troubles:
+    def _faults(self, state: ClusterState, now: float) -> MemberFaults:
         def members(check: HealthCheck) -> set[str]:
             keys = (*self.findings.firing, *(self.ledger.open if check.needs_one_sidecar else ()))
             return {peer for name, peer in keys if name == check.name}
 
-        return Troubles(
+        return MemberFaults(
             absent=self.findings.absent,
             without_entries=members(REPLICATION_STALLED),
             full_disk=members(DISK_FULL),

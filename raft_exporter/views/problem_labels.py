@@ -11,7 +11,7 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.alerts.notifications import what_is_wrong
 from raft_exporter.health.checks.check import Key
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.inputs.templates import About
+from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.views.text_format import Sample
 
@@ -51,7 +51,7 @@ class SteadyTexts:
         for problem in problems:
             form = problem.key, problem.cause, problem.missing, *map(self._state.name_of, problem.members)
             if form not in worded:
-                about = About.of(self._state, sidecar, problem.members)
+                about = TemplateContext.of(self._state, sidecar, problem.members)
                 worded[form] = what_is_wrong(problem, about).removesuffix(about.text(problem.check.summary))
             cause = self._causes[form] = worded[form]
             if (text := " ".join(f"{cause} {problem.detail}".split())) or problem.cause:

@@ -22,7 +22,7 @@ from raft_exporter.health.advice.recovery import (
     runs,
 )
 from raft_exporter.health.inputs.profile import Profile
-from raft_exporter.health.inputs.templates import About
+from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.runtime.text import one_line
 from raft_exporter.views.cluster_view import ClusterView, MemberView, NodeView
 
@@ -63,7 +63,7 @@ def advice(plan: Plan, node: NodeView) -> tuple[str, list[str]]:
             step += "" if node.reports_members else f" {_OWN_LIST}"
             return _NOT_YET, [step, f"Repair the voters that it names. {_AGAIN}"]
         case Remedy.UNSEAL:
-            sealed = About(
+            sealed = TemplateContext(
                 [_name(member) for member in plan.survivors if member.sealed], profile=_profile(node)
             )
             step = sealed.step(_profile(node).unseal or "Unseal {member}.")

@@ -24,7 +24,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.inputs.templates import About
+from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.sources.sidecars.earlier_reports import converted
@@ -246,7 +246,7 @@ def unreachable(peer):
 
 def agreed(check, peer="", name="", summary=""):
     """A problem of a verdict, with the usual texts of its check."""
-    title, step = check.headline.format(member=name), check.step_for(None, About([name]))
+    title, step = check.headline.format(member=name), check.step_for(None, TemplateContext([name]))
     return Problem(
         check=check, peer=peer, name=name, title=title, summary=summary or check.summary, step=step, own=True
     )

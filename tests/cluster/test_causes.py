@@ -21,7 +21,7 @@ from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.inputs.templates import About
+from raft_exporter.health.inputs.templates import TemplateContext
 from tests.cluster.story import (
     FIVE,
     N1,
@@ -72,7 +72,7 @@ def advice(story, peer):
 
 
 def test_the_causes_of_a_check_have_different_names_and_complete_texts():
-    about = About(["n3"], profile=profile_of("vault"))
+    about = TemplateContext(["n3"], profile=profile_of("vault"))
     for check in CHECKS:
         assert len({each.name for each in check.causes}) == len(check.causes)
         for each in check.causes:
@@ -82,7 +82,7 @@ def test_the_causes_of_a_check_have_different_names_and_complete_texts():
 
 @pytest.mark.parametrize("system", ["consul", "nomad", "rqlite", ""])
 def test_a_system_without_a_seal_is_never_unsealed(system):
-    about = About(["n3"], profile=profile_of(system))
+    about = TemplateContext(["n3"], profile=profile_of(system))
     steps = [(each.name, about.step(each.step)) for check in CHECKS for each in (check, *check.causes)]
     causes_with_a_seal = {"sealed", "not_active"}
     assert {name for name, step in steps if "unseal" in step.lower()} == causes_with_a_seal

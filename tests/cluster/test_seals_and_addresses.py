@@ -7,7 +7,7 @@ from raft_exporter.cluster.evidence import Role, ServerOpinion, StatusLost, expi
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.inputs.templates import About
+from raft_exporter.health.inputs.templates import TemplateContext
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import N1, N2, N3, Server, Story, probe, refused, status, unreachable
 
@@ -202,7 +202,7 @@ def test_a_server_outside_of_the_configuration_is_named_as_it_names_itself(name,
 
 def test_a_node_without_an_id_is_named_by_its_host():
     state = Story.without_node().table
-    assert About.of(state, SidecarStatus(host="vault-1"), [""]).text("{member}.") == "vault-1."
+    assert TemplateContext.of(state, SidecarStatus(host="vault-1"), [""]).text("{member}.") == "vault-1."
 
 
 @pytest.mark.parametrize(
@@ -215,9 +215,9 @@ def test_a_node_without_an_id_is_named_by_its_host():
 )
 def test_a_step_says_once_where_a_member_is(addresses, located):
     servers = [Server(f"n{number}", each) for number, each in enumerate(addresses, 1)]
-    about = About.of(Story(*servers, node=servers[0]).table, SidecarStatus(), ["n2"])
+    about = TemplateContext.of(Story(*servers, node=servers[0]).table, SidecarStatus(), ["n2"])
     assert about.step("{member}, {member}") == f"{located}, n2"
 
 
 def test_a_name_stays_text():
-    assert About(["{start} {0}"]).step("Ping {member}.") == "Ping {start} {0}."
+    assert TemplateContext(["{start} {0}"]).step("Ping {member}.") == "Ping {start} {0}."

@@ -22,7 +22,7 @@ from raft_exporter.health.checks.causes import REPLACED
 from raft_exporter.health.history.disk_space import DiskHistory
 from raft_exporter.health.inputs.certificates import Certificate
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.inputs.templates import About
+from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.views.cluster_view import member_view
 from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import (
@@ -205,7 +205,7 @@ def test_a_dead_voter_may_have_been_replaced_if_a_voter_has_joined_since(suffrag
     ],
 )
 def test_the_command_that_removes_a_member_can_be_pasted(system, peer, command):
-    about = About(["n3", "n4"], profile=profile_of(system), server=Server(peer, "h:1"))
+    about = TemplateContext(["n3", "n4"], profile=profile_of(system), server=Server(peer, "h:1"))
     assert f"If n3 is gone for good, run {command} on" in about.step(REPLACED.step)
 
 

@@ -4,7 +4,7 @@ import pytest
 
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.inputs.templates import About
+from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.views import metrics
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.views.problem_labels import LENGTH, SteadyTexts
@@ -96,7 +96,7 @@ def test_a_problem_that_the_others_do_not_confirm_weighs_less_than_any_witness()
 def test_each_first_step_fits_into_two_labels_with_room_for_an_address(check):
     name = "consul-server-12.eu-central-1.internal"
     for system in ("vault", "consul", "nomad", "rqlite", "weaviate", ""):
-        about = About([name], profile=profile_of(system))
+        about = TemplateContext([name], profile=profile_of(system))
         assert max(len(check.step_for(cause, about)) for cause in (None, *check.causes)) <= 2 * LENGTH - 70
 
 

@@ -19,9 +19,9 @@ from raft_exporter.health.checks.leader import LEADER_DEPOSED, WRITES_UNKNOWN
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.inputs.templates import About
+from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.maintenance import all_overrides, muted_members
-from raft_exporter.health.problems.inhibition import whole_of
+from raft_exporter.health.problems.inhibition import inhibited_by
 from raft_exporter.health.problems.problem import Phase, Problem, WhyCantTell
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.verdict.vote import NO_MAJORITY, is_most
@@ -85,7 +85,7 @@ def notices_of(state: ClusterState, sidecar: SidecarStatus, verdict: Verdict, no
 
 def worded(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> Problem:
     """Return a problem with its texts."""
-    check, about = problem.check, About.of(state, sidecar, problem.members)
+    check, about = problem.check, TemplateContext.of(state, sidecar, problem.members)
     what = what_is_wrong(problem, about)
     step = check.step_for(problem.cause, about, abandoned=problem.abandoned)
     detail, effect = problem.detail, check.effect
@@ -118,7 +118,7 @@ def _why_unverified(problem: Problem, state: ClusterState) -> tuple[str, str]:
     return f"{who} report whether it has ended.", "Check that all sidecars are running, and"
 
 
-def what_is_wrong(problem: Problem, about: About) -> str:
+def what_is_wrong(problem: Problem, about: TemplateContext) -> str:
     """Return the members and the cause, without details and effect."""
     check = problem.check
     if problem.missing:
@@ -173,7 +173,7 @@ def _is_overridden(problem: Problem, overridden: set[str], verdict: Verdict) -> 
 def _with_parts(problems: Sequence[Problem]) -> tuple[Problem, ...]:
     """Mark each problem that is a part of another one. A muted problem hides no other one."""
     wholes = [problem.key for problem in problems if not problem.muted]
-    return tuple(replace(problem, part_of=whole_of(problem.key, wholes)) for problem in problems)
+    return tuple(replace(problem, part_of=inhibited_by(problem.key, wholes)) for problem in problems)
 
 
 def _as_suspicion(problem: Problem) -> Problem:

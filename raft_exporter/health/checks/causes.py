@@ -8,7 +8,7 @@ from typing import Final
 from raft_exporter.cluster.addresses import differ, host_of
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.health.checks.check import Cause, Seen
+from raft_exporter.health.checks.check import Cause, CheckInput
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
 from raft_exporter.health.voters import participation
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence
@@ -175,14 +175,14 @@ _BY_REASON: Final = {
 }
 
 
-def observed(seen: Seen, peer: str) -> Cause | None:
+def observed(seen: CheckInput, peer: str) -> Cause | None:
     """Return the cause of which any sidecar has a sign."""
     cause = next((cause for sign, cause in _BY_SIGN.items() if (peer, sign) in seen.signs), None)
     is_only_api = not seen.sidecar.profile.raft_uses_api_certificate and not _raft_has_expired(seen, peer)
     return API_EXPIRED if cause is EXPIRED and is_only_api else cause
 
 
-def details(seen: Seen, peers: Collection[str]) -> str:
+def details(seen: CheckInput, peers: Collection[str]) -> str:
     """Return the sentences with the addresses that belong to the causes of some members."""
     sentences = []
     for peer in sorted(peers, key=seen.name):
@@ -195,7 +195,7 @@ def details(seen: Seen, peers: Collection[str]) -> str:
     return " ".join(sentences[:2])
 
 
-def why_offline(seen: Seen, peer: str) -> Cause | None:
+def why_offline(seen: CheckInput, peer: str) -> Cause | None:
     """Return why a member is offline or recovering."""
     state, member = seen.state, seen.state.members[peer]
     if member.detected.state is State.RECOVERING:
@@ -213,13 +213,13 @@ def why_offline(seen: Seen, peer: str) -> Cause | None:
     )
 
 
-def _is_replaced(seen: Seen, peer: str) -> bool:
+def _is_replaced(seen: CheckInput, peer: str) -> bool:
     """Return whether voters have joined since a member failed. Only a leader can remove it."""
     has_quorum = seen.quorum is not None and not seen.quorum.lost
     return has_quorum and (peer, Sign.REPLACED) in seen.signs and seen.state.members[peer].is_voter
 
 
-def _by_probe(seen: Seen, peer: str) -> Cause | None:
+def _by_probe(seen: CheckInput, peer: str) -> Cause | None:
     """Return what the result of the probes says about an offline member."""
     state, member = seen.state, seen.state.members[peer]
     if member.evidence.bad_answers or (member is state.own and state.identities.has_proxy):
@@ -233,13 +233,13 @@ def _by_probe(seen: Seen, peer: str) -> Cause | None:
     return _BY_REASON.get(member.detected.reason)
 
 
-def new_address(seen: Seen, peer: str) -> str:
+def new_address(seen: CheckInput, peer: str) -> str:
     """Return the address at which a member runs, if the Raft configuration has another one."""
     address = dict(seen.state.recent_opinion(seen.now).moved).get(peer, "")
     return address if differ(address, seen.state.members[peer].server.address) else ""
 
 
-def may_lead(seen: Seen, peer: str) -> bool:
+def may_lead(seen: CheckInput, peer: str) -> bool:
     """Return whether a voter hangs that can be the leader. A new leader would add an entry to the logs."""
     member = seen.state.members[peer]
     if seen.leader.exists is not None or not (member.is_voter and member.hangs):
@@ -248,17 +248,17 @@ def may_lead(seen: Seen, peer: str) -> bool:
     return not participation.any_log_changed(seen.state, since)
 
 
-def _raft_has_expired(seen: Seen, peer: str) -> bool:
+def _raft_has_expired(seen: CheckInput, peer: str) -> bool:
     member = seen.state.members.get(peer)
     return member is not None and member.probe_sign is Sign.EXPIRED
 
 
-def why_not_following(seen: Seen, peer: str) -> Cause:
+def why_not_following(seen: CheckInput, peer: str) -> Cause:
     """Return why a member that may be running does not follow the leader."""
     return MOVED if new_address(seen, peer) else observed(seen, peer) or NOT_FOLLOWING
 
 
-def why_behind(seen: Seen, peer: str) -> Cause | None:
+def why_behind(seen: CheckInput, peer: str) -> Cause | None:
     """Return the cause for a member that stores no entries, if it has not caught up since it returned."""
     log = seen.trends.log
     if new_address(seen, peer):
@@ -275,7 +275,7 @@ def why_behind(seen: Seen, peer: str) -> Cause | None:
     return SNAPSHOT if member.detected.reason is Reason.INSTALLING_SNAPSHOT else BEHIND
 
 
-def why_lost(seen: Seen, peers: Collection[str]) -> dict[Cause | None, list[str]]:
+def why_lost(seen: CheckInput, peers: Collection[str]) -> dict[Cause | None, list[str]]:
     """Return these missing voters by their cause."""
     found: dict[Cause | None, list[str]] = {}
     for peer in sorted(peers, key=seen.name):
@@ -283,7 +283,7 @@ def why_lost(seen: Seen, peers: Collection[str]) -> dict[Cause | None, list[str]
     return found
 
 
-def _why_lost(seen: Seen, peer: str) -> Cause | None:
+def _why_lost(seen: CheckInput, peer: str) -> Cause | None:
     member, absence = seen.state.members[peer], seen.voters[peer].absence
     # Only the crashes of all voters can lose the quorum. With a quorum, they are rolling restarts.
     crashes = member.is_flapping(seen.now) and seen.quorum is not None and seen.quorum.lost
@@ -297,4 +297,4 @@ def _why_lost(seen: Seen, peer: str) -> Cause | None:
         return why_offline(seen, peer)
     if may_lead(seen, peer):
         return MAY_LEAD
-    return FULL_DISK if peer in seen.troubles.full_disk else None
+    return FULL_DISK if peer in seen.faults.full_disk else None

@@ -18,15 +18,15 @@ from raft_exporter.cluster.states import State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.history.trends import Trends
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.inputs.templates import About
+from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.voters.cause_signs import ObservedSigns, all_signs
 from raft_exporter.health.voters.failure_tolerance import Quorum, quorum_of
-from raft_exporter.health.voters.standing import Absence, Troubles, Voter
+from raft_exporter.health.voters.standing import Absence, MemberFaults, Voter
 
 _FULL: Final = 2**20
 """Free bytes below which a disk is full."""
 
-_NO_TROUBLES: Final = Troubles()
+_NO_FAULTS: Final = MemberFaults()
 
 SETTLES_IN: Final = 10.0
 """Seconds. While a server starts or is unsealed, it passes through several causes within this time."""
@@ -65,8 +65,8 @@ class Restart(Enum):
 
 
 @dataclass(frozen=True)
-class Seen:
-    """What a sidecar knows at the observed time ``now``."""
+class CheckInput:
+    """The input of one evaluation of all checks, at the observed time ``now``."""
 
     state: ClusterState
     now: float
@@ -74,7 +74,7 @@ class Seen:
     trends: Trends
     voters: Mapping[str, Voter]
     """The standing of each voter, and of each removed member."""
-    troubles: Troubles = _NO_TROUBLES
+    faults: MemberFaults = _NO_FAULTS
     commits_nothing: bool = False
     """This node leads, and the check ``commit_stalled`` fires."""
     outage_is_named: bool = False
@@ -149,9 +149,9 @@ class Seen:
         """Return the name of a member, or of this node."""
         return self.state.name_of(peer) or self.about(peer).names[0]
 
-    def about(self, *peers: str) -> About:
+    def about(self, *peers: str) -> TemplateContext:
         """Return the words for a text about some members, or about this node."""
-        return About.of(self.state, self.sidecar, peers)
+        return TemplateContext.of(self.state, self.sidecar, peers)
 
 
 class Cause(Struct, frozen=True):
@@ -159,7 +159,7 @@ class Cause(Struct, frozen=True):
 
     name: str
     step: str
-    """:class:`About` fills it in, with the member or with the missing voters."""
+    """:class:`TemplateContext` fills it in, with the member or with the missing voters."""
     summary: str = ""
     """What is wrong, more precisely than the summary of the check."""
     blocks_writes: bool | None = True
@@ -207,7 +207,7 @@ class Need(Struct, frozen=True):
     """It completes "The sidecar can't see ..."."""
     setting: str
     """How to add it."""
-    is_met: Callable[[Seen], bool]
+    is_met: Callable[[CheckInput], bool]
     without_api: str = ""
     """Replaces ``setting`` for a sidecar that uses no API, and so no token."""
 
@@ -226,12 +226,12 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     """The summary in the past tense."""
     step: str
     """The first thing to do."""
-    condition: Callable[[Seen], Iterable[Finding]]
+    condition: Callable[[CheckInput], Iterable[Finding]]
     """Yields each member for which the check is true, or one value for the cluster or the node."""
     subject: Subject = Subject.CLUSTER
     needs: tuple[Need, ...] = ()
     """What the sidecar has to see for this check."""
-    can_tell: Callable[[Seen, Finding], bool] | None = None
+    can_tell: Callable[[CheckInput, Finding], bool] | None = None
     """Returns whether the source of an earlier finding would show its end now. If not, the problem stays.
 
     ``needs`` can't decide that: they cover all members and causes, and a problem rests on one of each.
@@ -246,10 +246,10 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     """It describes the sidecar, or what the sidecar reaches. Other problems outlast their sidecar."""
     warm_up: float = 0.0
     """Seconds that a sidecar needs after its start until the condition can be true."""
-    is_warm: Callable[[Seen], bool] | None = None
+    is_warm: Callable[[CheckInput], bool] | None = None
     """Returns whether there is evidence that ends this time early."""
-    evident: bool = False
-    """It is shown while it is pending. Others are true for moments in a healthy cluster, too."""
+    show_pending: bool = False
+    """List the problem before it fires. Other conditions are true for moments in a healthy cluster, too."""
     abandoned_step: str = ""
     """Replaces ``step`` if the cluster was recovered without the member: it can form a second cluster."""
     restart: Restart = Restart.ANY
@@ -261,13 +261,13 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
         """What is wrong, and the effect on writes: the title of its alert, if no sidecar has a better one."""
         return f"{self.summary} {self.effect}".strip()
 
-    def text(self, cause: Cause | None, about: About) -> str:
+    def text(self, cause: Cause | None, about: TemplateContext) -> str:
         """Return what is wrong. A problem of the cluster follows the members that cause it."""
         own = cause.summary if cause else ""
         follows = self.subject is Subject.CLUSTER and "{member}" in own
         return about.text(f"{own} {self.summary}" if follows else own or self.summary)
 
-    def step_for(self, cause: Cause | None, about: About, *, abandoned: bool = False) -> str:
+    def step_for(self, cause: Cause | None, about: TemplateContext, *, abandoned: bool = False) -> str:
         """Return the first thing to do."""
         return about.step(self.abandoned_step if abandoned else (cause or self).step)
 

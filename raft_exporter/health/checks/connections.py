@@ -8,7 +8,7 @@ from typing import Final
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import causes
-from raft_exporter.health.checks.check import Cause, Finding, Seen
+from raft_exporter.health.checks.check import Cause, CheckInput, Finding
 from raft_exporter.health.voters import links, participation
 
 _LOOPBACK: Final = Cause(
@@ -67,7 +67,7 @@ _REJOIN: Final = 35.0
 """Seconds after the return of a member in which gossip finds it again: it tries every 30 s."""
 
 
-def broken(seen: Seen) -> Iterator[Finding]:
+def broken(seen: CheckInput) -> Iterator[Finding]:
     """Yield each such member with its cause. The gossip of the leader is a problem of its own."""
     state = seen.state
     if state.recent_opinion(seen.now).cannot_forward and seen.leader.id:
@@ -84,12 +84,12 @@ def broken(seen: Seen) -> Iterator[Finding]:
             )
 
 
-def can_tell(seen: Seen, finding: Finding) -> bool:
+def can_tell(seen: CheckInput, finding: Finding) -> bool:
     """Return whether the source of a finding works. Only the server reports gossip and forwarding."""
     return seen.status is not None or finding.cause not in {_GOSSIP, GOSSIP_OF_LEADER, _NO_FORWARDING}
 
 
-def _failed_connections(seen: Seen) -> Iterator[Finding]:
+def _failed_connections(seen: CheckInput) -> Iterator[Finding]:
     state = seen.state
     for peer, member in state.members.items():
         # Its heartbeats arrive. But a follower forwards writes to the Raft port of its leader.
@@ -104,14 +104,14 @@ def _failed_connections(seen: Seen) -> Iterator[Finding]:
                 yield _one_way(seen, peer)
 
 
-def _one_way(seen: Seen, peer: str) -> Finding:
+def _one_way(seen: CheckInput, peer: str) -> Finding:
     own = seen.name(seen.state.node.id or "")
     return Finding(
         peer=peer, cause=causes.observed(seen, peer) or _ONE_WAY, detail=f"Connections from {own} fail."
     )
 
 
-def unreachable_leader(seen: Seen) -> Iterator[Finding]:
+def unreachable_leader(seen: CheckInput) -> Iterator[Finding]:
     """Yield the leader if it works, but the sidecars of most voters can't connect to it any more."""
     state, thresholds = seen.state, seen.state.thresholds
     leader = participation.leader_of_any(state, seen.now) or ""
@@ -136,7 +136,7 @@ def unreachable_leader(seen: Seen) -> Iterator[Finding]:
         yield Finding(peer=leader, since=seen.now - min(failing), raise_after=wait, cause=PORT_OF_LEADER)
 
 
-def failed_in_gossip(seen: Seen) -> list[str]:
+def failed_in_gossip(seen: CheckInput) -> list[str]:
     """Return the members that are online, but have failed in gossip. If all others have, it is this node."""
     state, own = seen.state, seen.state.own
     if own is None or seen.status is None or not state.node.opinion.failed_in_gossip:

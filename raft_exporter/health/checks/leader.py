@@ -14,10 +14,10 @@ from raft_exporter.health.checks import causes, connections
 from raft_exporter.health.checks.check import (
     NO_WRITES,
     Cause,
+    CheckInput,
     Finding,
     HealthCheck,
     Restart,
-    Seen,
     Severity,
     Subject,
     seconds,
@@ -58,7 +58,7 @@ _PREVENT_ELECTIONS: Final = tuple(
 )
 
 
-def _no_leader(seen: Seen) -> Iterator[Finding]:
+def _no_leader(seen: CheckInput) -> Iterator[Finding]:
     quorum = seen.quorum
     if quorum is None or quorum.lost:
         return
@@ -73,11 +73,11 @@ def _no_leader(seen: Seen) -> Iterator[Finding]:
     yield finding._replace(since=since, raise_after=0.0 if _leaders_keep_failing(seen) else None)
 
 
-def _leaders_keep_failing(seen: Seen) -> bool:
+def _leaders_keep_failing(seen: CheckInput) -> bool:
     return seen.leader.exists is False and seen.trends.elections.keep_failing
 
 
-def _why_no_leader(seen: Seen) -> Finding:
+def _why_no_leader(seen: CheckInput) -> Finding:
     state, has_seal = seen.state, seen.sidecar.profile.has_seal
     # The last entries of the old leader can be committed after this node has lost it.
     commits = state.node.committed_at > state.node.leader_since + _SLOW_ANSWER
@@ -92,7 +92,7 @@ def _why_no_leader(seen: Seen) -> Finding:
     return Finding(cause=_SHORT_LIVED if _leaders_keep_failing(seen) else None)
 
 
-def _with_sign(seen: Seen) -> Finding | None:
+def _with_sign(seen: CheckInput) -> Finding | None:
     """Return the voters with the first cause of which there is a sign, if that can prevent an election."""
     for cause in _PREVENT_ELECTIONS:
         if voters := [peer for peer in seen.voters if causes.observed(seen, peer) is cause]:
@@ -110,14 +110,14 @@ NO_LEADER: Final = HealthCheck(
     step="Look for failed elections in the voters' logs, and check the network between them.",
     condition=_no_leader,
     effect=NO_WRITES,
-    evident=True,
+    show_pending=True,
     needs=(LEADER,),
     restart=Restart.NO_OTHER,
     causes=(_NOT_ACTIVE, _NO_ELECTION_OR_AUDIT, *_PREVENT_ELECTIONS, causes.CRASHES, _SHORT_LIVED),
 )
 
 
-def _leader_stalled(seen: Seen) -> Iterator[Finding]:
+def _leader_stalled(seen: CheckInput) -> Iterator[Finding]:
     member = seen.failing.get(seen.leader.id or "")
     if member is None or member.detected.state is not State.STALLED or seen.is_refuted(member.server.id):
         return
@@ -140,7 +140,7 @@ LEADER_STALLED: Final = HealthCheck(
     condition=_leader_stalled,
     subject=Subject.MEMBER,
     effect=NO_WRITES,
-    evident=True,
+    show_pending=True,
     needs=(MAIN_LOOPS, LEADER),
     restart=Restart.FIRST,
     of_leader=True,
@@ -176,7 +176,7 @@ _REFUSES_CLIENTS: Final[dict[Sign | None, Cause]] = {
 }
 
 
-def _leader_unresponsive(seen: Seen) -> Iterator[Finding]:
+def _leader_unresponsive(seen: CheckInput) -> Iterator[Finding]:
     """Yield the leader if clients can't write, although it stays leader. One cause is enough."""
     gossip = (
         Finding(peer=peer, cause=connections.GOSSIP_OF_LEADER)
@@ -193,7 +193,7 @@ def _leader_unresponsive(seen: Seen) -> Iterator[Finding]:
     return islice(chain(*findings), 1)
 
 
-def _refuses_clients(seen: Seen) -> Iterator[Finding]:
+def _refuses_clients(seen: CheckInput) -> Iterator[Finding]:
     """Yield this node if it leads, and new connections to its API fail for every client."""
     own = seen.state.node.id or ""
     if (cause := _REFUSES_CLIENTS.get(seen.sidecar.api_sign)) and participation.leader_of_any(
@@ -202,14 +202,14 @@ def _refuses_clients(seen: Seen) -> Iterator[Finding]:
         yield Finding(peer=own, cause=cause)
 
 
-def _no_commits(seen: Seen) -> Iterator[Finding]:
+def _no_commits(seen: CheckInput) -> Iterator[Finding]:
     """Yield this node if it commits nothing, and no other page says why. RaftCommitStalled is a ticket."""
     own = seen.state.node.id or ""
     if seen.commits_nothing and own not in seen.failing and not (seen.quorum and seen.quorum.lost):
         yield Finding(peer=own, raise_after=0.0, cause=_NO_COMMITS)
 
 
-def _unserved(seen: Seen) -> Iterator[Finding]:
+def _unserved(seen: CheckInput) -> Iterator[Finding]:
     """Yield this node if its Raft works, and no other one leads. Its API may report nothing at all."""
     state, node, own = seen.state, seen.state.node, seen.state.own
     if node.unserved_since is None or own is None or own.detected.state is not State.ONLINE:
@@ -226,7 +226,7 @@ def _unserved(seen: Seen) -> Iterator[Finding]:
         yield Finding(peer=own.server.id, since=since, progress=since, cause=cause)
 
 
-def _can_tell_service(seen: Seen, finding: Finding) -> bool:
+def _can_tell_service(seen: CheckInput, finding: Finding) -> bool:
     """Return whether the source that has shown an unresponsive leader still works."""
     node = seen.state.node
     if finding.cause is _NO_COMMITS:
@@ -236,7 +236,7 @@ def _can_tell_service(seen: Seen, finding: Finding) -> bool:
     return connections.can_tell(seen, finding)
 
 
-def _serves_or_follows(seen: Seen) -> bool:
+def _serves_or_follows(seen: CheckInput) -> bool:
     """Return whether this node is a follower, or a leader that has served its last request."""
     node = seen.state.node
     return node.role is Role.FOLLOWER or (node.requested_at > NEVER and node.unserved_since is None)
@@ -255,7 +255,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     subject=Subject.MEMBER,
     effect="Writes may be blocked.",
     one_sidecar=True,
-    evident=True,
+    show_pending=True,
     needs=(REQUESTS,),
     can_tell=_can_tell_service,
     restart=Restart.FIRST,
@@ -273,7 +273,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
 )
 
 
-def _apply_stalled(seen: Seen) -> Iterator[Finding]:
+def _apply_stalled(seen: CheckInput) -> Iterator[Finding]:
     since = seen.trends.state_machine.stuck_since
     if since is not None and seen.now - since >= _STUCK and seen.state.role(seen.now) is Role.LEADER:
         yield Finding(peer=seen.state.node.id or "", since=since)
@@ -322,7 +322,7 @@ _ALL_SEALED: Final = Cause(
 )
 
 
-def _writes_unknown(seen: Seen) -> Iterator[Finding]:
+def _writes_unknown(seen: CheckInput) -> Iterator[Finding]:
     """True if this sidecar sees no leader, and no other page says so. It catches what the others miss."""
     state, reports = seen.state, seen.state.reports.credible(seen.state.thresholds, seen.now).values()
     if seen.leader.exists or any(received.leader for received in reports) or _sees_enough(seen):
@@ -336,7 +336,7 @@ def _writes_unknown(seen: Seen) -> Iterator[Finding]:
     )
 
 
-def _sees_enough(seen: Seen) -> bool:
+def _sees_enough(seen: CheckInput) -> bool:
     """Return whether another check has the answer, or a quorum works in a set-up that shows no leader."""
     quorum, own = seen.quorum, seen.state.own
     if quorum is None:

@@ -11,9 +11,9 @@ from raft_exporter.health.checks import causes, connections, size
 from raft_exporter.health.checks.check import (
     NO_WRITES,
     Cause,
+    CheckInput,
     Finding,
     HealthCheck,
-    Seen,
     Severity,
     Subject,
     after,
@@ -48,7 +48,7 @@ that returns is online only after 3 T. After an interruption of less than T, the
 """
 
 
-def _in_state(seen: Seen, states: Collection[State]) -> Iterator[Finding]:
+def _in_state(seen: CheckInput, states: Collection[State]) -> Iterator[Finding]:
     """Yield the members in one of these states, with the reason."""
     for peer, member in seen.failing.items():
         detected = member.detected
@@ -73,7 +73,7 @@ def _in_state(seen: Seen, states: Collection[State]) -> Iterator[Finding]:
         )
 
 
-def _detail(seen: Seen, peer: str, cause: Cause | None) -> str:
+def _detail(seen: CheckInput, peer: str, cause: Cause | None) -> str:
     if cause is causes.STRANGER:
         return f"That node has the id {seen.state.identities.other_id(peer)}."
     if addresses := causes.details(seen, [peer]):
@@ -83,7 +83,7 @@ def _detail(seen: Seen, peer: str, cause: Cause | None) -> str:
     return f"{why} {_higher_term(seen, peer)}".strip()
 
 
-def _higher_term(seen: Seen, peer: str) -> str:
+def _higher_term(seen: CheckInput, peer: str) -> str:
     """Return a sentence if the term of a member is above that of the leader."""
     status, term = seen.state.node.status, seen.state.members[peer].term
     if status is None or status.term is None or not seen.leader.exists or (term or 0) <= status.term:
@@ -102,7 +102,7 @@ PEER_OFFLINE: Final = HealthCheck(
     "running.",
     condition=lambda seen: _in_state(seen, {State.OFFLINE, State.RECOVERING}),
     subject=Subject.MEMBER,
-    evident=True,
+    show_pending=True,
     abandoned_step="The cluster was recovered without {member}, so never start it with its old data. "
     "Add a server with an empty data directory instead.",
     causes=causes.OFFLINE,
@@ -115,14 +115,14 @@ _NOT_APPLYING: Final = Cause(
 )
 
 
-def _peer_stalled(seen: Seen) -> Iterator[Finding]:
-    stuck = (Finding(peer=peer, cause=_NOT_APPLYING) for peer in seen.troubles.not_applying)
+def _peer_stalled(seen: CheckInput) -> Iterator[Finding]:
+    stuck = (Finding(peer=peer, cause=_NOT_APPLYING) for peer in seen.faults.not_applying)
     return (
         finding for finding in (*stuck, *_in_state(seen, {State.STALLED})) if finding.peer != seen.leader.id
     )
 
 
-def _can_tell_applying(seen: Seen, finding: Finding) -> bool:
+def _can_tell_applying(seen: CheckInput, finding: Finding) -> bool:
     """Only a member's own sidecar sees its state machine. ``UnobservedMembers`` follows its main loop."""
     if finding.cause is not _NOT_APPLYING:
         return True
@@ -143,7 +143,7 @@ PEER_STALLED: Final = HealthCheck(
     "start over. Otherwise, check for a hung disk with iostat -x 1.",
     condition=_peer_stalled,
     subject=Subject.MEMBER,
-    evident=True,
+    show_pending=True,
     needs=(MAIN_LOOPS,),
     can_tell=_can_tell_applying,
     causes=(
@@ -157,19 +157,19 @@ PEER_STALLED: Final = HealthCheck(
 )
 
 
-def _replication_stalled(seen: Seen) -> Iterator[Finding]:
+def _replication_stalled(seen: CheckInput) -> Iterator[Finding]:
     """Yield the members whose last report shows the same log as their first one after the leader had more."""
     for peer, member in seen.state.members.items():
         exceeded_at = seen.trends.log.exceeded_at(member.last_log_index, seen.now)
         since = max(exceeded_at, member.log_changed_at, member.returned_at)
         if member.log_at - since >= _WITHOUT_ENTRIES and has_answered(seen.state, peer, seen.now):
-            cause = causes.FULL_DISK if peer in seen.troubles.full_disk else causes.why_behind(seen, peer)
+            cause = causes.FULL_DISK if peer in seen.faults.full_disk else causes.why_behind(seen, peer)
             yield Finding(
                 peer=peer, since=since, cause=cause, detail="Its log is not growing." if cause else ""
             )
 
 
-def _can_tell_replication(seen: Seen, finding: Finding) -> bool:
+def _can_tell_replication(seen: CheckInput, finding: Finding) -> bool:
     """Return whether a member's log is known to have caught up or to grow, or it installs a snapshot."""
     member, behind = seen.state.members[finding.peer], seen.trends.log.behind.get(finding.peer)
     grows = seen.now - member.log_grew_after < _WITHOUT_ENTRIES
@@ -195,7 +195,7 @@ REPLICATION_STALLED: Final = HealthCheck(
 )
 
 
-def _commit_stalled(seen: Seen) -> Iterator[Finding]:
+def _commit_stalled(seen: CheckInput) -> Iterator[Finding]:
     status = seen.status
     if status is None or status.commit_index is None or status.last_log_index is None:
         return
@@ -221,7 +221,7 @@ COMMIT_STALLED: Final = HealthCheck(
 )
 
 
-def _commit_slow(seen: Seen) -> Iterator[Finding]:
+def _commit_slow(seen: CheckInput) -> Iterator[Finding]:
     # The times are up to a minute old. The node may have lost the leadership since then.
     if seen.trends.slow_commits and seen.state.role(seen.now) is Role.LEADER:
         yield Finding(detail=seen.trends.slow_commits)
@@ -259,7 +259,7 @@ VOTERS_MISSING: Final = HealthCheck(
 )
 
 
-def _flapping(seen: Seen) -> Iterator[Finding]:
+def _flapping(seen: CheckInput) -> Iterator[Finding]:
     for peer, member in seen.state.members.items():
         if member.is_flapping(seen.now):
             yield Finding(peer=peer, detail="That happened four times in 15 minutes, or five times in 45.")
@@ -278,7 +278,7 @@ PEER_FLAPPING: Final = HealthCheck(
 )
 
 
-def _peer_unreachable(seen: Seen) -> Iterator[Finding]:
+def _peer_unreachable(seen: CheckInput) -> Iterator[Finding]:
     """A later finding about the same member replaces an earlier one, because it is more precise."""
     state = seen.state
     not_following = [peer for peer, voter in seen.voters.items() if voter.absence is Absence.NOT_FOLLOWING]
@@ -306,17 +306,17 @@ PEER_UNREACHABLE: Final = HealthCheck(
     condition=_peer_unreachable,
     subject=Subject.MEMBER,
     one_sidecar=True,
-    evident=True,
+    show_pending=True,
     can_tell=connections.can_tell,
     causes=(*connections.CAUSES, *causes.OBSERVED, causes.MOVED, causes.NOT_FOLLOWING),
 )
 
 
-def _follower_lagging(seen: Seen) -> Iterator[Finding]:
+def _follower_lagging(seen: CheckInput) -> Iterator[Finding]:
     state = seen.state
     if state.role(seen.now) is not Role.LEADER:
         return
-    stores_nothing = {*seen.troubles.without_entries, *seen.troubles.full_disk}
+    stores_nothing = {*seen.faults.without_entries, *seen.faults.full_disk}
     lagging = dict(seen.trends.log.lagging(seen.now))
     for peer, member in state.members.items():
         behind, tried = lagging.get(peer, 0.0), seen.trends.log.catches_up_for(peer, seen.now)
@@ -329,7 +329,7 @@ def _follower_lagging(seen: Seen) -> Iterator[Finding]:
             yield Finding(peer=peer, detail=f"Its log is {behind:.0f} s behind.")
 
 
-def _can_tell_lag(seen: Seen, finding: Finding) -> bool:
+def _can_tell_lag(seen: CheckInput, finding: Finding) -> bool:
     """Return whether a member's lag is known to be small, or has been measured for a whole minute."""
     log = seen.trends.log
     behind = log.behind.get(finding.peer)
@@ -355,13 +355,13 @@ FOLLOWER_LAGGING: Final = HealthCheck(
 )
 
 
-def _term_too_high(seen: Seen) -> Iterator[Finding]:
+def _term_too_high(seen: CheckInput) -> Iterator[Finding]:
     return (
         Finding(peer=peer, detail=text) for peer in seen.state.members if (text := _higher_term(seen, peer))
     )
 
 
-def _can_tell_terms(seen: Seen, finding: Finding) -> bool:
+def _can_tell_terms(seen: CheckInput, finding: Finding) -> bool:
     """Return whether both terms are known. A sidecar compares a member's term with that of its own node."""
     known = seen.status and seen.status.term, seen.state.members[finding.peer].term, seen.leader.exists
     return finding.peer != seen.state.node.id and None not in known
@@ -382,7 +382,7 @@ TERM_TOO_HIGH: Final = HealthCheck(
 )
 
 
-def _leader_unstable(seen: Seen) -> Iterator[Finding]:
+def _leader_unstable(seen: CheckInput) -> Iterator[Finding]:
     changes = seen.trends.leader_changes
     # A rolling restart can change the leader once for each voter.
     if changes > seen.trends.voters.most(CHURN, seen.now) > 0:
@@ -401,7 +401,7 @@ LEADER_UNSTABLE: Final = HealthCheck(
 )
 
 
-def _certificate_expiring(seen: Seen) -> Iterator[Finding]:
+def _certificate_expiring(seen: CheckInput) -> Iterator[Finding]:
     """A later finding about the same member replaces an earlier one."""
     for peer, left, lifetime in sorted(_certificates(seen), key=lambda row: -row[1]):
         if expires_soon(left, lifetime):
@@ -411,7 +411,7 @@ def _certificate_expiring(seen: Seen) -> Iterator[Finding]:
             yield Finding(peer=peer, raise_after=10.0, cause=cause)
 
 
-def _certificates(seen: Seen) -> Iterator[tuple[str, float, float | None]]:
+def _certificates(seen: CheckInput) -> Iterator[tuple[str, float, float | None]]:
     """Yield the member, the remaining seconds and the lifetime of each known certificate."""
     for peer, member in seen.state.members.items():
         if member.certificate_end is not None and peer not in seen.failing:
@@ -420,7 +420,7 @@ def _certificates(seen: Seen) -> Iterator[tuple[str, float, float | None]]:
         yield own.server.id, api.unix_end - seen.sidecar.unix_time, api.lifetime
 
 
-def _can_tell_expiry(seen: Seen, finding: Finding) -> bool:
+def _can_tell_expiry(seen: CheckInput, finding: Finding) -> bool:
     """Return whether the member's certificates are known. A cause rests on the signs of any sidecar."""
     if finding.cause is not None:
         return True

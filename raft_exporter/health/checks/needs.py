@@ -9,7 +9,7 @@ from raft_exporter.cluster.evidence import ProbeKind, Role, Timer
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
-from raft_exporter.health.checks.check import Finding, Need, Seen
+from raft_exporter.health.checks.check import CheckInput, Finding, Need
 
 _RECENT: Final = 30.0
 """Seconds. Every source reports more often."""
@@ -41,11 +41,11 @@ def unheard_main_loops(state: ClusterState, now: float) -> list[str]:
     return [member.server.id for member in _healthy(state) if now - member.main_loop_heard_at >= _RECENT]
 
 
-def _leads(seen: Seen) -> bool:
+def _leads(seen: CheckInput) -> bool:
     return seen.state.role(seen.now) is Role.LEADER
 
 
-def _has_leaders_report(seen: Seen) -> bool:
+def _has_leaders_report(seen: CheckInput) -> bool:
     """Return whether the leader's sidecar reports. A set-up without reports lacks nothing that it had."""
     state, leader = seen.state, seen.state.members.get(seen.leader.id or "")
     if leader is None or leader is state.own or seen.now - leader.sidecar_at < state.thresholds.gone_after:
@@ -55,17 +55,17 @@ def _has_leaders_report(seen: Seen) -> bool:
     )
 
 
-def _commits(seen: Seen) -> bool:
+def _commits(seen: CheckInput) -> bool:
     return has_commits(seen, Finding()) or not _leads(seen)
 
 
-def _timers(seen: Seen) -> bool:
+def _timers(seen: CheckInput) -> bool:
     node = seen.state.node
     heard = Timer.COMMIT in node.timers or seen.now - node.telemetry_at < _RECENT
     return heard or not _leads(seen)
 
 
-def _terms(seen: Seen) -> bool:
+def _terms(seen: CheckInput) -> bool:
     status = seen.state.node.status
     return (
         status is not None
@@ -74,7 +74,7 @@ def _terms(seen: Seen) -> bool:
     )
 
 
-def _certificates(seen: Seen) -> bool:
+def _certificates(seen: CheckInput) -> bool:
     """Return whether the API shows a certificate, or no port refuses the probes as TLS would."""
     if seen.sidecar.api_certificate or (seen.sidecar.profile.has_seal and seen.status):
         return True
@@ -84,22 +84,22 @@ def _certificates(seen: Seen) -> bool:
     )
 
 
-def has_status(seen: Seen, _: Finding) -> bool:
+def has_status(seen: CheckInput, _: Finding) -> bool:
     """Return whether the node reports its status."""
     return seen.status is not None
 
 
-def has_commits(seen: Seen, _: Finding) -> bool:
+def has_commits(seen: CheckInput, _: Finding) -> bool:
     """Return whether the node reports what it has stored and committed."""
     return seen.status is not None and None not in {seen.status.commit_index, seen.status.last_log_index}
 
 
-def has_timers(seen: Seen, _: Finding) -> bool:
+def has_timers(seen: CheckInput, _: Finding) -> bool:
     """Return whether a source would deliver the time of a commit."""
     return seen.now - seen.state.node.telemetry_at < _RECENT or bool(seen.state.inputs.up.get("observer"))
 
 
-def has_disk(seen: Seen, _: Finding) -> bool:
+def has_disk(seen: CheckInput, _: Finding) -> bool:
     """Return whether the sidecar can measure the node's disk."""
     return seen.sidecar.free_disk is not None
 

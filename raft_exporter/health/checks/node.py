@@ -14,9 +14,9 @@ from raft_exporter.cluster.states import DOWN, Reason, State
 from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import (
     Cause,
+    CheckInput,
     Finding,
     HealthCheck,
-    Seen,
     Severity,
     Subject,
     after,
@@ -31,7 +31,7 @@ _UNSAVED: Final = 100_000
 """Log entries since the last snapshot: more than ten times what hashicorp/raft and its products expect."""
 
 
-def _node_isolated(seen: Seen) -> Iterator[Finding]:
+def _node_isolated(seen: CheckInput) -> Iterator[Finding]:
     if seen.state.isolated and not seen.state.was_removed:
         term, before = seen.status and seen.status.term, seen.state.node.leader_term
         has_risen = term and before and term > before + 1
@@ -49,7 +49,7 @@ NODE_ISOLATED: Final = HealthCheck(
     step="Check the network on {member}, and whether the other voters are down.",
     condition=_node_isolated,
     subject=Subject.NODE,
-    evident=True,
+    show_pending=True,
     ends_with_sidecar=True,
 )
 
@@ -62,7 +62,7 @@ _NOT_FORMED: Final = Cause(
 )
 
 
-def _node_removed(seen: Seen) -> Iterator[Finding]:
+def _node_removed(seen: CheckInput) -> Iterator[Finding]:
     opinion = seen.state.node.opinion
     if seen.status and opinion.has_no_members:
         expects = f"Its bootstrap_expect is {opinion.expected_voters}." if opinion.expected_voters else ""
@@ -82,7 +82,7 @@ NODE_REMOVED: Final = HealthCheck(
     "bootstrap mode starts a second cluster. If not, or after a recovery without it, stop it.",
     condition=_node_removed,
     subject=Subject.NODE,
-    evident=True,
+    show_pending=True,
     causes=(_NOT_FORMED,),
     ends_with_sidecar=True,
 )
@@ -96,7 +96,7 @@ _ID_TWICE: Final = Cause(
 )
 
 
-def _address_changed(seen: Seen) -> Iterator[Finding]:
+def _address_changed(seen: CheckInput) -> Iterator[Finding]:
     node, own = seen.state.node, seen.state.own
     address = node.opinion.address or node.address
     if (
@@ -131,14 +131,14 @@ ADDRESS_CHANGED: Final = HealthCheck(
 )
 
 
-def _unsaved_entries(seen: Seen) -> int | None:
+def _unsaved_entries(seen: CheckInput) -> int | None:
     status = seen.status
     if status is None or status.last_log_index is None or status.snapshot_index is None:
         return None
     return status.last_log_index - status.snapshot_index
 
 
-def _log_growing(seen: Seen) -> Iterator[Finding]:
+def _log_growing(seen: CheckInput) -> Iterator[Finding]:
     status, entries = seen.status, _unsaved_entries(seen) or 0
     if status and entries > max(_UNSAVED, 2 * (seen.state.node.opinion.snapshot_threshold or 0)):
         detail = f"Its log has grown by {entries} entries since the last one."
@@ -168,7 +168,7 @@ DISK_FULL: Final = HealthCheck(
     step="Free up disk space on {member}, then check in its log that it stores entries again.",
     condition=lambda seen: [Finding()] if seen.disk_is_full else [],
     subject=Subject.NODE,
-    evident=True,
+    show_pending=True,
     needs=(DISK,),
     can_tell=has_disk,
 )
@@ -198,14 +198,14 @@ SEAL_FAILING: Final = HealthCheck(
     "until that is fixed: it would stay down.",
     condition=lambda seen: [Finding()] if seen.state.recent_opinion(seen.now).seal_fails else [],
     subject=Subject.NODE,
-    evident=True,
+    show_pending=True,
     can_tell=has_status,
     of_leader=True,
     warm_up=65.0,
 )
 
 
-def _down_sources(seen: Seen) -> list[str]:
+def _down_sources(seen: CheckInput) -> list[str]:
     return [source for source, up in seen.state.inputs.up.items() if up is False]
 
 
@@ -236,7 +236,7 @@ _BAD_CERTIFICATES: Final[dict[Sign | None, Cause]] = {
 }
 
 
-def _source_down(seen: Seen) -> Iterator[Finding]:
+def _source_down(seen: CheckInput) -> Iterator[Finding]:
     own, down = seen.state.own, _down_sources(seen)
     is_gone = seen.state.was_removed or (own is not None and own.detected.state in DOWN)
     if is_gone:
@@ -277,7 +277,7 @@ TOKEN_REFUSED: Final = HealthCheck(
 )
 
 
-def _token_expiring(seen: Seen) -> Iterator[Finding]:
+def _token_expiring(seen: CheckInput) -> Iterator[Finding]:
     left = seen.sidecar.token_ends_in
     if left is not None:
         when = f"expires in {in_words(left)}" if left > 0 else "has expired"
@@ -298,7 +298,7 @@ TOKEN_EXPIRING: Final = HealthCheck(
 )
 
 
-def _is_unexplained(seen: Seen, peer: str) -> bool:
+def _is_unexplained(seen: CheckInput, peer: str) -> bool:
     """Return whether the probes leave a member unknown, and no other check is about that member."""
     member = seen.state.members[peer]
     return (
@@ -312,7 +312,7 @@ def _is_unexplained(seen: Seen, peer: str) -> bool:
     )
 
 
-def _state_unknown(seen: Seen) -> Iterator[Finding]:
+def _state_unknown(seen: CheckInput) -> Iterator[Finding]:
     if _down_sources(seen) or seen.state.was_removed or seen.state.node.opinion.has_no_members:
         return  # another check names the cause
     if not seen.state.knows_members:
@@ -348,12 +348,12 @@ STATE_UNKNOWN: Final = HealthCheck(
 )
 
 
-def _other_clocks(seen: Seen) -> list[float]:
+def _other_clocks(seen: CheckInput) -> list[float]:
     reporting = seen.state.reports.credible(seen.state.thresholds, seen.now)
     return [ahead for peer, ahead in seen.sidecar.clocks.items() if peer in reporting]
 
 
-def _clock_differs(seen: Seen) -> Iterator[Finding]:
+def _clock_differs(seen: CheckInput) -> Iterator[Finding]:
     """Yield this node if its clock differs from that of most hosts. Of two hosts, both differ."""
     others = _other_clocks(seen)
     differing = [ahead for ahead in others if abs(ahead) >= CLOCK_DIFFERENCE]

@@ -13,10 +13,10 @@ from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import (
     NO_WRITES,
     Cause,
+    CheckInput,
     Finding,
     HealthCheck,
     Restart,
-    Seen,
     Severity,
     Subject,
     after,
@@ -40,7 +40,7 @@ _NO_CRASH: Final = frozenset({causes.SEALED, causes.HOST_SILENT, causes.FIREWALL
 """The first step for crashes does not bring these voters back."""
 
 
-def _missing(seen: Seen, found: Mapping[Cause | None, Sequence[str]]) -> str:
+def _missing(seen: CheckInput, found: Mapping[Cause | None, Sequence[str]]) -> str:
     """Return a sentence for each cause of missing voters."""
     known = (seen.about(*peers).text(cause.summary) for cause, peers in found.items() if cause)
     others = (f"{seen.name(peer)} {seen.voters[peer].why}." for peer in found.get(None, ()))
@@ -79,7 +79,7 @@ _AT_RISK: Final[dict[Cause | None, Cause]] = {
 }
 
 
-def _quorum_lost(seen: Seen) -> Iterator[Finding]:
+def _quorum_lost(seen: CheckInput) -> Iterator[Finding]:
     quorum = seen.quorum
     if quorum is not None and quorum.lost:
         lost = {peer: voter for peer, voter in seen.voters.items() if voter.standing is Standing.LOST}
@@ -107,7 +107,7 @@ QUORUM_LOST: Final = HealthCheck(
     f"{causes.KEEP_DATA}",
     condition=_quorum_lost,
     effect=NO_WRITES,
-    evident=True,
+    show_pending=True,
     restart=Restart.NO_OTHER,
     causes=tuple(dict.fromkeys(_WITHOUT_QUORUM.values())),
 )
@@ -119,7 +119,7 @@ _BOOTSTRAPPED: Final = Cause(
 )
 
 
-def _two_clusters(seen: Seen) -> Iterator[Finding]:
+def _two_clusters(seen: CheckInput) -> Iterator[Finding]:
     state, own = seen.state, seen.state.node.id or ""
     others = [
         peer
@@ -164,7 +164,7 @@ UNNAMED_LINK: Final = Cause(
 """A broken link that other sidecars report, and whose ends this one does not know."""
 
 
-def _quorum_at_risk(seen: Seen) -> Iterator[Finding]:
+def _quorum_at_risk(seen: CheckInput) -> Iterator[Finding]:
     """A voter with an override uses up failure tolerance, but does not raise the check alone."""
     state, quorum = seen.state, seen.quorum
     if quorum is None or quorum.lost:
@@ -180,13 +180,13 @@ def _quorum_at_risk(seen: Seen) -> Iterator[Finding]:
         yield from _separated_voters(seen, remaining, quorum.quorum)
 
 
-def _departed(seen: Seen, voters: int) -> str:
+def _departed(seen: CheckInput, voters: int) -> str:
     """Return the names of the voters that have left, unless the cluster is meant to be this small."""
     expected = seen.sidecar.expected_voters
     return "" if expected is not None and expected <= voters else listed(seen.trends.departures.names)
 
 
-def _missing_voters(seen: Seen, missing: Mapping[str, Absence], beyond_tolerance: int) -> Finding:
+def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tolerance: int) -> Finding:
     """The page waits for voters that are on their way back, if their return restores the tolerance."""
     thresholds, by_cause = seen.state.thresholds, causes.why_lost(seen, missing)
     holds = {
@@ -207,9 +207,9 @@ def _missing_voters(seen: Seen, missing: Mapping[str, Absence], beyond_tolerance
     )
 
 
-def _separated_voters(seen: Seen, voters: set[str], quorum: int) -> Iterator[Finding]:
+def _separated_voters(seen: CheckInput, voters: set[str], quorum: int) -> Iterator[Finding]:
     """Yield the ends of the broken links, if the next election can depend on them."""
-    broken = links.broken_links(seen.state, voters, seen.now) if seen.troubles.partitioned else {}
+    broken = links.broken_links(seen.state, voters, seen.now) if seen.faults.partitioned else {}
     if broken and not links.survives_any_failure(voters, broken, quorum) and not _may_be_one_way(seen):
         # With more voters, the link can be older than the failure that makes it matter.
         since = seen.now - min(broken.values()) if voters == seen.voters.keys() else None
@@ -218,7 +218,7 @@ def _separated_voters(seen: Seen, voters: set[str], quorum: int) -> Iterator[Fin
         )
 
 
-def _may_be_one_way(seen: Seen) -> bool:
+def _may_be_one_way(seen: CheckInput) -> bool:
     """Return whether a broken link may still work in the other direction, which is enough for an election.
 
     The sidecar at one end may lack the report of the other end. The leader's sidecar has both, so it decides.
@@ -238,7 +238,7 @@ QUORUM_AT_RISK: Final = HealthCheck(
     solved="One more failure would have stopped writes.",
     step=f"Bring {{member}} back, or replace {{it}}. {_NO_RESTART}",
     condition=_quorum_at_risk,
-    evident=True,
+    show_pending=True,
     abandoned_step="The cluster was recovered without {member}, so never start {it} with the old data. Add "
     "servers with empty data directories. Do not restart {others} until then.",
     restart=Restart.NO_OTHER,

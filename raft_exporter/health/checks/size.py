@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from math import inf
 from typing import Final
 
-from raft_exporter.health.checks.check import Cause, Finding, Seen
+from raft_exporter.health.checks.check import Cause, CheckInput, Finding
 from raft_exporter.health.history.voter_counts import FAULT_TOLERANT_VOTERS
 
 _PROMOTION: Final = 60.0
@@ -29,7 +29,7 @@ _SHRINKING: Final = 600.0
 """Seconds for which a cluster that can still lose a voter may be smaller than it was."""
 
 
-def too_small(seen: Seen) -> Iterator[Finding]:
+def too_small(seen: CheckInput) -> Iterator[Finding]:
     """Compare the voters with the setting. Without one, use what the servers expect, and the usual size."""
     state, configured = seen.state, seen.sidecar.expected_voters
     opinion, voters = state.node.opinion, len(state.members.voters)
@@ -48,13 +48,13 @@ def too_small(seen: Seen) -> Iterator[Finding]:
             yield Finding(raise_after=wait, cause=_SHRUNK, detail=_count(seen, f", but {reason}", non_voters))
 
 
-def _after_promotion(seen: Seen, waiting: Sequence[str], detail: str) -> Finding:
+def _after_promotion(seen: CheckInput, waiting: Sequence[str], detail: str) -> Finding:
     """Return a finding that stays pending until autopilot has had time to promote the waiting servers."""
     is_new = any(seen.now - seen.state.members[peer].returned_at < _PROMOTION for peer in waiting)
     return Finding(cause=_NOT_PROMOTED if waiting else None, hold=inf if is_new else 0.0, detail=detail)
 
 
-def _count(seen: Seen, expectation: str, non_voters: Sequence[str]) -> str:
+def _count(seen: CheckInput, expectation: str, non_voters: Sequence[str]) -> str:
     voters = len(seen.state.members.voters)
     count = "There is 1 voter" if voters == 1 else f"There are {voters} voters"
     names = f" Not a voter: {seen.state.names_of(non_voters)}." if non_voters else ""

@@ -25,8 +25,11 @@ _MOST_OTHERS: Final = 2
 """More other voters than these are not listed."""
 
 
-class About(Struct, frozen=True):
-    """The members that a text is about. ``{member}`` stands for them, ``{others}`` for the other voters."""
+class TemplateContext(Struct, frozen=True):
+    """Fills member names and system commands into alert texts.
+
+    ``{member}`` stands for the members that a text is about, ``{others}`` for the other voters.
+    """
 
     names: Sequence[str]
     located: Sequence[str] = ()
@@ -39,7 +42,7 @@ class About(Struct, frozen=True):
     """The first member, for a command. ``{one}`` is its name, and ``{id}`` its id."""
 
     @classmethod
-    def of(cls, state: ClusterState, sidecar: SidecarStatus, peers: Collection[str]) -> About:
+    def of(cls, state: ClusterState, sidecar: SidecarStatus, peers: Collection[str]) -> TemplateContext:
         """Return the words for some members. This node need not be a member, and its id can be empty."""
         if not peers:
             return cls(["a voter"], profile=sidecar.profile, is_name=False)

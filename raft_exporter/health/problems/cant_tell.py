@@ -7,7 +7,7 @@ from typing import Final
 
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import BY_NAME, CHECKS
-from raft_exporter.health.checks.check import Finding, HealthCheck, Key, Need, Seen, Subject
+from raft_exporter.health.checks.check import CheckInput, Finding, HealthCheck, Key, Need, Subject
 from raft_exporter.health.checks.needs import LEADERS_REPORT
 from raft_exporter.health.problems.problem import Phase, Problem, WhyCantTell
 from raft_exporter.health.problems.unobserved_members import UnobservedMembers
@@ -44,7 +44,7 @@ class CantTell:
         return self._checks | dict.fromkeys(self.errors, WhyCantTell.INTERNAL_ERROR)
 
     def update(
-        self, seen: Seen, waiting: Mapping[Key, float], silent: Iterable[Problem], *, has_started: bool
+        self, seen: CheckInput, waiting: Mapping[Key, float], silent: Iterable[Problem], *, has_started: bool
     ) -> None:
         """Find the reasons.
 
@@ -67,7 +67,7 @@ class CantTell:
                 )  # the source is back, as is the fault
         self.members = self._unobserved.update(seen)
 
-    def _warming_up(self, seen: Seen, waiting: Mapping[Key, float], has_started: bool) -> set[str]:
+    def _warming_up(self, seen: CheckInput, waiting: Mapping[Key, float], has_started: bool) -> set[str]:
         if self._may_have_missed_fault(seen):
             self._cold_at = dict.fromkeys(BY_NAME, seen.now)
         for check in _SLOW_CHECKS:
@@ -81,7 +81,7 @@ class CantTell:
         }
         return {name for name, at in self._cold_at.items() if at == seen.now} | maybe_older
 
-    def _may_have_missed_fault(self, seen: Seen) -> bool:
+    def _may_have_missed_fault(self, seen: CheckInput) -> bool:
         """Return whether a fault from before the last start, pause or isolation could still be unnoticed."""
         state, limits = seen.state, seen.state.thresholds
         if seen.is_whole and not state.has_just_woken(seen.now):
@@ -90,7 +90,7 @@ class CantTell:
         return self._whole_at <= state.woke_at and seen.now - state.woke_at < slowest_detection
 
 
-def _has_lost_source(problem: Problem, seen: Seen) -> bool:
+def _has_lost_source(problem: Problem, seen: CheckInput) -> bool:
     """Return whether this sidecar lacks the source that would show the end of a problem."""
     check, state = problem.check, seen.state
     if check.can_tell is None:

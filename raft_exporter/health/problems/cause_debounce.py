@@ -6,25 +6,25 @@ from collections.abc import Iterable, Mapping
 
 from msgspec.structs import replace
 
-from raft_exporter.health.checks.check import SETTLES_IN, Key, Seen
+from raft_exporter.health.checks.check import SETTLES_IN, CheckInput, Key
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
 from raft_exporter.health.problems.problem import Problem
 
 
-class Settling:
-    """Measures for how long the checks have found the same cause."""
+class CauseDebounce:
+    """Keeps an alert's cause until a new one is stable."""
 
     def __init__(self) -> None:
         self._since: dict[tuple[object, ...], float] = {}
 
     def settled(
-        self, found: Mapping[Key, Problem], before: Mapping[Key, Problem], seen: Seen
+        self, found: Mapping[Key, Problem], before: Mapping[Key, Problem], seen: CheckInput
     ) -> dict[Key, Problem]:
         """Return the problems that fire. Each keeps its cause from ``before`` until a new one has lasted."""
         self._since = {cause: self._since.get(cause, seen.now) for cause in map(_cause, found.values())}
         return {key: self._settled(problem, before.get(key, problem), seen) for key, problem in found.items()}
 
-    def _settled(self, new: Problem, old: Problem, seen: Seen) -> Problem:
+    def _settled(self, new: Problem, old: Problem, seen: CheckInput) -> Problem:
         if _cause(new) == _cause(old) or _is_urgent(new, old, seen):
             return new
         kept = replace(new, cause=old.cause, members=old.members, missing=old.missing, detail=old.detail)
@@ -36,7 +36,7 @@ class Settling:
         return new if lasted >= (new.cause.settles_in if new.cause else SETTLES_IN) else kept
 
 
-def _are_in_time(peers: Iterable[str], seen: Seen) -> bool:
+def _are_in_time(peers: Iterable[str], seen: CheckInput) -> bool:
     log = seen.trends.log
     return all(log.returns_for(peer, seen.now) <= CATCH_UP_TIME for peer in peers if peer in log.returning)
 
@@ -45,7 +45,7 @@ def _cause(problem: Problem) -> tuple[object, ...]:
     return problem.key, problem.cause, problem.missing
 
 
-def _is_urgent(new: Problem, old: Problem, seen: Seen) -> bool:
+def _is_urgent(new: Problem, old: Problem, seen: CheckInput) -> bool:
     """Return whether the old cause would give wrong advice, or is about other members."""
     if (new.abandoned, new.blocks_writes, new.restart) != (old.abandoned, old.blocks_writes, old.restart):
         return True

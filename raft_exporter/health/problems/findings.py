@@ -8,12 +8,12 @@ from typing import Final
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import ABOUT_WRITES, BY_NAME, CHECKS, importance
-from raft_exporter.health.checks.check import Finding, Key, Seen, Subject
+from raft_exporter.health.checks.check import CheckInput, Finding, Key, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
 from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS
 from raft_exporter.health.problems.cant_tell import CantTell
-from raft_exporter.health.problems.cause_debounce import Settling
+from raft_exporter.health.problems.cause_debounce import CauseDebounce
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.voters.standing import Absence
 
@@ -39,9 +39,9 @@ class Findings:
         """Each condition that was true lately, with the first and the last time."""
         self._found: set[Key] = set()
         """The open problems that have fired at this sidecar."""
-        self._settling = Settling()
+        self._debounce = CauseDebounce()
 
-    def update(self, seen: Seen, open_problems: Mapping[Key, Problem]) -> None:
+    def update(self, seen: CheckInput, open_problems: Mapping[Key, Problem]) -> None:
         """Run all checks. ``open_problems`` are those of the ledger, whichever sidecar has found them."""
         state, self.cant_tell.errors = seen.state, {}
         improved = self._add_true_conditions(seen)
@@ -59,7 +59,7 @@ class Findings:
         self.cant_tell.update(seen, waiting, silent, has_started=self.has_started)
         self.absent = seen.absent
 
-    def _run_checks(self, seen: Seen) -> Iterator[tuple[Key, Finding]]:
+    def _run_checks(self, seen: CheckInput) -> Iterator[tuple[Key, Finding]]:
         judges_cluster = seen.state.speaks_for_cluster and not seen.is_never_initialized
         for check in CHECKS:
             is_about_node = check.subject is Subject.NODE
@@ -71,7 +71,7 @@ class Findings:
                 except Exception as error:
                     self.cant_tell.errors[check.name] = error
 
-    def _add_true_conditions(self, seen: Seen) -> set[Key]:
+    def _add_true_conditions(self, seen: CheckInput) -> set[Key]:
         """Return those that have made progress, which is evidence that their problem has ended."""
         improved = set()
         for key, finding in self._run_checks(seen):
@@ -88,18 +88,20 @@ class Findings:
                 )
         return improved
 
-    def _drop_false_conditions(self, seen: Seen) -> None:
+    def _drop_false_conditions(self, seen: CheckInput) -> None:
         """Forget each condition that has been false for one HeartbeatTimeout."""
         state, known = seen.state, {"", seen.state.node.id, *seen.state.members}
         for key, (_, _, true_at) in list(self._true.items()):
             name, peer = key
             false_for = seen.now - true_at
             # Otherwise, the short failures of a rolling restart would add up to a long one.
-            is_over = BY_NAME[name].evident and false_for > 0 and seen.is_whole and key not in self.firing
+            is_over = (
+                BY_NAME[name].show_pending and false_for > 0 and seen.is_whole and key not in self.firing
+            )
             if peer not in known or is_over or false_for >= state.thresholds.heartbeat_timeout:
                 del self._true[key]
 
-    def _update_phases(self, seen: Seen) -> None:
+    def _update_phases(self, seen: CheckInput) -> None:
         fired, self.firing, self.pending = self.firing, {}, {}
         for key in sorted(self._true, key=importance):
             (finding, since, true_at), check = self._true[key], BY_NAME[key[0]]
@@ -112,9 +114,9 @@ class Findings:
             lasted = seen.now - since
             if (key in fired and lasted >= wait) or (may_fire and lasted >= wait + finding.hold):
                 self.firing[key] = _problem(key, finding, Phase.FIRING, since, wait)
-            elif check.evident:
+            elif check.show_pending:
                 self.pending[key] = _problem(key, finding, Phase.PENDING, since, wait + finding.hold)
-        self.firing = self._settling.settled(self.firing, fired, seen)
+        self.firing = self._debounce.settled(self.firing, fired, seen)
 
 
 def _problem(key: Key, finding: Finding, phase: Phase, since: float, raise_after: float) -> Problem:

@@ -66,8 +66,8 @@ def is_form(part: Key, whole: Key) -> bool:
     return is_part(part, whole) and part[1] in {"", whole[1]}
 
 
-def whole_of(part: Key, problems: Iterable[Key]) -> Key | None:
-    """Return the first of these problems that has this part."""
+def inhibited_by(part: Key, problems: Iterable[Key]) -> Key | None:
+    """Return the problem that suppresses this notification: the first one that has this part."""
     return next((whole for whole in problems if is_part(part, whole)), None)
 
 
@@ -77,11 +77,11 @@ def main_problem(problem: Key, problems: Sequence[Key], missing: Collection[str]
     ``missing`` are the ids of the voters that do not count for the failure tolerance.
     """
     others = [other for other in problems if other != problem]
-    if whole := whole_of(problem, others):
+    if whole := inhibited_by(problem, others):
         return main_problem(whole, others, missing)
     same = [problem]
     if problem[0] == _BROKEN_LINK and problem in problems:
-        same = [end for end in problems if end[0] == _BROKEN_LINK and not whole_of(end, problems)]
+        same = [end for end in problems if end[0] == _BROKEN_LINK and not inhibited_by(end, problems)]
     if _AT_RISK in others and problem[0] in LOWER_TOLERANCE and any(peer in missing for _, peer in same):
         return main_problem(_AT_RISK, others, missing)
     return same[0]

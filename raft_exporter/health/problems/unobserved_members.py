@@ -8,7 +8,7 @@ from typing import Final
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
-from raft_exporter.health.checks.check import Seen
+from raft_exporter.health.checks.check import CheckInput
 from raft_exporter.health.checks.leader import LEADER_STALLED
 from raft_exporter.health.checks.members import PEER_STALLED
 from raft_exporter.health.voters.following import unknown_following
@@ -28,7 +28,7 @@ class UnobservedMembers:
         self._not_following_at: dict[str, float] = {}
         """When a voter last had no contact with the leader, until a sidecar or its log can tell again."""
 
-    def update(self, seen: Seen) -> set[str]:
+    def update(self, seen: CheckInput) -> set[str]:
         """Return the ids of the members that the sidecar can't judge now."""
         healthy = dict(seen.state.recent_opinion(seen.now).autopilot)
         unknown = {
@@ -38,7 +38,7 @@ class UnobservedMembers:
         }
         return unknown | ((self._may_be_stalled(seen) | self._may_not_follow(seen)) - seen.failing.keys())
 
-    def _may_be_stalled(self, seen: Seen) -> set[str]:
+    def _may_be_stalled(self, seen: CheckInput) -> set[str]:
         members = seen.state.members
         self._stalled_at = {
             peer: at
@@ -58,7 +58,7 @@ class UnobservedMembers:
         }
         return {*self._stalled_at, *self._stalled_before_start}
 
-    def _may_not_follow(self, seen: Seen) -> set[str]:
+    def _may_not_follow(self, seen: CheckInput) -> set[str]:
         state, now = seen.state, seen.now
         unknown = unknown_following(state, self._not_following_at, now)
         unproven = {

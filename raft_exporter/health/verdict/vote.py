@@ -166,7 +166,7 @@ class Vote:
             awaits_proof = key[0] in NO_MAJORITY and pending[key] and not self.proves(sidecars)
             if self._is_agreed(problem, sidecars) and not awaits_proof:
                 yield self._agreed(problem, Phase.FIRING, sidecars)
-            elif problem.check.evident and self._is_agreed(problem, sidecars | pending[key]):
+            elif problem.check.show_pending and self._is_agreed(problem, sidecars | pending[key]):
                 yield self._agreed(problem, Phase.PENDING, sidecars | pending[key])
 
     def has_passed(self, problem: Problem) -> bool:

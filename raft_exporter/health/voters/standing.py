@@ -65,8 +65,8 @@ class Voter(Struct, frozen=True):
         return self.standing is Standing.UNKNOWN and not self.takes_part
 
 
-class Troubles(Struct, frozen=True):
-    """What the health checks have found about members."""
+class MemberFaults(Struct, frozen=True):
+    """Known faults that lower a voter's standing."""
 
     without_entries: Collection[str] = ()
     full_disk: Collection[str] = ()
@@ -87,10 +87,10 @@ _NOT_FOLLOWING: Final = Voter(Standing.AT_RISK, "has no contact with the leader"
 _NOT_CAUGHT_UP: Final = "is back, but has not caught up yet"
 
 
-def voters_of(state: ClusterState, log: LogHistory, troubles: Troubles, now: float) -> dict[str, Voter]:
+def voters_of(state: ClusterState, log: LogHistory, faults: MemberFaults, now: float) -> dict[str, Voter]:
     """Return the standing of each voter, by id. Removed members are lost until they are replaced."""
     voters = {
-        peer: _removed(state, peer) if member.removed else _voter(state, member, log, troubles, now)
+        peer: _removed(state, peer) if member.removed else _voter(state, member, log, faults, now)
         for peer, member in state.members.items()
         if member.is_voter or member.removed
     }
@@ -98,7 +98,7 @@ def voters_of(state: ClusterState, log: LogHistory, troubles: Troubles, now: flo
         if follows or peer not in voters:
             continue
         absence = voters[peer].absence
-        cannot_catch_up = absence is Absence.CATCHING_UP and peer in troubles.partitioned
+        cannot_catch_up = absence is Absence.CATCHING_UP and peer in faults.partitioned
         if (not absence or cannot_catch_up) and not participation.stores_entries(
             state.members[peer], log, now
         ):
@@ -129,11 +129,11 @@ def _removed(state: ClusterState, peer: str) -> Voter:
     return Voter(Standing.LOST, "was removed from the cluster", Absence.FAILED)
 
 
-def _voter(state: ClusterState, member: Member, log: LogHistory, troubles: Troubles, now: float) -> Voter:
+def _voter(state: ClusterState, member: Member, log: LogHistory, faults: MemberFaults, now: float) -> Voter:
     peer = member.server.id
-    failure = _failure(state, member, log, troubles, now)
+    failure = _failure(state, member, log, faults, now)
     if failure is None:
-        voter = _doubt(state, member, log, troubles, now)
+        voter = _doubt(state, member, log, faults, now)
     else:
         voter = _unless_refuted(failure, state, member, log, now)
     if _fails_repeatedly(state, member, now):
@@ -147,19 +147,19 @@ def _voter(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
 
 
 def _failure(
-    state: ClusterState, member: Member, log: LogHistory, troubles: Troubles, now: float
+    state: ClusterState, member: Member, log: LogHistory, faults: MemberFaults, now: float
 ) -> Voter | None:
     """Return why a voter seems to be missing, or None if it does not."""
     peer, detected = member.server.id, member.detected
     why, absence = f"is {detected.state}", Absence.FAILED
     behind = log.behind.get(peer)
     # The check stays active for a HeartbeatTimeout after the member has caught up.
-    without_entries = peer in troubles.without_entries and (behind is None or behind > CAUGHT_UP)
+    without_entries = peer in faults.without_entries and (behind is None or behind > CAUGHT_UP)
     if detected.state is State.OFFLINE:
         why = "is sealed" if state.is_sealed(peer, now) else why
     elif detected.state is State.RECOVERING:
         absence = Absence.RECOVERING
-    elif peer in troubles.full_disk:
+    elif peer in faults.full_disk:
         why = "has a full disk"
         if detected.state is State.ONLINE and behind is not None and behind <= CAUGHT_UP:
             return Voter(Standing.AT_RISK, why, absence)  # root can still use the reserved blocks
@@ -188,13 +188,13 @@ def _unless_refuted(
     return replace(failure, standing=Standing.AT_RISK, takes_part=True)
 
 
-def _doubt(state: ClusterState, member: Member, log: LogHistory, troubles: Troubles, now: float) -> Voter:
+def _doubt(state: ClusterState, member: Member, log: LogHistory, faults: MemberFaults, now: float) -> Voter:
     """Return the standing of a voter that is not lost."""
     peer, detected = member.server.id, member.detected.state
     if detected is State.UNKNOWN:
         return Voter(Standing.UNKNOWN, "is in an unknown state")
     if detected is State.SUSPECT:
-        return Voter(Standing.AT_RISK, "is suspect", _lasting_absence(peer, log, troubles))
+        return Voter(Standing.AT_RISK, "is suspect", _lasting_absence(peer, log, faults))
     if detected is State.ASYMMETRIC:
         # If the leader fails, the two ends of the broken connection can't vote for each other.
         return Voter(
@@ -202,20 +202,20 @@ def _doubt(state: ClusterState, member: Member, log: LogHistory, troubles: Troub
             "is reachable from only some nodes",
             takes_part=participation.leader_reaches(state, peer, now),
         )
-    if peer in troubles.not_applying:
+    if peer in faults.not_applying:
         return Voter(Standing.AT_RISK, "is not applying log entries", takes_part=True)
-    if peer in troubles.partitioned:
+    if peer in faults.partitioned:
         return Voter(Standing.AT_RISK, "is unreachable from another node", takes_part=True)
-    if peer in troubles.unverified:
+    if peer in faults.unverified:
         return Voter(Standing.AT_RISK, "has a problem that is unverified", takes_part=True)
     if (behind := log.behind.get(peer) or 0.0) > CAUGHT_UP:
         return Voter(Standing.AT_RISK, f"is {behind:.0f} s behind the leader", takes_part=True)
     return _COUNTS if has_recent_log(member, now) else UNKNOWN_LOG
 
 
-def _lasting_absence(peer: str, log: LogHistory, troubles: Troubles) -> Absence | None:
+def _lasting_absence(peer: str, log: LogHistory, faults: MemberFaults) -> Absence | None:
     """A missing voter that becomes suspect has only changed its fault, so the wait for its page goes on."""
-    absence = troubles.absent.get(peer)
+    absence = faults.absent.get(peer)
     return Absence.CATCHING_UP if absence and peer in log.returning else absence
 
 
