@@ -202,7 +202,12 @@ def test_a_server_outside_of_the_configuration_is_named_as_it_names_itself(name,
 
 def test_a_node_without_an_id_is_named_by_its_host():
     state = Story.without_node().table
-    assert TemplateContext.of(state, SidecarStatus(host="vault-1"), [""]).text("{member}.") == "vault-1."
+    assert (
+        TemplateContext.of(state.members, state.name_of, SidecarStatus(host="vault-1"), [""]).text(
+            "{member}."
+        )
+        == "vault-1."
+    )
 
 
 @pytest.mark.parametrize(
@@ -215,7 +220,8 @@ def test_a_node_without_an_id_is_named_by_its_host():
 )
 def test_a_step_says_once_where_a_member_is(addresses, located):
     servers = [Server(f"n{number}", each) for number, each in enumerate(addresses, 1)]
-    about = TemplateContext.of(Story(*servers, node=servers[0]).table, SidecarStatus(), ["n2"])
+    state = Story(*servers, node=servers[0]).table
+    about = TemplateContext.of(state.members, state.name_of, SidecarStatus(), ["n2"])
     assert about.step("{member}, {member}") == f"{located}, n2"
 
 

@@ -85,7 +85,7 @@ def notices_of(state: ClusterState, sidecar: SidecarStatus, verdict: Verdict, no
 
 def worded(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> Problem:
     """Return a problem with its texts."""
-    check, about = problem.check, TemplateContext.of(state, sidecar, problem.members)
+    check, about = problem.check, TemplateContext.of(state.members, state.name_of, sidecar, problem.members)
     what = what_is_wrong(problem, about)
     step = check.step_for(problem.cause, about, abandoned=problem.abandoned)
     detail, effect = problem.detail, check.effect

@@ -151,7 +151,7 @@ class CheckInput:
 
     def about(self, *peers: str) -> TemplateContext:
         """Return the words for a text about some members, or about this node."""
-        return TemplateContext.of(self.state, self.sidecar, peers)
+        return TemplateContext.of(self.state.members, self.state.name_of, self.sidecar, peers)
 
 
 class Cause(Struct, frozen=True):

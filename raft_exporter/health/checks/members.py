@@ -162,7 +162,7 @@ def _replication_stalled(seen: CheckInput) -> Iterator[Finding]:
     for peer, member in seen.state.members.items():
         exceeded_at = seen.trends.log.exceeded_at(member.last_log_index, seen.now)
         since = max(exceeded_at, member.log_changed_at, member.returned_at)
-        if member.log_at - since >= _WITHOUT_ENTRIES and has_answered(seen.state, peer, seen.now):
+        if member.log_at - since >= _WITHOUT_ENTRIES and has_answered(member, seen.now):
             cause = causes.FULL_DISK if peer in seen.faults.full_disk else causes.why_behind(seen, peer)
             yield Finding(
                 peer=peer, since=since, cause=cause, detail="Its log is not growing." if cause else ""

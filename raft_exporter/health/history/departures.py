@@ -5,10 +5,10 @@ An autopilot also removes a server that runs, as after a wrong gossip key. That 
 
 from __future__ import annotations
 
+from collections.abc import Container, Mapping
 from typing import Final
 
 from raft_exporter.cluster.quorum import majority
-from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 
 _MISSED_FOR: Final = 3600.0
@@ -25,13 +25,13 @@ class Departures:
         self.names: list[str] = []
         """Those that are no longer listed, and left without an override."""
 
-    def update(self, state: ClusterState, now: float) -> None:
-        """Compare the members with these voters."""
-        voters = {voter.server.id: state.name_of(voter.server.id) for voter in state.members.voters}
-        if state.configuration is not None and len(voters) > majority(len(voters)):
-            self._voters, self._tolerant_at = voters, now
+    def update(
+        self, voters: Mapping[str, str], members: Container[str], muted: Container[str], now: float
+    ) -> None:
+        """Add the present ``voters``: their names by id, or none without a Raft configuration."""
+        if len(voters) > majority(len(voters)):
+            self._voters, self._tolerant_at = dict(voters), now
         elif now - self._tolerant_at >= _MISSED_FOR:
             self._voters = {}
-        muted = state.muted(now)
         self._voters = {peer: name for peer, name in self._voters.items() if peer not in muted}
-        self.names = sorted(name for peer, name in self._voters.items() if peer not in state.members)
+        self.names = sorted(name for peer, name in self._voters.items() if peer not in members)

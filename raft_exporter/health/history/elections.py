@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from raft_exporter.cluster.leadership import leadership, may_have_restarted
-from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.leadership import Leadership
 from raft_exporter.cluster.states import NEVER
 
 _LASTING: Final = 5.0
@@ -28,12 +27,13 @@ class Elections:
         self._first_gap = 0.0
         """Of these, the seconds until the next leader was elected. 0 until then."""
 
-    def update(self, state: ClusterState, now: float) -> None:
-        """Add the leader at the observed time ``now``."""
-        leader = leadership(state, now)
-        if leader.exists and state.node.leader_since > self._lasted_at:  # it may be down again already
+    def update(
+        self, leader: Leadership, leader_since: float, now: float, *, may_have_restarted: bool
+    ) -> None:
+        """Add the leader that the node has named since ``leader_since``, at the observed time ``now``."""
+        if leader.exists and leader_since > self._lasted_at:  # it may be down again already
             self._first_gap = self._first_gap or self._missing
-        if not leader.exists or may_have_restarted(state, leader.id, now):
+        if not leader.exists or may_have_restarted:
             self._missing += 0.0 if self._updated_at is None else now - self._updated_at
             self._led_since = None
         elif self._led_since is None:

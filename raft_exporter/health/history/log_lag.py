@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Collection, Iterator
 from itertools import groupby, pairwise
-from typing import Final
+from typing import Final, NamedTuple
 
-from raft_exporter.cluster.leadership import leadership
+from raft_exporter.cluster.evidence import NodeStatus
 from raft_exporter.cluster.member import Member
+from raft_exporter.cluster.membership import Members
 from raft_exporter.cluster.quorum import majority
-from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
 
 CAUGHT_UP: Final = 3.0
@@ -37,6 +37,18 @@ _STARTED: Final = 15.0
 """Seconds after its return within which a member gets entries or a snapshot: the leader waits up to 10 s."""
 
 
+class LogPositions(NamedTuple):
+    """What the sidecar knows about the logs at one moment."""
+
+    members: Members
+    leader: str | None
+    status: NodeStatus | None
+    """The recent status of the node."""
+    has_no_snapshot: bool
+    """The node has never taken a snapshot."""
+    trailing_logs: int
+
+
 class LogHistory:
     """The last log index of the leader and of each follower in the last minute, once per second."""
 
@@ -54,14 +66,14 @@ class LogHistory:
         None if that is unknown: an old index proves nothing, and neither does one from before a restart.
         """
 
-    def update(self, state: ClusterState, now: float) -> None:
+    def update(self, logs: LogPositions, now: float) -> None:
         """Add the logs at the observed time ``now``."""
-        leader = leadership(state, now).id
-        self._add_sample(state, leader, now)
-        leading = state.members.get(leader or "")
+        leader = logs.leader
+        self._add_sample(logs, now)
+        leading = logs.members.get(leader or "")
         leader_is_known = leading is None or has_recent_log(leading, now)
         was_away_at, self._away_at, self._catching_up, self.behind = self._away_at, {}, set(), {}
-        for peer, member in state.members.items():
+        for peer, member in logs.members.items():
             away_at = now if _is_away(member) else was_away_at.get(peer, now if _installs(member) else NEVER)
             behind = None
             if member.log_at > max(away_at, now - _REPORTED):
@@ -69,18 +81,18 @@ class LogHistory:
             self.behind[peer] = behind if leader_is_known else None
             if away_at > NEVER and not _has_caught_up(member, behind, away_at, now, leads=peer == leader):
                 self._add_returning(member, behind, away_at, now)
-        self.needing_snapshot = {peer for peer in self.returning if self._needs_snapshot(state, peer)}
+        self.needing_snapshot = {peer for peer in self.returning if self._needs_snapshot(logs, peer)}
 
-    def _needs_snapshot(self, state: ClusterState, peer: str) -> bool:
-        member, status = state.members[peer], state.node.status
+    def _needs_snapshot(self, logs: LogPositions, peer: str) -> bool:
+        member = logs.members[peer]
         if _is_away(member):
             return False
         if _installs(member) or peer in self.needing_snapshot or self._has_jumped(peer):
             return True
         index = 0 if member.last_log_index is None and member.grace_until > NEVER else member.last_log_index
-        if index is None or not self._samples or (status is not None and status.snapshot_index == 0):
+        if index is None or not self._samples or logs.has_no_snapshot:
             return False
-        return self._samples[-1][1] - index > (state.node.opinion.trailing_logs or TRAILING_LOGS)
+        return self._samples[-1][1] - index > logs.trailing_logs
 
     def _has_jumped(self, peer: str) -> bool:
         """Return whether a log stood still, grew by many entries at once, and stood still again."""
@@ -88,9 +100,9 @@ class LogHistory:
         runs = [(index, len(list(run)) > _STANDSTILL) for index, run in groupby(indexes)]
         return any(stood and stands and new - old > _BATCH for (old, stood), (new, stands) in pairwise(runs))
 
-    def _add_sample(self, state: ClusterState, leader: str | None, now: float) -> None:
-        term = _newest_term(state, now)
-        index = _last_log_index(state, leader, term, now)
+    def _add_sample(self, logs: LogPositions, now: float) -> None:
+        term = _newest_term(logs, now)
+        index = _last_log_index(logs, term, now)
         if index is None:
             self._samples.clear()
             return
@@ -100,8 +112,8 @@ class LogHistory:
         if not self._samples or now - self._samples[-1][0] >= 1:
             followers = {
                 peer: member.last_log_index
-                for peer, member in state.members.items()
-                if peer != leader and member.last_log_index is not None and has_answered(state, peer, now)
+                for peer, member in logs.members.items()
+                if peer != logs.leader and member.last_log_index is not None and has_answered(member, now)
             }
             self._samples.append((now, index, followers))
 
@@ -169,12 +181,11 @@ class LogHistory:
         return None if behind <= CAUGHT_UP and index < self._samples[0][1] else behind
 
 
-def has_answered(state: ClusterState, peer: str, now: float) -> bool:
+def has_answered(member: Member, now: float) -> bool:
     """Return whether a recent answer of the member contains the last index of its log.
 
     This excludes a member that installs a snapshot, because its log is not expected to grow.
     """
-    member = state.members[peer]
     is_fresh = (member.detected.state, member.detected.reason) == (State.ONLINE, Reason.FRESH)
     return is_fresh and has_recent_log(member, now)
 
@@ -204,29 +215,29 @@ def _has_caught_up(member: Member, behind: float | None, away_at: float, now: fl
     return now - since >= _STARTED and not member.evidence.unanswered
 
 
-def _newest_term(state: ClusterState, now: float) -> int:
+def _newest_term(logs: LogPositions, now: float) -> int:
     """Return the newest term that most of the voters with a recent log have reached, or 0.
 
     The term of a single voter proves no election: it also rises while that voter is cut off.
     """
-    terms = sorted(voter.term for voter in state.members.voters if voter.term and has_recent_log(voter, now))
+    terms = sorted(voter.term for voter in logs.members.voters if voter.term and has_recent_log(voter, now))
     return terms[-majority(len(terms))] if terms else 0
 
 
-def _last_log_index(state: ClusterState, leader: str | None, term: int, now: float) -> int | None:
+def _last_log_index(logs: LogPositions, term: int, now: float) -> int | None:
     """Return the last log index of the leader, as far as it is known.
 
     It has all entries that this node knows as committed. If no source names the leader, use the longest
     recent log of the newest ``term``.
     """
-    status = state.recent_status(now)
+    leader, status = logs.leader, logs.status
     indexes = []
     if leader is None and (status is None or status.leader_id is None):
         indexes = [
             member.last_log_index
-            for member in state.members.values()
+            for member in logs.members.values()
             if has_recent_log(member, now) and (member.term or term) >= term
         ]
-    elif leader is not None and leader in state.members:
-        indexes = [state.members[leader].last_log_index, None if status is None else status.commit_index]
+    elif leader is not None and leader in logs.members:
+        indexes = [logs.members[leader].last_log_index, None if status is None else status.commit_index]
     return max((index for index in indexes if index is not None), default=None)

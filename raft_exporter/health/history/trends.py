@@ -6,12 +6,13 @@ from collections import deque
 from typing import Final
 
 from raft_exporter.cluster.evidence import Sign, Timer
+from raft_exporter.cluster.leadership import leadership, may_have_restarted
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.history.commit_times import CommitTimes
 from raft_exporter.health.history.departures import Departures
 from raft_exporter.health.history.disk_space import DiskHistory
 from raft_exporter.health.history.elections import Elections
-from raft_exporter.health.history.log_lag import LogHistory
+from raft_exporter.health.history.log_lag import TRAILING_LOGS, LogHistory, LogPositions
 from raft_exporter.health.history.state_machine import ApplyProgress
 from raft_exporter.health.history.voter_counts import VoterCounts
 from raft_exporter.health.inputs.certificates import CertificateHistory
@@ -94,6 +95,20 @@ class Trends:
             self.certificate_change = self._certificates.change(
                 sidecar.api_certificate, has_leader=has_leader
             )
-        self.elections.update(state, now)
-        self.departures.update(state, now)
-        self.log.update(state, now)
+        self._update_members(state, now)
+
+    def _update_members(self, state: ClusterState, now: float) -> None:
+        node, leader = state.node, leadership(state, now)
+        restarted = bool(leader.exists) and may_have_restarted(state, leader.id, now)
+        self.elections.update(leader, node.leader_since, now, may_have_restarted=restarted)
+        voters = state.members.voters if state.configuration is not None else ()
+        names = {voter.server.id: state.name_of(voter.server.id) for voter in voters}
+        self.departures.update(names, state.members, state.muted(now), now)
+        logs = LogPositions(
+            members=state.members,
+            leader=leader.id,
+            status=state.recent_status(now),
+            has_no_snapshot=node.status is not None and node.status.snapshot_index == 0,
+            trailing_logs=node.opinion.trailing_logs or TRAILING_LOGS,
+        )
+        self.log.update(logs, now)

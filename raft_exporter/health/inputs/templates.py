@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from itertools import islice
 from typing import Final
 
@@ -12,8 +12,8 @@ from msgspec.structs import asdict
 
 from raft_exporter.cluster.addresses import host_of
 from raft_exporter.cluster.evidence import Server
+from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.names import listed
-from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.inputs.profile import GO_SERVICE, Profile
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 
@@ -42,24 +42,28 @@ class TemplateContext(Struct, frozen=True):
     """The first member, for a command. ``{one}`` is its name, and ``{id}`` its id."""
 
     @classmethod
-    def of(cls, state: ClusterState, sidecar: SidecarStatus, peers: Collection[str]) -> TemplateContext:
+    def of(
+        cls,
+        members: Mapping[str, Member],
+        name_of: Callable[[str], str],
+        sidecar: SidecarStatus,
+        peers: Collection[str],
+    ) -> TemplateContext:
         """Return the words for some members. This node need not be a member, and its id can be empty."""
         if not peers:
             return cls(["a voter"], profile=sidecar.profile, is_name=False)
-        names = {peer: state.name_of(peer) for peer in sorted(peers, key=state.name_of)}
+        names = {peer: name_of(peer) for peer in sorted(peers, key=name_of)}
         if not all(names.values()):
             return cls([sidecar.host or "this node"], profile=sidecar.profile, is_name=bool(sidecar.host))
-        voters = (peer for peer, member in state.members.items() if member.is_voter and peer not in peers)
+        voters = (peer for peer, member in members.items() if member.is_voter and peer not in peers)
         others = [*islice(voters, _MOST_OTHERS + 1)]
-        hosts = [host_of(member.server.address) for member in state.members.values()]
+        hosts = [host_of(member.server.address) for member in members.values()]
         return cls(
             [*names.values()],
-            [_located(state, peer, name, hosts) for peer, name in names.items()],
-            " or ".join(sorted(map(state.name_of, others)))
-            if 0 < len(others) <= _MOST_OTHERS
-            else _ANY_OTHER,
+            [_located(members, peer, name, hosts) for peer, name in names.items()],
+            " or ".join(sorted(map(name_of, others))) if 0 < len(others) <= _MOST_OTHERS else _ANY_OTHER,
             sidecar.profile,
-            server=first.server if (first := state.members.get(next(iter(names)))) else _ANY_SERVER,
+            server=first.server if (first := members.get(next(iter(names)))) else _ANY_SERVER,
         )
 
     def text(self, template: str) -> str:
@@ -87,8 +91,8 @@ class TemplateContext(Struct, frozen=True):
         )
 
 
-def _located(state: ClusterState, peer: str, name: str, hosts: Sequence[str]) -> str:
+def _located(members: Mapping[str, Member], peer: str, name: str, hosts: Sequence[str]) -> str:
     """Return a name with its host, unless it shows the host already. Members on one host get their port."""
-    address = state.members[peer].server.address if peer in state.members else ""
+    address = members[peer].server.address if peer in members else ""
     where = address if hosts.count(host_of(address)) > 1 else host_of(address)
     return name if not where or name in {address, where, where.partition(".")[0]} else f"{name} ({where})"
