@@ -20,6 +20,12 @@ LAYERS: Final = (
 )
 """The layers from top to bottom. A module imports only from its own layer and from lower ones."""
 
+HEALTH: Final = (
+    *("__init__", "inputs", "history", "voters", "checks", "problems", "verdict", "maintenance", "alerts"),
+    *("pipeline", "advice"),
+)
+"""The steps of health/ in the order of its data flow. A module imports from no later step."""
+
 WITHOUT_IO = {
     "msgspec",
     "raft_exporter",
@@ -97,6 +103,34 @@ def test_the_core_imports_no_io_no_clock_and_no_other_folder(path: Path) -> None
     found = imports(path)
     assert {module.split(".")[0] for module in found} <= WITHOUT_IO
     assert all(module.split(".")[1] in {"cluster", "health"} for module in found if is_own(module))
+
+
+def step(module: str) -> int:
+    return HEALTH.index([*module.split("."), "__init__"][2])
+
+
+def folders(path: Path) -> set[str]:
+    return {each.parent.name for each in path.glob("*/__init__.py")}
+
+
+def test_every_part_of_health_is_a_step_of_its_data_flow() -> None:
+    assert folders(PACKAGE / "health") | {path.stem for path in PACKAGE.glob("health/*.py")} == set(HEALTH)
+
+
+@pytest.mark.parametrize("path", sorted(PACKAGE.glob("health/**/*.py")), ids=name_of)
+def test_no_module_of_health_imports_from_a_later_step(path: Path) -> None:
+    found = [module for module in imports(path) if module.startswith("raft_exporter.health")]
+    assert [module for module in found if step(module) > step(name_of(path))] == []
+
+
+def test_of_the_inputs_and_histories_only_the_trends_read_the_cluster_state() -> None:
+    first = (*PACKAGE.glob("health/inputs/*.py"), *PACKAGE.glob("health/history/*.py"))
+    assert [path.stem for path in first if "raft_exporter.cluster.state" in imports(path)] == ["trends"]
+
+
+def test_the_tests_of_health_have_its_folders() -> None:
+    tested = {path.parent.name for path in ROOT.glob("tests/health/*/test_*.py")}
+    assert tested == folders(PACKAGE / "health")
 
 
 def test_there_are_no_circular_imports() -> None:

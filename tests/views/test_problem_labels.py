@@ -8,8 +8,8 @@ from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.views import metrics
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.views.problem_labels import LENGTH, SteadyTexts
-from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import N1, Server, Story, names_all, unreachable
+from tests.health.sidecars import Sidecars
 
 URL = "http://sidecar:19641"
 

@@ -18,7 +18,6 @@ from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.maintenance import CAUSED_BY_RESTART
-from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import (
     N1,
     N2,
@@ -32,6 +31,7 @@ from tests.cluster.story import (
     report,
     unreachable,
 )
+from tests.health.sidecars import Sidecars
 
 ALL = {"n1", "n2", "n3"}
 NEW_POD = [unreachable("n3"), probe("n3", new_ip=True)]

@@ -28,7 +28,7 @@ from tests.cluster.story import (
     status,
     unreachable,
 )
-from tests.cluster.test_causes import ALL, TWO, advice, causes, healthy, leading
+from tests.health.checks.test_causes import ALL, TWO, advice, causes, healthy, leading
 
 ALONE = Configuration((replace(N3, id="x"),))
 

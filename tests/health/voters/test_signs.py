@@ -24,7 +24,6 @@ from raft_exporter.health.inputs.certificates import Certificate
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.views.cluster_view import member_view
-from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import (
     FIVE,
     N1,
@@ -38,6 +37,7 @@ from tests.cluster.story import (
     unanswered,
     unreachable,
 )
+from tests.health.sidecars import Sidecars
 
 DAY, GIB = 86_400.0, 2**30
 VAULT = profile_of("vault")

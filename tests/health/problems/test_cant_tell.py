@@ -9,9 +9,9 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import RequestServed, ServerOpinion, TelemetryHeard, Timed, Timer
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.problems.problem import Phase
-from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import greeted, names_all, unanswered
-from tests.cluster.test_published import firing
+from tests.health.alerts.test_prometheus_series import firing
+from tests.health.sidecars import Sidecars
 
 ALL = ("n1", "n2", "n3")
 DAY = 86_400.0

@@ -12,8 +12,8 @@ from raft_exporter.health.verdict.write_history import (
     union,
     without,
 )
-from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import examples
+from tests.health.sidecars import Sidecars
 
 
 def recorded(fault, **settings):

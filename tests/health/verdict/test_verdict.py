@@ -22,8 +22,8 @@ from raft_exporter.health.problems import findings
 from raft_exporter.health.problems.inhibition import PARTS, is_part
 from raft_exporter.health.voters.standing import Standing
 from raft_exporter.sources.sidecars.earlier_reports import converted
-from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import examples, probe, refused, status, unreachable
+from tests.health.sidecars import Sidecars
 
 ALL = ("n1", "n2", "n3")
 AT_RISK = ("n1", True, "quorum_at_risk", "peer_offline n3")

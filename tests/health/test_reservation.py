@@ -5,9 +5,9 @@ from itertools import permutations
 import pytest
 
 from raft_exporter.health.maintenance import Maintenance
-from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import probe, unreachable
-from tests.cluster.test_verdict import as_released
+from tests.health.sidecars import Sidecars
+from tests.health.verdict.test_verdict import as_released
 
 
 def all_reserved(sidecars, seconds):

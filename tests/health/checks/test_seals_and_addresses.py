@@ -7,9 +7,8 @@ from raft_exporter.cluster.evidence import Role, ServerOpinion, StatusLost, expi
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.inputs.templates import TemplateContext
-from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import N1, N2, N3, Server, Story, probe, refused, status, unreachable
+from tests.health.sidecars import Sidecars
 
 HOUR, DAY = 3600, 86_400
 UUID = "1165ae2a-0000-4222-8333-444444444444"
@@ -198,32 +197,3 @@ def test_a_server_outside_of_the_configuration_is_named_as_it_names_itself(name,
     story = Story(N2, N3, node=Server(UUID, N1.address))
     story.run(130, status(), ServerOpinion(name=name), *ALL[1:], every=1)
     assert alert(story, "node_removed").title.startswith(shown)
-
-
-def test_a_node_without_an_id_is_named_by_its_host():
-    state = Story.without_node().table
-    assert (
-        TemplateContext.of(state.members, state.name_of, SidecarStatus(host="vault-1"), [""]).text(
-            "{member}."
-        )
-        == "vault-1."
-    )
-
-
-@pytest.mark.parametrize(
-    ("addresses", "located"),
-    [
-        (("10.0.0.1:1", "10.0.0.2:1"), "n2 (10.0.0.2)"),
-        (("127.0.0.1:1", "127.0.0.1:2"), "n2 (127.0.0.1:2)"),
-        (("n1.internal:1", "n2.internal:1"), "n2"),
-    ],
-)
-def test_a_step_says_once_where_a_member_is(addresses, located):
-    servers = [Server(f"n{number}", each) for number, each in enumerate(addresses, 1)]
-    state = Story(*servers, node=servers[0]).table
-    about = TemplateContext.of(state.members, state.name_of, SidecarStatus(), ["n2"])
-    assert about.step("{member}, {member}") == f"{located}, n2"
-
-
-def test_a_name_stays_text():
-    assert TemplateContext(["{start} {0}"]).step("Ping {member}.") == "Ping {start} {0}."

@@ -13,9 +13,9 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.sources.sidecars.earlier_reports import converted
-from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import N1, N2, greeted, probe, unanswered, unreachable
-from tests.cluster.test_published import firing
+from tests.health.alerts.test_prometheus_series import firing
+from tests.health.sidecars import Sidecars
 
 UNRESPONSIVE = "leader_unresponsive n1"
 with_or_without_store = pytest.mark.parametrize("store", [True, False], ids=["store", "no store"])

@@ -4,8 +4,8 @@ import pytest
 
 from raft_exporter.health.alerts.prometheus_series import Published, Witness
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import N2, N3, Configuration, Story, unreachable
+from tests.health.sidecars import Sidecars
 
 AT_RISK = {"quorum_at_risk", "peer_offline n3"}
 

@@ -19,7 +19,6 @@ from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import causes
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.voters.links import failed_connections
-from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import (
     N1,
     N2,
@@ -35,7 +34,8 @@ from tests.cluster.story import (
     unanswered,
     unreachable,
 )
-from tests.cluster.test_published import firing
+from tests.health.alerts.test_prometheus_series import firing
+from tests.health.sidecars import Sidecars
 
 AT_RISK = ("n1", True, "quorum_at_risk", "peer_unreachable n3")
 

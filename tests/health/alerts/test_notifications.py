@@ -18,8 +18,8 @@ from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.views.problem_labels import LENGTH
-from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import unanswered
+from tests.health.sidecars import Sidecars
 
 FILE = Path(__file__).with_name("notifications.txt")
 KEYS = profile_of("vault", "2.0.1", auto_unseal=False)

@@ -11,7 +11,7 @@ import pytest
 from raft_exporter.health.advice.recovery import Remedy
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.views.recovery import advice
-from tests.cluster.sidecars import Sidecars
+from tests.health.sidecars import Sidecars
 
 RISKY = re.compile(
     r"\b(restart|kill|stop|remove|remove_peer|move|empty|wipe|delete|replace)\b", re.IGNORECASE

@@ -24,7 +24,6 @@ from raft_exporter.health.voters.failure_tolerance import Quorum
 from raft_exporter.health.voters.standing import Standing
 from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.recovery import plan_of
-from tests.cluster.sidecars import Sidecars
 from tests.cluster.story import (
     FIVE,
     N1,
@@ -45,6 +44,7 @@ from tests.cluster.story import (
     unreachable,
 )
 from tests.cluster.world import PEERS, scenes
+from tests.health.sidecars import Sidecars
 
 ANSWERS = probe("n1"), probe("n2"), probe("n3")
 LOST = "quorum_lost", ""

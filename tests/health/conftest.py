@@ -1,0 +1,3 @@
+from tests.cluster.conftest import story
+
+__all__ = ["story"]
