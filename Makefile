@@ -139,6 +139,7 @@ docs: setup ## Generate the reference pages, the table of rules and the OpenAPI 
 	mv build/metrics.md build/configuration.md build/cli.md docs/
 	mv build/openapi.json raft_exporter/web/static/
 	$(PYTHON_BIN) -m generators.reference.rules_table
+	$(PYTHON_BIN) -m generators.reference.alerts_table
 	$(PYTHON_BIN) -m generators.reference.checks_table
 
 .PHONY: rules

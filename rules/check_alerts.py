@@ -6,17 +6,15 @@ import textwrap
 from typing import Final
 
 from raft_exporter.cli.site_rules import EXTERNAL, PLACE, TEXT_LABELS
-from raft_exporter.health.alerts.prometheus_series import keep_firing
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
 from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
-from raft_exporter.health.checks.node import SOURCE_DOWN, STATE_UNKNOWN, TEST_ALERT, TOKEN_REFUSED
+from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.views.discovery import RUNBOOK_PATH
 
 _GROUP_SIZE: Final = 20
 """Mimir and Azure allow no more rules in a group."""
-_WITHOUT_ID: Final = {SOURCE_DOWN, STATE_UNKNOWN, TOKEN_REFUSED}
 
 _TICKET: Final = """\
 # 2 or more: the sidecar is neither alone nor outvoted.
@@ -134,7 +132,7 @@ def _alert(check: HealthCheck) -> str:
         identity=identity,
         text_labels=", ".join(text_labels),
         condition=textwrap.indent(_condition(check), " " * 10),
-        keep=keep_firing(check),
+        keep=check.keep_firing,
         labels=_mapping(labels | dict.fromkeys(text_labels, "")),
         annotations=_mapping(annotations),
     )
@@ -165,4 +163,4 @@ def _usual_title(check: HealthCheck) -> str:
 
 def _name(check: HealthCheck) -> str:
     """Return the name of the member. Without its source, a sidecar may not know its node."""
-    return "(or $labels.raft_member `a node`)" if check in _WITHOUT_ID else "$labels.raft_member"
+    return "(or $labels.raft_member `a node`)" if check.may_lack_id else "$labels.raft_member"

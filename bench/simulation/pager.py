@@ -11,7 +11,6 @@ from bench.shared.simulator.raft import STEP
 from bench.shared.simulator.spans import Spans
 from bench.shared.simulator.world import World
 from bench.simulation.operators import SCRAPE_INTERVAL, Answers, Scrape
-from raft_exporter.health.alerts.prometheus_series import keep_firing
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
 from raft_exporter.health.checks.quorum import QUORUM_LOST
@@ -86,7 +85,7 @@ def pages(scrapes: Sequence[Scrape]) -> Spans:
             }
         for (check, *_), (scraped_at, weight) in last_samples.items():
             if _raises(check, weight, now - scraped_at, witness, fires=now <= fires_until.get(check, -1)):
-                fires_until[check] = now + SCRAPE_INTERVAL + keep_firing(BY_NAME[check])
+                fires_until[check] = now + SCRAPE_INTERVAL + BY_NAME[check].keep_firing
                 spans.append((now, fires_until[check]))
     return Spans(spans)
 

@@ -23,27 +23,6 @@ from raft_exporter.health.problems.problem import Problem
 _SETTLED: Final = 20.0
 """Seconds, besides a HeartbeatTimeout, until Prometheus has scraped the end of a problem at all sidecars."""
 
-CAUSED_BY_RESTART: Final = frozenset(
-    {
-        "address_changed",
-        "follower_lagging",
-        "leader_unresponsive",
-        "node_isolated",
-        "node_removed",
-        "peer_flapping",
-        "peer_offline",
-        "peer_stalled",
-        "peer_unreachable",
-        "quorum_at_risk",
-        "replication_stalled",
-        "source_down",
-        "state_unknown",
-        "term_too_high",
-        "token_refused",
-    }
-)
-"""The checks that can fail while a server stops, starts, joins or catches up."""
-
 _Identity: TypeAlias = tuple[str, float]
 """The member and the ``set_at`` of an override. They are the same at all sidecars."""
 
@@ -71,7 +50,7 @@ def all_overrides(state: ClusterState, now: float) -> list[ReportedOverride]:
 
 def muted_members(problem: Problem, overrides: Iterable[ReportedOverride]) -> set[str]:
     """Return the members whose overrides apply to a problem. A maintenance covers what a restart causes."""
-    is_expected = problem.check.name in CAUSED_BY_RESTART and problem.blocks_writes is False
+    is_expected = problem.check.caused_by_restart and problem.blocks_writes is False
     return {override.peer for override in overrides if is_expected or not override.until_online}
 
 

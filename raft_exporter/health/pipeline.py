@@ -26,7 +26,6 @@ from raft_exporter.health.history.trends import Trends
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.maintenance import Maintenance, muted_members, own_overrides
 from raft_exporter.health.problems.findings import Findings
-from raft_exporter.health.problems.inhibition import LOWER_TOLERANCE
 from raft_exporter.health.problems.problem import Phase, Problem, WhyCantTell
 from raft_exporter.health.verdict.ledger import Ledger
 from raft_exporter.health.verdict.verdict import Verdict, judge
@@ -228,7 +227,7 @@ class HealthChecks:
             unverified={
                 problem.peer
                 for problem in self.ledger.open.values()
-                if problem.phase is Phase.UNVERIFIED and problem.check.name in LOWER_TOLERANCE
+                if problem.phase is Phase.UNVERIFIED and problem.check.lowers_tolerance
             },
         )
 

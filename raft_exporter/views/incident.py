@@ -13,7 +13,6 @@ from msgspec import Struct
 from raft_exporter.health.checks import CHECKS, importance, past_summary
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.node import TEST_ALERT
-from raft_exporter.health.problems.inhibition import LOWER_TOLERANCE
 from raft_exporter.health.verdict.write_history import Impact, WritePeriod, impact, union
 from raft_exporter.runtime.text import one_line
 from raft_exporter.storage.events import EntryKind
@@ -30,7 +29,7 @@ _SAME: Final = 15.0
 _SEVERITIES: Final[dict[str, str]] = {check.name: check.severity for check in CHECKS} | {
     TEST_ALERT.name: "test"
 }
-_SERIOUS: Final = LOWER_TOLERANCE | {
+_SERIOUS: Final = {check.name for check in CHECKS if check.lowers_tolerance} | {
     name for name, severity in _SEVERITIES.items() if severity == Severity.CRITICAL
 }
 

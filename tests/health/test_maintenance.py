@@ -17,7 +17,6 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.maintenance import CAUSED_BY_RESTART
 from tests.cluster.story import (
     N1,
     N2,
@@ -173,7 +172,7 @@ def test_a_maintenance_does_not_mute_what_no_restart_causes(check, sidecar, evid
     sidecars["n1"].sidecar, sidecars.evidence["n1"] = sidecar, evidence
     assert {answer[2:] for answer in sidecars.run(32).answers()} == {(f"{check} n1",)}
     assert check in {problem.check.name for problem in sidecars["n1"].health.unmuted(sidecars["n1"].table)}
-    assert BY_NAME.keys() >= CAUSED_BY_RESTART
+    assert not BY_NAME[check].caused_by_restart or BY_NAME[check].affects_writes
 
 
 def test_a_non_voter_that_installs_a_snapshot_is_not_restarted():

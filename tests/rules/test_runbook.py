@@ -8,6 +8,7 @@ import click
 import promql_parser
 import pytest
 
+from generators.reference import alerts_table
 from raft_exporter.cli import main
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.checks import CHECKS
@@ -70,6 +71,10 @@ def test_every_section_has_four_parts_and_fits_on_a_screen(name):
     text = alert_sections()[name]
     assert re.findall(r"^\*\*(\w+):\*\* \S", text, re.MULTILINE) == PARTS
     assert len([line for line in text.splitlines() if line.strip()]) <= MAX_LINES
+
+
+def test_the_generated_rows_of_the_checks_are_up_to_date():
+    assert alerts_table.ROWS.findall(RUNBOOK) == [alerts_table.rows()]
 
 
 def test_the_list_of_alerts_has_every_alert_with_its_severity():

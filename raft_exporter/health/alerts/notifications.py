@@ -15,16 +15,15 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks.causes import HOST_SILENT
 from raft_exporter.health.checks.check import NO_WRITES, Subject
-from raft_exporter.health.checks.leader import LEADER_DEPOSED, WRITES_UNKNOWN
-from raft_exporter.health.checks.node import TEST_ALERT
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
+from raft_exporter.health.checks.leader import WRITES_UNKNOWN
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.maintenance import all_overrides, muted_members
 from raft_exporter.health.problems.inhibition import inhibited_by
 from raft_exporter.health.problems.problem import Phase, Problem, WhyCantTell
 from raft_exporter.health.verdict.verdict import Verdict
-from raft_exporter.health.verdict.vote import NO_MAJORITY, is_most
+from raft_exporter.health.verdict.vote import is_most
 from raft_exporter.health.voters.standing import Absence
 
 WRITES_WORK: Final = "Writes still work"
@@ -35,8 +34,6 @@ _CANT_TELL: Final[dict[WhyCantTell | None, str]] = {
     WhyCantTell.SOURCE_LOST: "has lost the source that shows it",
     WhyCantTell.INTERNAL_ERROR: "has an internal error",
 }
-_OWN_EFFECT: Final = {TEST_ALERT.name, LEADER_DEPOSED.name, TWO_CLUSTERS.name, WRITES_UNKNOWN.name}
-"""The checks whose summary would contradict or repeat a sentence about the writes."""
 
 
 class Notices(Struct, frozen=True):
@@ -130,7 +127,7 @@ def what_is_wrong(problem: Problem, about: TemplateContext) -> str:
 
 def with_writes(problem: Problem, verdict: Verdict) -> Problem:
     """Return a problem that says whether writes work, unless its title is about that."""
-    if problem.check.affects_writes or problem.check.name in _OWN_EFFECT:
+    if problem.check.affects_writes or problem.check.states_effect:
         return problem
     sentence, effect = "It is unknown whether writes work." if verdict.writes is None else NO_WRITES, ""
     if verdict.writes and (quorum := verdict.quorum):
@@ -180,7 +177,7 @@ def _as_suspicion(problem: Problem) -> Problem:
     """Return a problem whose texts claim no more than this sidecar knows."""
     if problem.check is WRITES_UNKNOWN:  # the event log has the summary, even if other sidecars see a leader
         return replace(problem, summary=f"This sidecar can't see a leader. {problem.detail}".strip())
-    if problem.check.name not in NO_MAJORITY:
+    if not problem.check.means_no_majority:
         return problem
     return replace(
         problem,

@@ -17,19 +17,15 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.alerts.notifications import Notices
 from raft_exporter.health.checks.check import HealthCheck, Key, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
-from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.problems.inhibition import is_part
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict
-from raft_exporter.health.verdict.vote import NO_MAJORITY
 
 HELD = 20.0
 """Seconds for which Prometheus still gets a problem that has ended."""
 SHORTEST = 60.0
 """Seconds for which Prometheus gets a problem at least, so that a slow scrape does not miss it."""
-_NOT_HELD: Final = (TEST_ALERT.name, NODE_ISOLATED.name)
-"""These end at once. The ticket for an isolated node would otherwise outlast the page that inhibits it."""
 _DELIVERED: Final = 30.0
 """Seconds after which a problem has probably notified. If it becomes a part later, its alert stays."""
 _UNMUTED: Final = 10.0
@@ -63,18 +59,10 @@ def witness_of(state: ClusterState, verdict: Verdict, *, started: bool) -> Witne
     return Witness.MOST_REPORTS if has_most else Witness.FEW_REPORTS
 
 
-def keep_firing(check: HealthCheck) -> int:
-    """Return the ``keep_firing_for`` of the alert of a check, in seconds.
-
-    A lost quorum inhibits all tickets. If its alert ended first, Alertmanager would send them.
-    """
-    return 60 if check is QUORUM_LOST else 45
-
-
 def alert_ends_at(resolved: Problem) -> float:
     """Return the observed time at which the alert of a resolved problem ends."""
     fired_at = resolved.since + resolved.raise_after
-    return _held_until(resolved.check, fired_at, resolved.resolved_at) + keep_firing(resolved.check)
+    return _held_until(resolved.check, fired_at, resolved.resolved_at) + resolved.check.keep_firing
 
 
 class AlertSeries(NamedTuple):
@@ -130,7 +118,7 @@ class Published:
 
 
 def _held_until(check: HealthCheck, began: float, ended: float) -> float:
-    return ended if check.name in _NOT_HELD else max(ended + HELD, began + SHORTEST)
+    return max(ended + HELD, began + SHORTEST) if check.is_held else ended
 
 
 def _is_held(series: AlertSeries, witness: Witness, now: float) -> bool:
@@ -156,14 +144,12 @@ def _is_new_part(key: Key, series: dict[Key, AlertSeries]) -> bool:
 def _levels(notices: Notices, witness: Witness, lost: Problem | None) -> Iterator[tuple[Problem, Witness]]:
     """Yield each problem with the whole part of its weight. Some need no votes, or are already proven."""
     for problem in notices.problems:
-        if problem.check.needs_one_sidecar or problem.check.name in NO_MAJORITY:
+        if problem.check.needs_one_sidecar or problem.check.means_no_majority:
             yield problem, Witness.MOST_REPORTS
         elif witness is not Witness.NO_MEMBER:
             yield problem, witness
     if witness is Witness.ALONE and lost is not None:
         yield lost, witness
     for problem in notices.suspected if witness is not Witness.NO_MEMBER else ():
-        if problem.check is WRITES_UNKNOWN or (
-            witness is Witness.ALONE and problem.check.name in NO_MAJORITY
-        ):
+        if problem.check is WRITES_UNKNOWN or (witness is Witness.ALONE and problem.check.means_no_majority):
             yield problem, witness

@@ -256,6 +256,34 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     causes: tuple[Cause, ...] = ()
     """The causes that the condition can name."""
 
+    # What it means for the cluster.
+    lowers_tolerance: bool = False
+    """It explains why a voter does not count. It still has its own alert beside ``quorum_at_risk``."""
+    caused_by_restart: bool = False
+    """It can fail while a server stops, starts, joins or catches up. So a maintenance mutes it."""
+    means_no_majority: bool = False
+    """It says that no majority works. To a node that is cut off, it always looks like that."""
+    about_voters: bool = False
+    """It is a check of the cluster that names the missing voters."""
+    is_stall: bool = False
+    """Its member hangs, and can look online to a sidecar that does not see its main loop."""
+    is_outage: bool = False
+    """Like a check that affects writes, it shows other sidecars that the cluster is no longer starting."""
+    member_is_out: bool = False
+    """Its member does no work. The dashboards list such a cluster before those with other tickets."""
+
+    # How it notifies.
+    inhibits: tuple[str, ...] = ()
+    """The names of its parts: the checks that are its consequences or milder forms, and do not notify."""
+    states_effect: bool = False
+    """Its summary would contradict or repeat a sentence about the writes."""
+    is_held: bool = True
+    """Prometheus still gets it for some seconds after its end."""
+    keep_firing: int = 45
+    """The ``keep_firing_for`` of its alert, in seconds."""
+    may_lack_id: bool = False
+    """It can fire at a sidecar that does not know its node."""
+
     @property
     def headline(self) -> str:
         """What is wrong, and the effect on writes: the title of its alert, if no sidecar has a better one."""

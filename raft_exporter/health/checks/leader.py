@@ -114,6 +114,8 @@ NO_LEADER: Final = HealthCheck(
     needs=(LEADER,),
     restart=Restart.NO_OTHER,
     causes=(_NOT_ACTIVE, _NO_ELECTION_OR_AUDIT, *_PREVENT_ELECTIONS, causes.CRASHES, _SHORT_LIVED),
+    inhibits=("commit_stalled", "leader_unstable"),
+    means_no_majority=True,
 )
 
 
@@ -144,6 +146,15 @@ LEADER_STALLED: Final = HealthCheck(
     needs=(MAIN_LOOPS, LEADER),
     restart=Restart.FIRST,
     of_leader=True,
+    inhibits=(
+        "quorum_at_risk",
+        "leader_unresponsive",
+        "commit_stalled",
+        "peer_stalled",
+        "replication_stalled",
+        "follower_lagging",
+    ),
+    is_stall=True,
 )
 
 
@@ -270,6 +281,8 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     of_leader=True,
     warm_up=20.0,
     is_warm=_serves_or_follows,
+    inhibits=("commit_stalled", "peer_unreachable"),
+    caused_by_restart=True,
 )
 
 
@@ -312,6 +325,7 @@ LEADER_DEPOSED: Final = HealthCheck(
     subject=Subject.NODE,
     can_tell=has_status,
     warm_up=35.0,
+    states_effect=True,
 )
 
 
@@ -358,4 +372,5 @@ WRITES_UNKNOWN: Final = HealthCheck(
     "run raft-exporter doctor on {member}.",
     condition=_writes_unknown,
     causes=(_ALL_SEALED,),
+    states_effect=True,
 )

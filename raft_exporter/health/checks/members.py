@@ -106,6 +106,18 @@ PEER_OFFLINE: Final = HealthCheck(
     abandoned_step="The cluster was recovered without {member}, so never start it with its old data. "
     "Add a server with an empty data directory instead.",
     causes=causes.OFFLINE,
+    inhibits=(
+        "peer_stalled",
+        "peer_unreachable",
+        "replication_stalled",
+        "follower_lagging",
+        "term_too_high",
+        "source_down",
+    ),
+    lowers_tolerance=True,
+    caused_by_restart=True,
+    is_outage=True,
+    member_is_out=True,
 )
 _NOT_APPLYING: Final = Cause(
     "not_applying",
@@ -154,6 +166,11 @@ PEER_STALLED: Final = HealthCheck(
         causes.MOVED,
         _NOT_APPLYING,
     ),
+    inhibits=("peer_unreachable", "replication_stalled", "follower_lagging", "source_down"),
+    lowers_tolerance=True,
+    caused_by_restart=True,
+    is_stall=True,
+    member_is_out=True,
 )
 
 
@@ -192,6 +209,9 @@ REPLICATION_STALLED: Final = HealthCheck(
     can_tell=_can_tell_replication,
     causes=(causes.FULL_DISK, *causes.CATCHING_UP, *causes.OBSERVED, causes.MOVED),
     warm_up=2 * _WITHOUT_ENTRIES,
+    inhibits=("follower_lagging",),
+    lowers_tolerance=True,
+    caused_by_restart=True,
 )
 
 
@@ -275,6 +295,9 @@ PEER_FLAPPING: Final = HealthCheck(
     step="Look for a panic or an OOM kill in the log on {member}.",
     condition=_flapping,
     subject=Subject.MEMBER,
+    inhibits=("peer_offline", "source_down"),
+    lowers_tolerance=True,
+    caused_by_restart=True,
 )
 
 
@@ -309,6 +332,9 @@ PEER_UNREACHABLE: Final = HealthCheck(
     show_pending=True,
     can_tell=connections.can_tell,
     causes=(*connections.CAUSES, *causes.OBSERVED, causes.MOVED, causes.NOT_FOLLOWING),
+    inhibits=("source_down",),
+    lowers_tolerance=True,
+    caused_by_restart=True,
 )
 
 
@@ -352,6 +378,8 @@ FOLLOWER_LAGGING: Final = HealthCheck(
     causes=(*causes.CATCHING_UP, causes.MOVED),
     of_leader=True,
     warm_up=65.0,
+    lowers_tolerance=True,
+    caused_by_restart=True,
 )
 
 
@@ -379,6 +407,7 @@ TERM_TOO_HIGH: Final = HealthCheck(
     subject=Subject.MEMBER,
     needs=(TERMS,),
     can_tell=_can_tell_terms,
+    caused_by_restart=True,
 )
 
 

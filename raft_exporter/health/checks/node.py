@@ -51,6 +51,10 @@ NODE_ISOLATED: Final = HealthCheck(
     subject=Subject.NODE,
     show_pending=True,
     ends_with_sidecar=True,
+    lowers_tolerance=True,
+    caused_by_restart=True,
+    member_is_out=True,
+    is_held=False,  # otherwise, this ticket would outlast the page that inhibits it
 )
 
 
@@ -85,6 +89,7 @@ NODE_REMOVED: Final = HealthCheck(
     show_pending=True,
     causes=(_NOT_FORMED,),
     ends_with_sidecar=True,
+    caused_by_restart=True,
 )
 
 
@@ -128,6 +133,7 @@ ADDRESS_CHANGED: Final = HealthCheck(
     subject=Subject.NODE,
     can_tell=has_status,
     causes=(_ID_TWICE,),
+    caused_by_restart=True,
 )
 
 
@@ -171,6 +177,8 @@ DISK_FULL: Final = HealthCheck(
     show_pending=True,
     needs=(DISK,),
     can_tell=has_disk,
+    inhibits=("disk_full_soon",),
+    lowers_tolerance=True,
 )
 DISK_FULL_SOON: Final = HealthCheck(
     name="disk_full_soon",
@@ -262,6 +270,8 @@ SOURCE_DOWN: Final = HealthCheck(
     subject=Subject.NODE,
     causes=(*_API_FAILURES.values(), *_BAD_CERTIFICATES.values()),
     ends_with_sidecar=True,
+    caused_by_restart=True,
+    may_lack_id=True,
 )
 TOKEN_REFUSED: Final = HealthCheck(
     name="token_refused",
@@ -274,6 +284,8 @@ TOKEN_REFUSED: Final = HealthCheck(
     condition=lambda seen: [Finding(detail=seen.sidecar.refused_token)] if seen.sidecar.refused_token else [],
     subject=Subject.NODE,
     ends_with_sidecar=True,
+    caused_by_restart=True,
+    may_lack_id=True,
 )
 
 
@@ -345,6 +357,8 @@ STATE_UNKNOWN: Final = HealthCheck(
     condition=_state_unknown,
     subject=Subject.NODE,
     ends_with_sidecar=True,
+    caused_by_restart=True,
+    may_lack_id=True,
 )
 
 
@@ -424,4 +438,6 @@ TEST_ALERT: Final = HealthCheck(
     condition=lambda seen: [Finding()] if seen.sidecar.test_alert else [],
     subject=Subject.NODE,
     ends_with_sidecar=True,
+    states_effect=True,
+    is_held=False,
 )

@@ -110,6 +110,21 @@ QUORUM_LOST: Final = HealthCheck(
     show_pending=True,
     restart=Restart.NO_OTHER,
     causes=tuple(dict.fromkeys(_WITHOUT_QUORUM.values())),
+    inhibits=(
+        "quorum_at_risk",
+        "no_leader",
+        "leader_stalled",
+        "leader_unresponsive",
+        "leader_deposed",
+        "apply_stalled",
+        "commit_stalled",
+        "peer_offline",
+        "peer_stalled",
+        "node_isolated",
+    ),
+    means_no_majority=True,
+    about_voters=True,
+    keep_firing=60,  # it inhibits all tickets. If it ended first, Alertmanager would send them
 )
 _BOOTSTRAPPED: Final = Cause(
     "bootstrapped",
@@ -144,6 +159,8 @@ TWO_CLUSTERS: Final = HealthCheck(
     one_sidecar=True,
     causes=(_BOOTSTRAPPED,),
     warm_up=20.0,
+    inhibits=("peer_offline", "peer_unreachable", "replication_stalled", "follower_lagging", "token_refused"),
+    states_effect=True,
 )
 DEPARTED: Final = Cause(
     "departed",
@@ -243,4 +260,7 @@ QUORUM_AT_RISK: Final = HealthCheck(
     "servers with empty data directories. Do not restart {others} until then.",
     restart=Restart.NO_OTHER,
     causes=(*_AT_RISK.values(), _BROKEN_LINK, DEPARTED),
+    caused_by_restart=True,
+    about_voters=True,
+    is_outage=True,
 )

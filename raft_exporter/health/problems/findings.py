@@ -7,11 +7,10 @@ from typing import Final
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
-from raft_exporter.health.checks import ABOUT_WRITES, BY_NAME, CHECKS, importance
+from raft_exporter.health.checks import BY_NAME, CHECKS, importance
 from raft_exporter.health.checks.check import CheckInput, Finding, Key, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
-from raft_exporter.health.checks.members import PEER_OFFLINE
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS
+from raft_exporter.health.checks.quorum import TWO_CLUSTERS
 from raft_exporter.health.problems.cant_tell import CantTell
 from raft_exporter.health.problems.cause_debounce import CauseDebounce
 from raft_exporter.health.problems.problem import Phase, Problem
@@ -19,7 +18,7 @@ from raft_exporter.health.voters.standing import Absence
 
 _START: Final = 60.0
 """Seconds after which a cluster is no longer starting, even if not all voters were online yet."""
-_OUTAGES: Final = {QUORUM_AT_RISK.name, PEER_OFFLINE.name, *ABOUT_WRITES}
+_OUTAGES: Final = {check.name for check in CHECKS if check.is_outage or check.affects_writes}
 """If one of these fires at another sidecar, that sidecar has already waited for the cluster to start."""
 
 

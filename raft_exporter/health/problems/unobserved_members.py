@@ -8,13 +8,12 @@ from typing import Final
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
+from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import CheckInput
-from raft_exporter.health.checks.leader import LEADER_STALLED
-from raft_exporter.health.checks.members import PEER_STALLED
 from raft_exporter.health.voters.following import unknown_following
 from raft_exporter.health.voters.standing import Absence
 
-_STALLS: Final = {LEADER_STALLED.name, PEER_STALLED.name}
+_STALLS: Final = {check.name for check in CHECKS if check.is_stall}
 
 
 class UnobservedMembers:

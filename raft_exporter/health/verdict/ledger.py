@@ -13,10 +13,10 @@ from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Key, Subject
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
-from raft_exporter.health.problems.inhibition import LOWER_TOLERANCE, is_form
+from raft_exporter.health.problems.inhibition import is_form
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.ballot import lacks_node_source
-from raft_exporter.health.verdict.vote import NO_MAJORITY, Vote
+from raft_exporter.health.verdict.vote import Vote
 from raft_exporter.health.voters.standing import Standing, Voter
 
 _KEPT: Final = 120.0
@@ -177,7 +177,7 @@ def _is_obsolete(problem: Problem, state: ClusterState, vote: Vote, voters: Mapp
     check = problem.check
     if check.ends_with_sidecar or any(peer not in state.members for peer in problem.members):
         return True
-    if check.name in NO_MAJORITY:
+    if check.means_no_majority:
         return vote.leader is not None
     if check.of_leader and vote.leader not in {None, problem.leader}:
         return True
@@ -206,7 +206,7 @@ def _as_unverified(problem: Problem) -> Problem:
 def _doubted(unverified: Iterable[Problem], firing: Iterable[Problem], vote: Vote) -> set[str]:
     """Return the voters with a problem that is unverified, or that only late reports have."""
     late = (problem for problem in firing if problem.sidecars.isdisjoint(vote.fresh))
-    return {problem.peer for problem in (*unverified, *late) if problem.check.name in LOWER_TOLERANCE}
+    return {problem.peer for problem in (*unverified, *late) if problem.check.lowers_tolerance}
 
 
 def _rests_on(problem: Problem, doubted: set[str]) -> bool:

@@ -17,7 +17,7 @@ from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.problems.findings import Findings
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.ledger import Ledger
-from raft_exporter.health.verdict.vote import NO_MAJORITY, Vote
+from raft_exporter.health.verdict.vote import Vote
 from raft_exporter.health.voters.failure_tolerance import Quorum, quorum_of
 from raft_exporter.health.voters.standing import Standing, Voter
 
@@ -116,7 +116,7 @@ def judge(
 
 def _is_alone(vote: Vote, agreed: Iterable[Problem]) -> bool:
     """Return whether the sidecars in this vote may be a minority that is cut off."""
-    claims = (problem for problem in agreed if problem.check.name in NO_MAJORITY)
+    claims = (problem for problem in agreed if problem.check.means_no_majority)
     return not vote.credible or (
         vote.leader is None and not all(vote.proves(claim.sidecars) for claim in claims)
     )
@@ -136,7 +136,7 @@ def _is_proven(problem: Problem, vote: Vote, quorum: Quorum | None, *, alone: bo
         return True
     if alone or check is WRITES_UNKNOWN or (check is QUORUM_LOST and not (quorum and quorum.lost)):
         return False
-    return check.name not in NO_MAJORITY or vote.proves(problem.sidecars)
+    return not check.means_no_majority or vote.proves(problem.sidecars)
 
 
 def _by_phase(problems: Iterable[Problem]) -> tuple[tuple[Problem, ...], tuple[Problem, ...]]:
@@ -167,7 +167,7 @@ def _suspected_writes(suspected: Iterable[Problem]) -> bool | None:
 def _has_leader(state: ClusterState, vote: Vote, problems: Iterable[Problem], now: float) -> bool | None:
     if vote.leader is not None:
         return True
-    if any(problem.check.name in NO_MAJORITY for problem in problems):
+    if any(problem.check.means_no_majority for problem in problems):
         return False
     # Telemetry shows a leader without its name. A member that this node names has lost the vote.
     own = leadership(state, now)

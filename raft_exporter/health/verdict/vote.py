@@ -26,10 +26,6 @@ from raft_exporter.health.verdict.ballot import Ballot, ballot, missed_removal
 from raft_exporter.health.voters.links import broken_links
 from raft_exporter.health.voters.standing import UNKNOWN_LOG, Absence, Standing, Voter
 
-NO_MAJORITY: Final = frozenset({QUORUM_LOST.name, NO_LEADER.name})
-"""The checks that say that no majority works. To a node that is cut off, it always looks like that."""
-
-_ABOUT_VOTERS: Final = (QUORUM_LOST, QUORUM_AT_RISK)
 _STANDINGS: Final = {str(standing): standing for standing in Standing}
 _ABSENCES: Final = {str(absence): absence for absence in Absence}
 _LOST: Final = Voter(Standing.LOST, "is unavailable, according to most sidecars")
@@ -163,7 +159,7 @@ class Vote:
         for key in failing.keys() | pending.keys():
             sidecars = failing.get(key, set())
             problem = own.get(key) or self._reported(key, sidecars, voters)
-            awaits_proof = key[0] in NO_MAJORITY and pending[key] and not self.proves(sidecars)
+            awaits_proof = problem.check.means_no_majority and pending[key] and not self.proves(sidecars)
             if self._is_agreed(problem, sidecars) and not awaits_proof:
                 yield self._agreed(problem, Phase.FIRING, sidecars)
             elif problem.check.show_pending and self._is_agreed(problem, sidecars | pending[key]):
@@ -192,12 +188,12 @@ class Vote:
         if problem.check.needs_one_sidecar:
             return bool(sidecars)
         if problem.check.subject is Subject.CLUSTER:  # each sidecar must count the same ballots
-            about = self._missed_by(sidecars) if problem.check in _ABOUT_VOTERS else []
+            about = self._missed_by(sidecars) if problem.check.about_voters else []
             problem = replace(problem, members=about)
         against = sum(
             reporter not in sidecars
             and ballot(received, problem) is Ballot.PASSING
-            and (name in NO_MAJORITY or name not in received.assessment.abstains)
+            and (problem.check.means_no_majority or name not in received.assessment.abstains)
             and not any(missed_removal(received, self.recent[other], problem) for other in sidecars)
             for reporter, received in self.credible.items()
         )
@@ -254,7 +250,7 @@ class Vote:
 
     def _missing(self, check: HealthCheck, voters: Mapping[str, Voter]) -> list[str]:
         """Return the members that a problem of the cluster is about."""
-        if check not in _ABOUT_VOTERS:
+        if not check.about_voters:
             return []
         absent = [peer for peer, voter in voters.items() if voter.absence]
         if check is QUORUM_AT_RISK and len(self._voters.difference(absent)) < majority(len(self._voters)):

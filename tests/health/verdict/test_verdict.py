@@ -19,9 +19,10 @@ from raft_exporter.health.advice.recovery import Remedy
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems import findings
-from raft_exporter.health.problems.inhibition import PARTS, is_part
+from raft_exporter.health.problems.inhibition import is_part
 from raft_exporter.health.voters.standing import Standing
 from raft_exporter.sources.sidecars.earlier_reports import converted
+from rules.inhibitions import causes_first
 from tests.cluster.story import examples, probe, refused, status, unreachable
 from tests.health.sidecars import Sidecars
 
@@ -405,12 +406,9 @@ def test_values_of_a_later_version_are_ignored():
     assert {each.standing for each in sidecars["n2"].verdict().voters.values()} == {Standing.COUNTS}
 
 
-def test_the_tables_name_only_checks_that_exist_and_have_no_cycle():
-    assert {*PARTS, *(each for parts in PARTS.values() for each in parts)} <= BY_NAME.keys()
-    order = list(PARTS)
-    assert all(
-        order.index(part) > order.index(whole) for whole in PARTS for part in PARTS[whole] if part in PARTS
-    )
+def test_checks_inhibit_only_checks_that_exist_and_have_no_cycle():
+    assert {name for check in CHECKS for name in check.inhibits} <= BY_NAME.keys()
+    assert len(causes_first(CHECKS, [])) == len(CHECKS)
 
 
 @examples(
