@@ -40,6 +40,9 @@ from raft_exporter.health.voters.standing import REJOIN_TIME, Absence
 _BEHIND: Final = 15.0
 """Seconds that the log of a follower can be behind that of the leader."""
 
+_RELAYED: Final = 10.0
+"""Seconds in which a new sidecar learns the unverified problems from the others."""
+
 _WITHOUT_ENTRIES: Final = 9.5
 """Seconds. Some followers report their log every 5 s, so the third report with the same index is enough.
 
@@ -141,7 +144,9 @@ def _can_tell_applying(seen: CheckInput, finding: Finding) -> bool:
     if finding.peer == seen.state.node.id:
         return seen.trends.state_machine.has_worked
     received = seen.state.reports.latest().get(finding.peer)
-    return received is not None and PEER_STALLED.name not in received.assessment.cant_tell
+    if received is None or finding.peer in received.assessment.cant_tell_members:
+        return False
+    return received.assessment.uptime is None or received.assessment.uptime > _RELAYED
 
 
 PEER_STALLED: Final = HealthCheck(

@@ -58,14 +58,16 @@ class CantTell:
             check.name: WhyCantTell.NO_SOURCE for checks in self.missing_sources.values() for check in checks
         }
         self._checks |= dict.fromkeys(self._warming_up(seen, waiting, has_started), WhyCantTell.WARMING_UP)
+        self.members = self._unobserved.update(seen)
         for problem in silent:
             if _has_lost_source(problem, seen):
                 self._checks[problem.check.name] = WhyCantTell.SOURCE_LOST
+                if problem.check.is_stall and problem.peer == seen.state.node.id:
+                    self.members.add(problem.peer)  # the other sidecars depend on this one's source
             elif problem.check.can_tell and problem.phase is Phase.UNVERIFIED and problem.key in waiting:
                 self._checks[problem.check.name] = (
                     WhyCantTell.WARMING_UP
                 )  # the source is back, as is the fault
-        self.members = self._unobserved.update(seen)
 
     def _warming_up(self, seen: CheckInput, waiting: Mapping[Key, float], has_started: bool) -> set[str]:
         if self._may_have_missed_fault(seen):

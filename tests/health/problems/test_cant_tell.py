@@ -336,3 +336,14 @@ def test_a_sidecar_whose_evaluation_fails_keeps_no_problem_firing_at_the_others(
     sidecars.dead, sidecars.stopped = set(), set()
     assert sidecars.run(15)["n1"].agreed() == set()
     assert not sidecars.advice("n2", "n3").safe
+
+
+@pytest.mark.slow
+def test_two_state_machines_stay_unverified_over_a_restart_and_do_not_keep_each_other_open():
+    fault, loss, repair = (both(*pair) for pair in zip(unapplied("n2"), unapplied("n3"), strict=True))
+    sidecars = fired(Case("peer_stalled n3", 75, fault, loss, repair))
+    during(sidecars, loss, 10)
+    during(sidecars.restart("n3"), loss, 3)
+    assert during(sidecars, loss, 20) >= {"peer_stalled n2", "peer_stalled n3"}
+    during(sidecars, repair, 5)
+    assert sidecars.answers() == {("n1", True)}
