@@ -1,34 +1,24 @@
 from __future__ import annotations
 
 import gc
-import os
-import shutil
-from collections.abc import Callable, Generator, Iterator
+from collections.abc import Generator, Iterator
 from contextlib import closing
 from pathlib import Path
-from typing import Protocol, TypeVar
 
 import pytest
 from hypothesis import settings
 
-from raft_exporter.demo import cluster
-from raft_exporter.demo.openbao import bao
 from raft_exporter.runtime import unix_socket
-from raft_exporter.runtime.errors import RaftExporterError
 from raft_exporter.sources.node_api.finder import Finder
-from tests.harness.home import Home
-from tests.harness.network import Network
+from tests.lab.home import Home
+from tests.lab.network import Network
+from tests.lab.programs import MissingError, find
 
-_T = TypeVar("_T")
 _HOMES = pytest.StashKey[Path]()
 
 # The duration of an example depends on the load of the machine.
 settings.register_profile("untimed", deadline=None)
 settings.load_profile("untimed")
-
-# Each process of pytest-xdist has its own ports: those of a stopped node stay free until it starts again.
-_worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
-cluster.PORTS = cluster.PORTS[_worker :: int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))]
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -37,6 +27,19 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         action="store_true",
         help="run the tests of set-ups with an added label, and those in tests/e2e with all groups at 60 s",
     )
+    parser.addoption("--part", help="run only the tests with this mark part(); see CONTRIBUTING.md")
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Select the tests of --part. Without that option, select those that belong to no part."""
+    parts = {item: mark.args[0] for item in items if (mark := item.get_closest_marker("part"))}
+    chosen = config.getoption("part")
+    if chosen and chosen not in parts.values():
+        raise pytest.UsageError(
+            f"--part: expected one of {', '.join(sorted({*parts.values()}))}, got {chosen}"
+        )
+    config.hook.pytest_deselected(items=[item for item in items if parts.get(item) != chosen])
+    items[:] = [item for item in items if parts.get(item) == chosen]
 
 
 def pytest_collection_finish() -> None:
@@ -66,58 +69,23 @@ def no_width(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("COLUMNS", raising=False)
 
 
-class Need(Protocol):
-    """``need("a browser", find_browser)`` returns the result of ``find_browser``, or ends the test."""
-
-    def __call__(self, part: str, find: Callable[[], _T | None], /) -> _T: ...
+@pytest.fixture(scope="session")
+def namespaces() -> None:
+    """Require the permission to create network namespaces."""
+    with Network():
+        pass
 
 
 @pytest.fixture(scope="session")
-def need() -> Need:
-    """Return a dependency. If it is missing, skip the test. In CI, the test fails.
-
-    A dependency is missing if ``find`` returns None, or raises OSError or RaftExporterError.
-    """
-
-    def require(part: str, find: Callable[[], _T | None]) -> _T:
-        try:
-            found = find()
-            reason = "not found"
-        except (OSError, RaftExporterError) as error:
-            found, reason = None, str(error)
-        if found is not None:
-            return found
-        message = f"needs {part}: {reason}"
-        if os.environ.get("CI", "").lower() in {"1", "true"}:
-            pytest.fail(f"{message} (CI requires all dependencies)", pytrace=False)
-        pytest.skip(message)
-
-    return require
+def raftnodes() -> Path:
+    """Return the path of raftnode."""
+    return Path(find("raftnode"))
 
 
 @pytest.fixture(scope="session")
-def ip(need: Need, tmp_path_factory: pytest.TempPathFactory) -> str:
-    """Return the path of the ``ip`` command, if it can create network namespaces."""
-    ip = need("iproute2", lambda: shutil.which("ip", path=f"{os.environ['PATH']}:/usr/sbin:/sbin"))
-
-    def create_network() -> bool:
-        with Network(ip, 1, tmp_path_factory.mktemp("trial"), seed=0):
-            return True
-
-    need("permission to create network namespaces", create_network)
-    return ip
-
-
-@pytest.fixture(scope="session")
-def raftnodes(need: Need) -> Path:
-    """Return the path of raftnode; see ``need``."""
-    return need("raftnode", cluster.raftnode)
-
-
-@pytest.fixture(scope="session")
-def openbao(need: Need) -> Path:
-    """Return the path of the OpenBao server; see ``need``."""
-    return need("OpenBao", bao)
+def openbao() -> Path:
+    """Return the path of the OpenBao server."""
+    return Path(find("bao"))
 
 
 @pytest.fixture
@@ -134,6 +102,20 @@ def module_home(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPat
     path = request.node.stash[_HOMES] = tmp_path_factory.mktemp("home")
     with closing(Home(path)) as home:
         yield home
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_setup() -> Generator[None, None, None]:
+    """Skip a test if the machine lacks something that it needs. In CI, let it fail."""
+    try:
+        return (yield)
+    except MissingError as missing:
+        if missing.fails:
+            pytest.fail(f"{missing} (CI requires it)", pytrace=False)
+        pytest.skip(str(missing))
+
+
+pytest_runtest_call = pytest_runtest_setup
 
 
 @pytest.hookimpl(wrapper=True)

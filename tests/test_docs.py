@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import re
 import shlex
-import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -21,10 +20,11 @@ import yaml
 from generators.reference.configuration import SHARED, sections
 from raft_exporter import config
 from raft_exporter.cli import main
-from raft_exporter.demo.cluster import Process, free_ports, until
+from raft_exporter.demo.cluster import Process, until
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.views.metrics import METRICS
 from raft_exporter.web import server, stream
-from tests.conftest import Need
+from tests.lab.programs import find
 
 ROOT = Path(__file__).resolve().parents[1]
 DOCS = sorted((ROOT / "docs").rglob("*.md"))
@@ -154,8 +154,8 @@ JOBS = [
 
 
 @pytest.mark.parametrize("text", JOBS)
-def test_prometheus_accepts_the_scrape_job(text: str, tmp_path: Path, need: Need) -> None:
-    promtool = need("promtool", lambda: shutil.which("promtool"))
+def test_prometheus_accepts_the_scrape_job(text: str, tmp_path: Path) -> None:
+    promtool = find("promtool")
     files = set(re.findall(r"/etc/prometheus/raft/([\w.-]+)", text))
     for name in files:
         (tmp_path / name).touch()
@@ -231,9 +231,9 @@ class Hosts:
         return directory
 
 
-def test_the_tls_example_for_three_hosts_works(tmp_path: Path, need: Need) -> None:
+def test_the_tls_example_for_three_hosts_works(tmp_path: Path) -> None:
     for tool in ("openssl", "curl", "bash"):
-        need(tool, lambda tool=tool: shutil.which(tool))  # type: ignore[misc]
+        find(tool)
     hosts = Hosts(tmp_path)
     for number in (0, 1):
         result = hosts.sh(number)

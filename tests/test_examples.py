@@ -1,6 +1,5 @@
 """The examples in deploy/examples are valid."""
 
-import shutil
 import subprocess
 from pathlib import Path
 
@@ -13,6 +12,7 @@ from raft_exporter.cli import main
 from raft_exporter.cli.flags import with_flags
 from raft_exporter.config import Config
 from raft_exporter.sources.node_api import registry
+from tests.lab.programs import find
 
 ROOT = Path(__file__).parents[1]
 EXAMPLES = ROOT / "deploy" / "examples"
@@ -77,10 +77,10 @@ def test_a_helm_chart_gets_a_sidecar_with_valid_flags(path):
     assert {"name": "raft-exporter", "containerPort": 19641} in container["ports"]
 
 
-def test_prometheus_accepts_the_scrape_job(need):
+def test_prometheus_accepts_the_scrape_job():
     path = EXAMPLES / "prometheus.yml"
     assert yaml.safe_load(path.read_text())["scrape_configs"]
-    promtool = need("promtool", lambda: shutil.which("promtool"))
+    promtool = find("promtool")
     result = subprocess.run(
         [promtool, "check", "config", str(path)], capture_output=True, text=True, check=False
     )

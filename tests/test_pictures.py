@@ -9,7 +9,7 @@ import msgspec
 import pytest
 
 from generators.pictures.__main__ import FOLDER, FRAMES, STYLES
-from generators.pictures.camera import camera, chromium
+from generators.pictures.camera import camera
 from generators.pictures.incident import (
     AlertRow,
     Event,
@@ -25,6 +25,7 @@ from generators.pictures.incident import (
 from generators.pictures.timeline import WIDTH, Scale, clock, document, label, lanes, timeline
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.receiver import Notification, NotifiedAlert
+from tests.lab.programs import find
 
 README = (Path(__file__).resolve().parents[1] / "README.md").read_text()
 SVG = "{http://www.w3.org/2000/svg}"
@@ -286,8 +287,8 @@ def test_the_drawing_uses_the_colours_of_the_page_and_has_one_for_every_state():
 
 
 @pytest.mark.slow
-def test_chromium_renders_colours_and_no_overlapping_texts(need, tmp_path):
-    need("chromium", chromium)
+def test_chromium_renders_colours_and_no_overlapping_texts(tmp_path):
+    find("chromium")
     found = []
 
     def show(page):

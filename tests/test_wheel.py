@@ -1,7 +1,6 @@
 """The wheel works in an empty virtual environment. The sdist contains all files of the repository."""
 
 import re
-import shutil
 import subprocess
 import sys
 import zipfile
@@ -11,8 +10,10 @@ import pytest
 import requests
 
 from raft_exporter import __version__
-from raft_exporter.demo.cluster import Process, free_ports, until
+from raft_exporter.demo.cluster import Process, until
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.packaged_files import RULE_FILES
+from tests.lab.programs import find, need
 
 pytestmark = pytest.mark.slow  # they need the package index
 
@@ -44,7 +45,7 @@ def source(tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def program(wheel, need, tmp_path_factory):
+def program(wheel, tmp_path_factory):
     """Install the wheel with the packages of requirements.lock only. Return the path of the command."""
     home = tmp_path_factory.mktemp("empty") / "venv"
 
@@ -161,8 +162,8 @@ def test_a_wheel_from_the_sdist_equals_a_wheel_from_the_repository(source, wheel
     assert contents(build(source, "wheel", tmp_path)) == contents(wheel)
 
 
-def test_the_sdist_contains_every_file_of_the_repository(source, need):
-    git = need("git", lambda: shutil.which("git"))
+def test_the_sdist_contains_every_file_of_the_repository(source):
+    git = find("git")
     need("a git checkout", lambda: (ROOT / ".git").exists() or None)
     listed = subprocess.run(
         [git, "ls-files", "-z"], cwd=ROOT, check=True, capture_output=True, text=True

@@ -20,13 +20,12 @@ import click
 from msgspec import Struct
 
 from bench.detection.faults import FAULTS, Fault
-from bench.shared.cluster_faults import all_online
 from bench.shared.real_detectors import BareProbe, RaftObservations, SidecarLog, StateChange, bare_probe
 from bench.shared.summary import Spread, finish, ratio, spread, table
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.cluster import DemoNode, until
 from raft_exporter.runtime.errors import RaftExporterError
-from tests.harness.cluster import Cluster, Settings
+from tests.lab.raftnodes.cluster import Cluster, Settings
 
 DETECTORS: Final[dict[str, str]] = {
     "sidecar_first": "first other sidecar, confirmed",
@@ -108,7 +107,8 @@ def trial(cluster: Cluster, name: str, victim: DemoNode, rng: random.Random) -> 
         raft = RaftObservations(
             node for node in cluster.nodes.values() if fault.answers or node is not victim
         )
-        with fault.inject(cluster, victim) as injected_at:
+        injected_at = time.time()
+        with fault.inject(cluster, victim):
             delays, reports = _watch(fault, victim.id, injected_at, sidecars=sidecars, raft=raft, probe=probe)
         _wait_until_healthy(cluster)
     return Trial(fault=name, delays=delays, mistakes=mistakes_of(fault, victim.id, reports))
@@ -140,7 +140,7 @@ def _watch(
 
 
 def _wait_until_healthy(cluster: Cluster) -> None:
-    until("every sidecar reports every member as online", lambda: all_online(cluster), within=_HEALTH)
+    until("every sidecar reports every member as online", cluster.all_online, within=_HEALTH)
     cluster.leader()
 
 

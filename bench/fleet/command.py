@@ -33,9 +33,11 @@ from bench.fleet.server import Fleet, configuration
 from bench.shared.checkout import baseline_source
 from bench.shared.run import run
 from bench.shared.summary import finish, table
-from raft_exporter.demo.cluster import Process, free_ports
+from raft_exporter.demo.cluster import Process
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import DemoError
 from raft_exporter.web.app import SERIES
+from tests.lab.programs import find
 
 RULES: Final = tuple(sorted((Path(__file__).resolve().parents[2] / "rules").glob("*.yml")))
 _ALERTS: Final = next(each for each in RULES if each.name == "raft.alerts.yml")
@@ -88,9 +90,7 @@ async def measure(
     watch: float = _WATCH,
 ) -> Cost:
     """Scrape ``size`` clusters, wait ``settle`` seconds, and measure for ``watch`` seconds."""
-    program = shutil.which("prometheus")
-    if program is None:
-        raise DemoError("Prometheus is not installed")
+    program = find("prometheus")
     shipped = {path.name: path.read_text() for path in RULES}
     asked = queries() if panels else {}
     shown = [{"rules": [{"expr": each.expression} for each in panel]} for panel in asked.values()]

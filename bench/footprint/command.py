@@ -41,8 +41,8 @@ from bench.shared.checkout import baseline_source
 from bench.shared.run import run
 from bench.shared.summary import finish, median_ratio, rounded, table
 from raft_exporter.runtime.errors import DemoError, RaftExporterError
-from tests.exam.cluster import VARIANTS
-from tests.systems.cluster import SYSTEMS
+from tests.lab.servers.systems import SYSTEMS
+from tests.lab.servers.variants import VARIANTS
 
 _SCRAPE_SECONDS: Final = 5.0
 _PROBES: Final = 6.0
@@ -202,9 +202,9 @@ async def measure_memory(setup: Setup) -> list[Figure]:
 
 
 async def measure_start(setup: Setup) -> list[Figure]:
-    """Measure the time and the CPU time from the start of the process to the first successful scrape."""
+    """Measure the time and the CPU time from the start to the first scrape, and the time to stop."""
     clusters = [Members(3), Members(3)]
-    passed, cpu = [], []
+    passed, cpu, stopped = [], [], []
     async with clusters[0].serving(), clusters[1].serving():
         ours, baseline = setup.sidecars("start", clusters)
         for _ in range(setup.n + 1):
@@ -214,10 +214,12 @@ async def measure_start(setup: Setup) -> list[Figure]:
                     used.append(usage(program.pid).cpu * 1000)
             passed.append((ours.started_in * 1000, baseline.started_in * 1000))
             cpu.append((used[0], used[1]))
+            stopped.append((ours.stopped_in * 1000, baseline.stopped_in * 1000))
     # The first start also creates the database, and reads files that are not in the page cache.
     return [
         compare("start to first scrape, ms", passed[1:], f"commit {setup.baseline}"),
         compare("CPU from start to first scrape, ms", cpu[1:], f"commit {setup.baseline}"),
+        compare("SIGTERM to exit, ms", stopped[1:], f"commit {setup.baseline}"),
     ]
 
 

@@ -17,8 +17,10 @@ import aiohttp
 
 from bench.footprint.members import Members
 from bench.shared.checkout import ROOT, output_of
-from raft_exporter.demo.cluster import Process, find_go, free_ports
+from raft_exporter.demo.cluster import Process
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import DemoError
+from tests.lab.programs import find
 
 BLACKBOX: Final = "prometheus-blackbox-exporter"
 BUILD: Final = ROOT / "build"
@@ -53,6 +55,8 @@ class Program(Process):
         self.url = f"http://127.0.0.1:{port}"
         self.started_in = 0.0
         """Seconds from the start of the process to the first successful scrape."""
+        self.stopped_in = 0.0
+        """Seconds from SIGTERM to the end of the process."""
         self._paths = itertools.cycle(paths)
         self._expected = expected
 
@@ -69,7 +73,9 @@ class Program(Process):
             self.started_in = time.perf_counter() - began
             yield
         finally:
+            began = time.perf_counter()
             await asyncio.to_thread(self.stop)
+            self.stopped_in = time.perf_counter() - began
 
     async def scrape(
         self, session: aiohttp.ClientSession, encoding: str = "identity", accept: str = _ACCEPT
@@ -103,9 +109,7 @@ def sidecar(name: str, source: Path, members: Members, home: Path) -> Program:
 
 def blackbox(targets: Iterable[str], home: Path) -> Program:
     """Return a prometheus-blackbox-exporter. Each scrape opens a TCP connection to the next target."""
-    command = shutil.which(BLACKBOX)
-    if command is None:
-        raise DemoError(f"{BLACKBOX} is not installed; it is a package of Debian and Ubuntu")
+    command = find(BLACKBOX)
     (port,) = free_ports(1)
     config = home / "blackbox.yml"
     config.write_text("modules: {tcp_connect: {prober: tcp}}\n")
@@ -116,9 +120,7 @@ def blackbox(targets: Iterable[str], home: Path) -> Program:
 
 def client_golang(name: str, exposition: bytes, home: Path) -> Program:
     """Return a program with client_golang that serves the same metrics as ``exposition``."""
-    go = find_go()
-    if go is None:
-        raise DemoError("Go is not installed; the comparison with client_golang requires it")
+    go = find("go")
     built = BUILD / "constmetrics"
     output_of([go, "build", "-o", str(built), "."], ROOT / "bench" / "go")
     file = home / f"{name}.txt"

@@ -8,7 +8,6 @@ from __future__ import annotations
 import math
 import os
 import random
-import shutil
 import statistics
 import sys
 import threading
@@ -29,11 +28,9 @@ from bench.footprint.usage import usage
 from bench.shared.checkout import baseline_source
 from bench.shared.summary import table
 from raft_exporter.demo.cluster import until
-from tests.exam.cluster import VARIANTS, SecuredCluster, own_mounts
-from tests.exam.timeline import Timeline
-from tests.harness.bridge import Bridge
-from tests.harness.network import enter
-from tests.systems.openbao import AUDIT_LOG
+from tests.lab.servers.cluster import on_own_hosts
+from tests.lab.servers.openbao import AUDIT_LOG
+from tests.lab.servers.variants import VARIANTS
 
 _SCRAPE: Final = 15.0
 _SETTLE: Final = 12.0
@@ -261,7 +258,6 @@ def measure(
 
     With a ``spare_core``, the sidecars run on one core, and the servers and their client on the others.
     """
-    own_mounts()
     exporter = [sys.executable, "-m", "raft_exporter"]
     if spare_core:
         spare, *others = sorted(os.sched_getaffinity(0))
@@ -270,18 +266,10 @@ def measure(
     older = [] if baseline is None else ["env", f"--chdir={baseline_source(baseline, home)}", *exporter]
     is_possible = {Watcher.SCRAPE: VARIANTS[variant].telemetry, Watcher.BASELINE: bool(older)}
     costs = [Cost(system, watcher) for watcher in Watcher if is_possible.get(watcher, True)]
-    with ExitStack() as stack:
-        network = stack.enter_context(Bridge(shutil.which("ip"), home))
-        enter(network.outside)
-        cluster = SecuredCluster(
-            system,
-            replace(VARIANTS[variant], prometheus=True),
-            home,
-            network=network,
-            exporter=exporter,
-            timeline=Timeline(home / "timeline.log"),
-        )
-        lab = _Lab(stack.enter_context(cluster), older)
+    with on_own_hosts(
+        system, replace(VARIANTS[variant], prometheus=True), home, exporter=exporter
+    ) as cluster:
+        lab = _Lab(cluster, older)
         time.sleep(_SETTLE)
         steps: dict[str, tuple[int, Callable[[Cost], None]]] = {
             "idle": (1, lambda cost: lab.idle(cost, seconds)),

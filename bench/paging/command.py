@@ -21,13 +21,14 @@ from typing import Final
 
 import click
 
-from bench.shared.observer import DirectNotifications, Observer, notified_at
-from bench.shared.pages import FAULTS, PHASES, Moments, Page, split, verdict_of_most
+from bench.paging.observer import Observer, notified_at
+from bench.paging.pages import FAULTS, PHASES, Moments, Page, split, verdict_of_most
 from bench.shared.real_detectors import state_changes
 from bench.shared.summary import finish, table
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.demo.cluster import DemoNode, until
-from tests.harness.cluster import Cluster, Settings
+from tests.lab.monitoring import Alerting
+from tests.lab.raftnodes.cluster import Cluster, Settings
 
 INTERVALS: Final = ("5s", "15s")
 """Scrape intervals."""
@@ -50,24 +51,23 @@ class Trial:
         self.at = 0.0
         self.victims: list[DemoNode] = []
 
-    def play(
-        self, name: str, observers: Sequence[Observer], direct: DirectNotifications, wait: float
-    ) -> None:
+    def play(self, name: str, observers: Sequence[Observer], direct: Alerting, wait: float) -> None:
         """Cause the fault after ``wait`` seconds, and wait for all notifications."""
         time.sleep(wait)
+        self.victims = self.fault.victims(self.cluster)
         self.at = time.time()
-        self.victims = self.fault.inject(self.cluster)
-        for page in self.fault.pages:
-            for observer in observers:
-                what = f"{name}: {page.alert}, scraped every {observer.interval}"
-                until(what, partial(notified_at, observer.receiver, name, page), _PATIENCE)
-            notified = partial(notified_at, direct.receiver, name, page)
-            until(f"{name}: {page.alert}, from the sidecars", notified, _PATIENCE)
+        with self.fault.cause(*self.victims):
+            for page in self.fault.pages:
+                for observer in observers:
+                    what = f"{name}: {page.alert}, scraped every {observer.interval}"
+                    until(what, partial(notified_at, observer, name, page), _PATIENCE)
+                notified = partial(notified_at, direct, name, page)
+                until(f"{name}: {page.alert}, from the sidecars", notified, _PATIENCE)
 
     def moments(self, name: str, observer: Observer, page: Page) -> Moments:
         """Return the time of each step."""
         logs = [list(state_changes(sidecar.log.read_text())) for sidecar in self.cluster.sidecars.values()]
-        notified = notified_at(observer.receiver, name, page)
+        notified = notified_at(observer, name, page)
         assert notified is not None, name
         return Moments(
             fault=self.at,
@@ -84,11 +84,12 @@ def measure(n: int, seed: int, home: Path) -> dict[tuple[str, str, str], list[di
     rng = random.Random(seed)
     names = [(f"{kind} {number}", kind) for kind in FAULTS for number in range(n)]
     trials = {}
-    direct = DirectNotifications(home / "direct")
+    direct = Alerting(home, {})
+    direct.prometheus = None  # only the sidecars notify this Alertmanager
     for place, (name, kind) in enumerate(names):
         directory = home / f"c{place}"
         directory.mkdir()
-        settings = Settings(store="bolt", alertmanager=direct.url, name=name)
+        settings = Settings(store="bolt", alertmanager=direct.alertmanager_url, name=name)
         trials[name] = Trial(kind, Cluster(directory, settings=settings))
     clusters = {name: trial.cluster for name, trial in trials.items()}
     observers = [Observer(home / interval, interval, clusters) for interval in INTERVALS]
@@ -102,7 +103,7 @@ def measure(n: int, seed: int, home: Path) -> dict[tuple[str, str, str], list[di
             for started in [threads.submit(cluster.start) for cluster in clusters.values()]:
                 started.result()
             for observer in observers:
-                until("all clusters healthy", partial(observer.all_online, list(clusters)), _PATIENCE)
+                until("all clusters healthy", partial(observer.sees_whole, *clusters), _PATIENCE)
             plays = [
                 threads.submit(trial.play, name, observers, direct, rng.uniform(0, _LATEST_START))
                 for name, trial in trials.items()
@@ -112,7 +113,7 @@ def measure(n: int, seed: int, home: Path) -> dict[tuple[str, str, str], list[di
         phases: dict[tuple[str, str, str], list[dict[str, float]]] = {}
         for name, trial in trials.items():
             for page in trial.fault.pages:
-                alone = (notified_at(direct.receiver, name, page) or math.inf) - trial.at
+                alone = (notified_at(direct, name, page) or math.inf) - trial.at
                 for observer in observers:
                     row = split(trial.moments(name, observer, page), _HOLD if page.holds else 0.0)
                     row[ALONE] = alone

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import shutil
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Final, Literal
@@ -11,7 +10,7 @@ from typing import Final, Literal
 from msgspec import Struct
 from playwright.sync_api import Browser, Page, sync_playwright
 
-from raft_exporter.runtime.errors import DemoError
+from tests.lab.programs import find
 
 _SCHEMES: Final[dict[Literal["light", "dark"], str]] = {"light": "", "dark": "-dark"}
 """The suffix of the file name for each color scheme."""
@@ -46,18 +45,10 @@ class Camera:
             page.close()
 
 
-def chromium() -> str:
-    """Return the path of the system's Chromium; DemoError if it is not installed."""
-    for name in ("chromium", "chromium-browser", "google-chrome"):
-        if (path := shutil.which(name)) is not None:
-            return path
-    raise DemoError("Chromium is not installed")
-
-
 @contextlib.contextmanager
 def camera(folder: Path) -> Iterator[Camera]:
     """Start Chromium; DemoError if it is not installed."""
-    program = chromium()
+    program = find("chromium")
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=program, args=CHROMIUM_FLAGS)
         try:

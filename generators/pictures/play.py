@@ -19,13 +19,10 @@ from generators.pictures.incident import (
     row,
 )
 from raft_exporter.demo.cluster import SidecarProcess, until
-from raft_exporter.demo.monitoring import Watch, alertmanager_example, shipped_rules
-from raft_exporter.demo.receiver import Receiver
 from raft_exporter.demo.writer import Writer
-from raft_exporter.runtime.errors import DemoError
 from raft_exporter.runtime.packaged_files import rule_texts
-from tests.harness.cluster import Cluster, Settings
-from tests.harness.monitoring import WHOLE, Monitoring
+from tests.lab.monitoring import Alerting, Monitoring
+from tests.lab.raftnodes.cluster import Cluster, Settings
 
 _CLUSTER: Final = "orders"
 _SIZE: Final = 3
@@ -46,25 +43,20 @@ def play(home: Path, look: Callable[[SidecarProcess], None]) -> Incident:
     ``look`` is called with the leader's sidecar after the first notification. DemoError if a step takes too
     long, or if Prometheus or Alertmanager are not installed.
     """
-    cluster, receiver = Cluster(home, _SIZE, Settings(store="bolt", name=_CLUSTER)), Receiver()
-    watch = Watch(
-        {_CLUSTER: cluster.targets}, shipped_rules(home), _SCRAPES, alertmanager_example(receiver.url)
-    )
-    monitoring = Monitoring(home, watch)
-    if len(monitoring.processes) < 2:
-        raise DemoError("Prometheus and Alertmanager are not installed")
-    with receiver, monitoring, cluster, Writer(list(cluster.nodes.values())):
-        _wait("a healthy cluster", lambda: _has_result(monitoring, WHOLE))
+    cluster = Cluster(home, _SIZE, Settings(store="bolt", name=_CLUSTER))
+    monitoring = Alerting(home, {_CLUSTER: cluster.targets}, interval=_SCRAPES)
+    with monitoring, cluster, Writer(list(cluster.nodes.values())):
+        _wait("a healthy cluster", lambda: monitoring.sees_whole(_CLUSTER))
         time.sleep(_MARGIN_SECONDS)
         leader, node = cluster.leader(), cluster.followers()[-1]
         since = time.time()
         node.kill()
-        _wait("a notification", lambda: bool(receiver.notifications))
+        _wait("a notification", lambda: bool(monitoring.notifications))
         look(cluster.sidecars[leader.id])
         time.sleep(max(since + _DOWN_FOR - time.time(), 0))
         back = time.time() - since
         node.start()
-        _wait("all alerts to resolve", lambda: _all_resolved(notices_of(receiver.notifications, since)))
+        _wait("all alerts to resolve", lambda: _all_resolved(notices_of(monitoring.notifications, since)))
         time.sleep(_MARGIN_SECONDS)
         alerts, tolerance, reports = _query_results(monitoring, cluster, node.id, since)
         return Incident(
@@ -77,7 +69,7 @@ def play(home: Path, look: Callable[[SidecarProcess], None]) -> Incident:
             tolerance=tolerance,
             reports=reports,
             alerts=alerts,
-            notices=notices_of(receiver.notifications, since),
+            notices=notices_of(monitoring.notifications, since),
         )
 
 
@@ -104,10 +96,6 @@ def _query_results(
         reports.append(row(f"{each}'s sidecar", "on this node" if each == node else "", states, since))
     alerts = alert_rows(ask('ALERTS{severity!="info"}'), since, rule_texts().values())
     return alerts, row("failure tolerance", "lowest of all sidecars", tolerance, since), tuple(reports)
-
-
-def _has_result(monitoring: Monitoring, expression: str) -> bool:
-    return monitoring.ready() and bool(monitoring.query(expression))
 
 
 def _all_resolved(notices: Sequence[Notice]) -> bool:

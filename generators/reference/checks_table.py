@@ -14,23 +14,6 @@ from raft_exporter.sources.node_api.registry import SYSTEMS
 PAGE: Final = Path(__file__).resolve().parents[2] / "docs" / "systems.md"
 TABLE: Final = re.compile(r"^\| check \|.*\n(?:\|.*\n)+", re.MULTILINE)
 
-PROVED: Final = {
-    "commit_slow",
-    "commit_stalled",
-    "disk_full",
-    "disk_full_soon",
-    "follower_lagging",
-    "leader_deposed",
-    "leader_stalled",
-    "leader_unresponsive",
-    "log_growing",
-    "no_leader",
-    "peer_stalled",
-    "replication_stalled",
-    "voters_missing",
-}
-"""The checks that a fault raises on real servers. tests/systems/test_checks_table.py compares the two."""
-
 _ORDER: Final = tuple(Condition)
 
 
@@ -47,9 +30,9 @@ def table() -> str:
     for check in CHECKS:
         conditions = {system: condition_of(check, adapter) for system, adapter in SYSTEMS.items()}
         if set(conditions.values()) != {Condition.ALWAYS}:
-            mark = " ✓" if check.name in PROVED else ""
-            cells = (each if each is Condition.NEVER else f"{each}{mark}" for each in conditions.values())
-            lines.append(f"| [{check.name}](alerts.md#{check.alert.lower()}) | {' | '.join(cells)} |")
+            lines.append(
+                f"| [{check.name}](alerts.md#{check.alert.lower()}) | {' | '.join(conditions.values())} |"
+            )
     return "\n".join(lines) + "\n"
 
 

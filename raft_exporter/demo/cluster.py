@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-import contextlib
 import os
-import random
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import time
@@ -20,6 +17,7 @@ from typing import Any, Final, Generic, Self, TypeVar
 import requests
 import yaml
 
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import ClientError, DemoError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.views.cluster_view import ClusterView
@@ -30,9 +28,6 @@ _HOST: Final = "127.0.0.1"
 _SHORTEST_PAUSE: Final = 0.02
 _LONGEST_PAUSE: Final = 0.1
 _REPOSITORY: Final = Path(__file__).resolve().parents[2]
-PORTS = range(20000, 32768)
-"""Above the default ports of a sidecar, and below those from which the kernel takes outgoing connections."""
-_used_ports: Final[set[int]] = set()
 
 SUCCESS: Final = range(200, 300)
 """The HTTP status codes of a request that succeeded."""
@@ -61,21 +56,6 @@ def raftnode() -> Path:
     if result.returncode:
         raise DemoError(f"can't build raftnode: {' '.join(result.stderr.split())}")
     return built
-
-
-def free_ports(count: int) -> list[int]:
-    """Return unused loopback ports. None is returned again before half of them have been used."""
-    found: list[int] = []
-    if len(_used_ports) > len(PORTS) // 2:
-        _used_ports.clear()
-    while len(found) < count:
-        port = random.choice(PORTS)  # noqa: S311 - not a secret
-        with socket.socket() as sock, contextlib.suppress(OSError):
-            sock.bind((_HOST, port))
-            if port not in _used_ports:
-                _used_ports.add(port)
-                found.append(port)
-    return found
 
 
 def until(what: str, ask: Callable[[], _T | None], within: float = 30.0) -> _T:

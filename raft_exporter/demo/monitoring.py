@@ -12,7 +12,8 @@ import requests
 import yaml
 from msgspec import Struct
 
-from raft_exporter.demo.cluster import Process, ProcessGroup, free_ports
+from raft_exporter.demo.cluster import Process, ProcessGroup
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.packaged_files import alertmanager_text, rule_texts
 
 _HOST: Final = "127.0.0.1"

@@ -9,7 +9,8 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import Any, Final
 
-from raft_exporter.demo.cluster import SUCCESS, RaftCluster, RaftNode, free_ports, until
+from raft_exporter.demo.cluster import SUCCESS, RaftCluster, RaftNode, until
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import DemoError
 from raft_exporter.runtime.packaged_files import openbao_policy
 

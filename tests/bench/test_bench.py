@@ -11,7 +11,7 @@ from bench.detection.faults import FAULTS
 from bench.shared.real_detectors import StateChange, state_changes
 from bench.shared.summary import Spread, percentile, ratio, spread, table
 from raft_exporter.cluster.states import State
-from raft_exporter.demo.cluster import raftnode
+from tests.lab.programs import find
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 LOG = """\
@@ -159,8 +159,8 @@ def test_the_summary_has_each_fault_and_detector():
 
 
 @pytest.mark.slow
-def test_detection_ends_with_one_json_object(need):
-    need("raftnode", raftnode)
+def test_detection_ends_with_one_json_object():
+    find("raftnode")
     result = last_line("detection", "--n", "1", "--fault", "kill")
     kill = result["kill"]
     assert set(kill) == set(detection.DETECTORS)

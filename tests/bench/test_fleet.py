@@ -1,7 +1,6 @@
 from __future__ import annotations
 
 import asyncio
-import shutil
 from pathlib import Path
 from typing import Any
 
@@ -14,7 +13,7 @@ from bench.fleet.cluster import NODES, VICTIM, SyntheticCluster, only, read_by, 
 from bench.fleet.prometheus import Evaluations, intervals, paced
 from bench.fleet.server import Fleet, configuration
 from raft_exporter.views.metrics import METRICS
-from tests.conftest import Need
+from tests.lab.programs import find
 
 RULES = """\
 groups:
@@ -194,8 +193,8 @@ def test_the_output_has_sizes_groups_and_the_most_expensive_rules() -> None:
 
 
 @pytest.mark.slow
-def test_a_real_prometheus_evaluates_the_shipped_rules_over_a_fleet(need: Need) -> None:
-    need("prometheus", lambda: shutil.which("prometheus"))
+def test_a_real_prometheus_evaluates_the_shipped_rules_over_a_fleet() -> None:
+    find("prometheus")
     measured = asyncio.run(fleet.measure(1, scrape=1.0, interval=1.0, settle=0.0, watch=3.0))
     assert measured.loaded < measured.exported
     assert measured.recorded > 0

@@ -1,6 +1,5 @@
 from __future__ import annotations
 
-import shutil
 from pathlib import Path
 
 import pytest
@@ -10,7 +9,7 @@ from bench.footprint.command import Figure, compare, lay_out, series
 from bench.shared.checkout import baseline_source
 from raft_exporter.runtime.errors import DemoError
 from tests.bench.test_bench import last_line
-from tests.conftest import Need
+from tests.lab.programs import find
 
 
 @pytest.mark.parametrize(
@@ -48,11 +47,11 @@ def test_an_unknown_commit_is_an_error_of_one_line(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_footprint_ends_with_one_json_object(need: Need) -> None:
-    need("git", lambda: shutil.which("git"))
+def test_footprint_ends_with_one_json_object() -> None:
+    find("git")
     result = last_line("footprint", "--only", "start", "--n", "1", "--baseline", "HEAD")
     names = [figure["name"] for figure in result["figures"]]
-    assert names == ["start to first scrape, ms", "CPU from start to first scrape, ms"]
+    assert names == ["start to first scrape, ms", "CPU from start to first scrape, ms", "SIGTERM to exit, ms"]
     assert all(figure["sidecar"] > 0 < figure["other"] for figure in result["figures"])
 
 

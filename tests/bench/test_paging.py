@@ -2,7 +2,7 @@
 
 import pytest
 
-from bench.shared.pages import FAULTS, PHASES, Moments, split, verdict_of_most
+from bench.paging.pages import FAULTS, PHASES, Moments, split, verdict_of_most
 from bench.shared.real_detectors import StateChange
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import CHECKS

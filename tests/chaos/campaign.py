@@ -8,7 +8,6 @@ from __future__ import annotations
 import argparse
 import itertools
 import os
-import shutil
 import sys
 import tempfile
 import time
@@ -31,10 +30,18 @@ from tests.chaos import verdict
 from tests.chaos.reader import Reader
 from tests.chaos.timeline import Timeline
 from tests.chaos.verdict import Usage, Violation
-from tests.e2e.alert_log import AlertLog
-from tests.harness.expected_states import World
-from tests.harness.faults import LINK_FAULTS, NODES, SIDECAR_FAULTS, Fault, Kind, PlannedFault, planned_round
-from tests.harness.namespace_cluster import NamespaceCluster
+from tests.lab.alert_log import AlertLog
+from tests.lab.raftnodes.expected_states import World
+from tests.lab.raftnodes.fault_kinds import (
+    LINK_FAULTS,
+    NODES,
+    SIDECAR_FAULTS,
+    Fault,
+    Kind,
+    PlannedFault,
+    planned_round,
+)
+from tests.lab.raftnodes.namespace_cluster import NamespaceCluster
 
 _POLL: Final = 0.5
 _WATCHED: Final = 2.0
@@ -107,12 +114,12 @@ class Campaign:
     After a round without recovery, the cluster is not ``usable``.
     """
 
-    def __init__(self, ip: str, home: Path, seed: int) -> None:
+    def __init__(self, home: Path, seed: int) -> None:
         self.usable = True
         self._seed = seed
         self._history = home / "history.txt"
         faster = "policy: {join_grace: 5}"  # like the alert rules
-        self._cluster = NamespaceCluster(ip, home, seed=seed, timeout=1.0, config=faster)
+        self._cluster = NamespaceCluster(home, seed=seed, timeout=1.0, config=faster)
         self._timeline = Timeline()
         self._usage: defaultdict[tuple[str, int], list[Usage]] = defaultdict(list)
         self._read: Counter[Path] = Counter()
@@ -139,7 +146,7 @@ class Campaign:
         """
         result = Round(number)
         waited = self._cpu_waits()
-        notified = len(self._cluster.notifications)
+        notified = len(self._cluster.monitoring.notifications)
         self._timeline.start_round()
         result.faults = self._cluster.faults = []
         try:
@@ -150,7 +157,7 @@ class Campaign:
         except DemoError as error:
             self.usable = False
             result.violations.append(Violation("no recovery", time.monotonic(), str(error)))
-        result.pages = _pages(self._cluster.notifications[notified:])
+        result.pages = _pages(self._cluster.monitoring.notifications[notified:])
         result.violations += verdict.pages(result.faults, result.pages, time.monotonic())
         seconds = time.monotonic() - result.began
         result.cpu_wait = max(
@@ -266,7 +273,7 @@ class Campaign:
             firing = self._cluster.on_monitoring_host(query)
         except requests.RequestException:
             return False
-        pages = _pages(self._cluster.notifications)
+        pages = _pages(self._cluster.monitoring.notifications)
         return not firing and AlertLog(pages, self._cluster.CLUSTER).all_resolved()
 
 
@@ -283,13 +290,13 @@ def _usage(pid: int) -> Usage:
     )
 
 
-def _rounds(ip: str, home: Path, seed: int, numbers: Iterator[int], seconds: float) -> Iterator[Round]:
+def _rounds(home: Path, seed: int, numbers: Iterator[int], seconds: float) -> Iterator[Round]:
     """Yield the results of rounds until the time has passed. A cluster without recovery is replaced."""
     end = time.monotonic() + seconds
     for attempt in itertools.count(1):
         folder = home / str(attempt)
         folder.mkdir()
-        with Campaign(ip, folder, seed) as campaign:
+        with Campaign(folder, seed) as campaign:
             while campaign.usable and time.monotonic() < end:
                 yield campaign.run(next(numbers))
             last = Round(0)
@@ -313,15 +320,14 @@ def main() -> int:
     parser.add_argument("--seed", type=int, default=1, help="defines the faults, default 1")
     parser.add_argument("--round", type=int, help="repeat only this round")
     options = parser.parse_args()
-    ip = shutil.which("ip", path=f"{os.environ['PATH']}:/usr/sbin:/sbin")
-    if ip is None or os.geteuid():
-        sys.exit("make chaos needs root and iproute2, to create network namespaces")
+    if os.geteuid():
+        sys.exit("make chaos needs root, to create network namespaces")
     numbers = itertools.count(1) if options.round is None else itertools.repeat(options.round)
     home = Path(tempfile.mkdtemp(prefix="chaos-"))
     rules: Counter[str] = Counter()
     doubtful = 0
     kinds: Counter[str] = Counter()
-    for result in _rounds(ip, home, options.seed, numbers, options.seconds):
+    for result in _rounds(home, options.seed, numbers, options.seconds):
         _print(*result.lines(f"make chaos SEED={options.seed} ROUND={result.number} SECONDS=60"))
         rules.update(each.rule for each in result.violations)
         kinds.update(fault.kind for fault in result.faults)

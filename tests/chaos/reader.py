@@ -11,8 +11,8 @@ from typing import Any, Final, Self
 
 from msgspec import Struct
 
-from tests.harness.hosts import Host
-from tests.harness.network import enter
+from tests.lab.network import enter
+from tests.lab.raftnodes.hosts import Host
 
 _TIMEOUT: Final = 1.0
 

@@ -5,14 +5,15 @@ from contextlib import ExitStack
 
 import pytest
 
-from raft_exporter.demo.cluster import raftnode, until
+from raft_exporter.demo.cluster import until
 from raft_exporter.demo.writer import Writer
 from tests.chaos import verdict
 from tests.chaos.reader import Reader
 from tests.chaos.timeline import Timeline
-from tests.harness.expected_states import World, expected
-from tests.harness.faults import LINK_FAULTS, NODES, SIDECAR_FAULTS, Fault, Kind
-from tests.harness.namespace_cluster import NamespaceCluster
+from tests.lab.programs import find
+from tests.lab.raftnodes.expected_states import World, expected
+from tests.lab.raftnodes.fault_kinds import LINK_FAULTS, NODES, SIDECAR_FAULTS, Fault, Kind
+from tests.lab.raftnodes.namespace_cluster import NamespaceCluster
 
 pytestmark = pytest.mark.slow
 
@@ -37,10 +38,10 @@ CASES = {
 
 
 @pytest.fixture(scope="module")
-def watched(need, ip, tmp_path_factory):
-    need("raftnode", raftnode)
+def watched(namespaces, tmp_path_factory):
+    find("raftnode")
     timeline = Timeline()
-    with NamespaceCluster(ip, tmp_path_factory.mktemp("chaos"), timeout=1.0, monitored=False) as cluster:
+    with NamespaceCluster(tmp_path_factory.mktemp("chaos"), timeout=1.0, monitored=False) as cluster:
         reader = Reader(cluster.hosts, 0.2, timeline.add)
         reader.start()
         try:

@@ -10,7 +10,7 @@ from raft_exporter.demo.receiver import Notification, NotifiedAlert
 from tests.chaos import verdict
 from tests.chaos.timeline import Span
 from tests.chaos.verdict import Usage, Violation
-from tests.harness.faults import NODES, Fault, Kind
+from tests.lab.raftnodes.fault_kinds import NODES, Fault, Kind
 
 END = 60.0
 

@@ -11,8 +11,8 @@ from msgspec import Struct
 
 from raft_exporter.cluster.states import State
 from tests.chaos.reader import SidecarReport
-from tests.harness.expected_states import ABSENT
-from tests.harness.faults import NODES
+from tests.lab.raftnodes.expected_states import ABSENT
+from tests.lab.raftnodes.fault_kinds import NODES
 
 GAP: Final = 2.5
 """Seconds without an answer after which a sidecar counts as silent."""

@@ -17,8 +17,8 @@ from msgspec import Struct
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.receiver import Notification
 from tests.chaos.timeline import Span
-from tests.harness.expected_states import ABSENT, Expected, World, changes, expected
-from tests.harness.faults import NODES, SIDECAR_FAULTS, Fault, Kind
+from tests.lab.raftnodes.expected_states import ABSENT, Expected, World, changes, expected
+from tests.lab.raftnodes.fault_kinds import NODES, SIDECAR_FAULTS, Fault, Kind
 
 MARGIN: Final = 2.0
 _RETURN: Final = 1.5

@@ -7,7 +7,6 @@ and the user of the Compose file.
 from __future__ import annotations
 
 import os
-import shutil
 import sys
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
@@ -17,10 +16,10 @@ from urllib.parse import urlsplit
 
 import requests
 
-from raft_exporter.demo.cluster import Process, ProcessGroup, raftnode
-from raft_exporter.runtime.errors import DemoError
+from raft_exporter.demo.cluster import Process, ProcessGroup
 from tests.deploy.stack import ROOT, Service
-from tests.harness.network import NamespaceThread, Network
+from tests.lab.network import NamespaceThread, Network
+from tests.lab.programs import find
 
 _SCRIPT: Final = Path(__file__).parent / "root.sh"
 
@@ -120,17 +119,6 @@ class Engine(ProcessGroup):
 
 
 def program_of(service: Service) -> list[str]:
-    """Return the installed program that replaces the image; DemoError if it is not installed."""
-    name, _, _ = service.image.partition(":")
-    if name == "raft-exporter/raftnode":
-        return [str(raftnode())]
-    if name == "raft-exporter/raft-exporter":
-        return [sys.executable, "-m", "raft_exporter"]
-    programs = {
-        "prom/prometheus": ("prometheus",),
-        "prom/alertmanager": ("alertmanager", "prometheus-alertmanager"),
-    }
-    for program in programs.get(name, ()):
-        if path := shutil.which(program):
-            return [path]
-    raise DemoError(f"{service.image}: its program is not here")
+    """Return the installed program that replaces the image; MissingError if it is not installed."""
+    name = service.image.partition(":")[0].rpartition("/")[2]
+    return [sys.executable, "-m", "raft_exporter"] if name == "raft-exporter" else [find(name)]

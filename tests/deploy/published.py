@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import json
 import os
-import shutil
 import subprocess
 from pathlib import Path
 from typing import Any, Final
+
+from tests.lab.programs import find
 
 _COMPOSE: Final = "github.com/compose-spec/compose-go/v2@v2.16.2"
 _COMPOSE_SUM: Final = "h1:pTp1DqQwJzFd85GzlWsSszKA1ABrV/ySqsClujIcWA8="
@@ -20,10 +21,7 @@ def compose_schema() -> dict[str, Any]:
     It is part of the Go module for compose files (half a megabyte, Apache License 2.0), which is only
     downloaded.
     """
-    go = shutil.which("go", path=f"{os.environ['PATH']}:/usr/local/go/bin")
-    if go is None:
-        raise FileNotFoundError("Go is needed to fetch it")
-    command = [go, "mod", "download", "-json", _COMPOSE]
+    command = [find("go"), "mod", "download", "-json", _COMPOSE]
     # The checksum above makes other checks of the module unnecessary.
     environment = os.environ | {"GONOSUMDB": "*", "GOFLAGS": ""}
     result = subprocess.run(

@@ -1,6 +1,5 @@
 """deploy/compose matches the Compose specification, and its configurations are valid."""
 
-import shutil
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -16,6 +15,7 @@ from raft_exporter.cli.flags import with_flags
 from raft_exporter.config import Config
 from tests.deploy.published import compose_schema
 from tests.deploy.stack import COMPOSE, ROOT, Service, document, services
+from tests.lab.programs import find, need
 
 SERVICES = services()
 SIDECARS = {name: service for name, service in SERVICES.items() if name.startswith("sidecar")}
@@ -45,7 +45,7 @@ def laid_out(service: Service, place: Path) -> Path:
     return place
 
 
-def test_the_file_matches_the_compose_specification(need):
+def test_the_file_matches_the_compose_specification():
     schema = need("the schema of the compose specification", compose_schema)
     validator = jsonschema.Draft202012Validator(schema)
     validator.validate(document())
@@ -95,11 +95,11 @@ def test_the_configuration_of_a_sidecar_is_valid(service):
         ("alertmanager", "amtool check-config", "SUCCESS"),
     ],
 )
-def test_the_tool_of_a_service_accepts_its_configuration(need, tmp_path, name, check, output):
+def test_the_tool_of_a_service_accepts_its_configuration(tmp_path, name, check, output):
     tool, *verb = check.split()
     file = f"etc/{name}/{name}.yml"
     assert f"--config.file=/{file}" in SERVICES[name].command
-    command = [need(tool, lambda: shutil.which(tool)), *verb, laid_out(SERVICES[name], tmp_path) / file]
+    command = [find(tool), *verb, laid_out(SERVICES[name], tmp_path) / file]
     result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=30)
     assert result.returncode == 0, result.stdout + result.stderr
     assert output in result.stdout

@@ -15,7 +15,7 @@ from raft_exporter import __version__, config
 from tests.cli.commands import printed
 from tests.deploy.published import operator_schema
 from tests.deploy.restricted import violations
-from tests.harness.programs import kubernetes_tool
+from tests.lab.programs import find
 
 pytestmark = pytest.mark.slow
 
@@ -64,8 +64,8 @@ spec:
 
 
 @pytest.fixture(scope="module")
-def helm(need):
-    return kubernetes_tool(need, "helm")
+def helm():
+    return find("helm")
 
 
 class HelmError(Exception):

@@ -13,10 +13,9 @@ from click.testing import CliRunner
 
 from raft_exporter import __version__, config
 from raft_exporter.cli import main
-from tests.conftest import Need
 from tests.deploy.published import operator_schema
 from tests.deploy.restricted import violations
-from tests.harness.programs import kubernetes_tool
+from tests.lab.programs import find
 
 pytestmark = pytest.mark.slow
 
@@ -29,8 +28,8 @@ POD = "statefulset.kubernetes.io/pod-name"
 Resource = dict[str, Any]
 
 
-def built(need: Need, folder: Path) -> list[Resource]:
-    kubectl = kubernetes_tool(need, "kubectl")
+def built(folder: Path) -> list[Resource]:
+    kubectl = find("kubectl")
     result = subprocess.run(
         [kubectl, "kustomize", str(folder)], capture_output=True, text=True, check=False, timeout=60
     )
@@ -40,8 +39,8 @@ def built(need: Need, folder: Path) -> list[Resource]:
 
 
 @pytest.fixture(scope="module")
-def resources(need):
-    return built(need, FOLDER / "example")
+def resources():
+    return built(FOLDER / "example")
 
 
 @pytest.fixture(scope="module")
@@ -183,9 +182,9 @@ def test_the_rules_are_up_to_date():
     assert found == printed("rules", "--format", "kubernetes"), "run make generate"
 
 
-def test_the_dashboards_are_up_to_date(need):
+def test_the_dashboards_are_up_to_date():
     def by_name(resources: list[Resource]) -> dict[str, Resource]:
         return {each["metadata"]["name"]: each for each in resources if each["kind"] == "ConfigMap"}
 
     written = list(yaml.load_all(printed("dashboards", "--format", "kubernetes"), yaml.CSafeLoader))
-    assert by_name(built(need, FOLDER / "monitoring")) == by_name(written)
+    assert by_name(built(FOLDER / "monitoring")) == by_name(written)

@@ -1,7 +1,6 @@
 """The preStop hooks and the scripts for pods in the docs, run as they are written there."""
 
 import re
-import shutil
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -14,6 +13,7 @@ from msgspec.structs import replace
 from raft_exporter.cli import main
 from raft_exporter.health.advice.restart import RestartAdvice
 from tests.cli.conftest import clock
+from tests.lab.programs import find
 from tests.web.fake_sidecar import TOKEN, FakeSidecar, cluster, member
 
 __all__ = ["clock"]
@@ -37,9 +37,9 @@ class Busy(FakeSidecar):
 
 
 @pytest.fixture
-def hook(need, tmp_path):
+def hook(tmp_path):
     """Run the hook with the address of a sidecar. Return how many seconds it sleeps."""
-    need("wget", lambda: shutil.which("wget"))
+    find("wget")
     slept = tmp_path / "slept"
     sleep = tmp_path / "sleep"
     sleep.write_text('#!/bin/sh\nprintf "%${1}s" >> ' + str(slept))

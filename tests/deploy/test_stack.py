@@ -1,6 +1,5 @@
 """Run the services of deploy/compose without a container engine (see ``engine``)."""
 
-from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -9,7 +8,7 @@ import pytest
 from raft_exporter.demo.cluster import until
 from tests.deploy.engine import Container, Engine, program_of
 from tests.deploy.stack import services
-from tests.harness.network import Network
+from tests.lab.network import Network
 
 RUN = [service for name, service in services().items() if name != "grafana"]
 SIDECARS = ("sidecar1", "sidecar2", "sidecar3")
@@ -17,11 +16,11 @@ MEMBERS = {"n1", "n2", "n3"}
 
 
 @pytest.fixture(scope="module")
-def engine(need, ip, tmp_path_factory):
+def engine(namespaces, tmp_path_factory):
     for service in RUN:
-        need(f"the program of {service.image}", partial(program_of, service))
+        program_of(service)
     home = tmp_path_factory.mktemp("stack")
-    with Network(ip, len(RUN), home, seed=0) as network, Engine(network, RUN, home) as engine:
+    with Network(len(RUN)) as network, Engine(network, RUN, home) as engine:
         yield engine
 
 

@@ -1,11 +1,12 @@
 """deploy/systemd: check the unit with systemd's tools. No running systemd is needed."""
 
 import re
-import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
+
+from tests.lab.programs import find
 
 FOLDER = Path(__file__).parents[2] / "deploy" / "systemd"
 NAME = "raft-exporter.service"
@@ -18,9 +19,9 @@ EXPOSURE = 13
 
 
 @pytest.fixture
-def analyze(need, tmp_path):
+def analyze(tmp_path):
     """Run systemd-analyze with the text of a unit."""
-    tool = need("systemd-analyze", lambda: shutil.which("systemd-analyze"))
+    tool = find("systemd-analyze")
 
     def run(text, verb, *flags, drop_ins=()):
         there = text.replace(PROGRAM, "/usr/bin/env")
@@ -84,8 +85,8 @@ def test_the_comment_of_the_drop_in_names_all_credentials():
     assert set(re.findall(r"/run/credentials/raft-exporter\.service/([\w.]+)", path.read_text())) == loaded
 
 
-def test_sysusers_creates_the_user(need):
-    tool = need("systemd-sysusers", lambda: shutil.which("systemd-sysusers"))
+def test_sysusers_creates_the_user():
+    tool = find("systemd-sysusers")
     path = FOLDER / "sysusers.d" / "raft-exporter.conf"
     result = subprocess.run(
         [tool, "--dry-run", str(path)], capture_output=True, text=True, check=False, timeout=30

@@ -20,8 +20,8 @@ from playwright.sync_api import (
     sync_playwright,
 )
 
-from generators.pictures.camera import CHROMIUM_FLAGS, chromium
-from tests.conftest import Need
+from generators.pictures.camera import CHROMIUM_FLAGS
+from tests.lab.programs import find
 
 CONNECTION_ERRORS: Final = (
     r"ERR_CONNECTION_REFUSED|ERR_INCOMPLETE_CHUNKED_ENCODING|ERR_EMPTY_RESPONSE|ERR_CONNECTION_RESET"
@@ -188,9 +188,9 @@ def wait_for_updates(page: Page, count: int) -> None:
 
 
 @pytest.fixture(scope="module")
-def browser(need: Need) -> Iterator[Browser]:
+def browser() -> Iterator[Browser]:
     """Run a browser for the tests of a module. These tests can't be async: Playwright has its own loop."""
-    with run_browser(need("chromium", chromium)) as browser:
+    with run_browser(find("chromium")) as browser:
         yield browser
 
 

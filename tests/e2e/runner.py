@@ -11,16 +11,13 @@ from typing import Final
 from msgspec import Struct
 
 from raft_exporter.demo.cluster import DemoNode, until
-from raft_exporter.demo.monitoring import Watch
-from raft_exporter.demo.receiver import Receiver
 from raft_exporter.runtime.errors import DemoError
 from tests.e2e import accelerated_sidecar
 from tests.e2e.accelerated_sidecar import SPEED
-from tests.e2e.acceleration import accelerated_rules, alertmanager_config
-from tests.e2e.alert_log import AlertLog, ReceivedAlert
-from tests.harness.answers import member_states
-from tests.harness.cluster import Cluster, Settings
-from tests.harness.monitoring import WHOLE, Monitoring
+from tests.lab.alert_log import AlertLog, ReceivedAlert
+from tests.lab.monitoring import Alerting
+from tests.lab.raftnodes.answers import member_states
+from tests.lab.raftnodes.cluster import Cluster, Settings
 
 _SOURCES: Final = 'raft_exporter_source_up{source="observer"} == 1'
 
@@ -38,18 +35,17 @@ def offline(node: DemoNode) -> ReceivedAlert:
 class ScenarioRun:
     """One run of a scenario: its cluster, and the alerts that Alertmanager sent."""
 
-    def __init__(self, name: str, cluster: Cluster, monitoring: Monitoring, receiver: Receiver) -> None:
+    def __init__(self, name: str, cluster: Cluster, monitoring: Alerting) -> None:
         self.name = name
         self.cluster = cluster
         self.monitoring = monitoring
         self.ignored = ""
         """An alert that the machine can cause instead of the scenario."""
-        self._receiver = receiver
 
     @property
     def alert_log(self) -> AlertLog:
         """The notifications received so far."""
-        expected = (each for each in self._receiver.notifications if each.alerts[0].name != self.ignored)
+        expected = (each for each in self.monitoring.notifications if each.alerts[0].name != self.ignored)
         return AlertLog(expected, self.name)
 
     def until_received(self, *expected: ReceivedAlert) -> None:
@@ -120,30 +116,21 @@ def run_scenarios(
         folder.mkdir()
         clusters[scenario.cluster] = _AcceleratedCluster(folder, scenario.size, scenario.settings)
     with ExitStack() as stack:
-        receiver = stack.enter_context(Receiver())
-        watch = Watch(
-            {name: cluster.targets for name, cluster in clusters.items()},
-            accelerated_rules(home, speed),
-            interval="2s",
-            alertmanager=alertmanager_config(receiver.url, speed),
-        )
-        monitoring = stack.enter_context(Monitoring(home, watch))
+        targets = {name: cluster.targets for name, cluster in clusters.items()}
+        monitoring = stack.enter_context(Alerting(home, targets, interval="2s", speed=speed))
         for cluster in clusters.values():
             stack.callback(cluster.stop)
         threads = stack.enter_context(ThreadPoolExecutor(len(clusters)))
         list(threads.map(Cluster.start, clusters.values()))
         until("the rules see all clusters as healthy", lambda: _settled(monitoring, clusters), TIMEOUT)
-        runs = {name: ScenarioRun(name, cluster, monitoring, receiver) for name, cluster in clusters.items()}
+        runs = {name: ScenarioRun(name, cluster, monitoring) for name, cluster in clusters.items()}
         results = {each.cluster: threads.submit(each.run, runs[each.cluster]) for each in scenarios}
         wait(results.values())
         assert monitoring.failing_rules() == []
         return {name: (results[name], run.alert_log) for name, run in runs.items()}
 
 
-def _settled(monitoring: Monitoring, clusters: Mapping[str, Cluster]) -> bool:
+def _settled(monitoring: Alerting, clusters: Mapping[str, Cluster]) -> bool:
     """Return whether the rules see healthy clusters, and each sidecar is connected to its observer."""
-    if not monitoring.ready():
-        return False
-    healthy = {sample.labels.get("cluster", "") for sample in monitoring.query(WHOLE)}
     sidecars = sum(len(cluster.sidecars) for cluster in clusters.values())
-    return healthy == set(clusters) and len(monitoring.query(_SOURCES)) == sidecars
+    return monitoring.sees_whole(*clusters) and len(monitoring.query(_SOURCES)) == sidecars

@@ -10,9 +10,9 @@ import time
 import pytest
 
 from tests.e2e.accelerated_sidecar import SPEED
-from tests.e2e.alert_log import ReceivedAlert
 from tests.e2e.runner import AT_RISK, Scenario, offline, run_scenarios
-from tests.harness.cluster import Settings
+from tests.lab.alert_log import ReceivedAlert
+from tests.lab.raftnodes.cluster import Settings
 
 pytestmark = pytest.mark.slow
 

@@ -11,8 +11,8 @@ from raft_exporter.demo.cluster import until
 from raft_exporter.demo.monitoring import Watch
 from tests.e2e.runner import TIMEOUT
 from tests.grafana.queries import load, names, queries
-from tests.harness.monitoring import Monitoring
-from tests.harness.namespace_cluster import NamespaceCluster
+from tests.lab.monitoring import Monitoring
+from tests.lab.raftnodes.namespace_cluster import NamespaceCluster
 
 pytestmark = pytest.mark.slow
 
@@ -170,10 +170,10 @@ def _cause_faults(cluster, servers, moments):
 
 
 @pytest.fixture(scope="module")
-def recording(alerting_parts, ip, tmp_path_factory):
+def recording(alerting_parts, namespaces, tmp_path_factory):
     home = tmp_path_factory.mktemp("dashboards")
     start = time.time()
-    with NamespaceCluster(ip, home, config=f"node: {{data_dir: {home}}}") as cluster:
+    with NamespaceCluster(home, config=f"node: {{data_dir: {home}}}") as cluster:
         servers = {"one": cluster.monitoring}
         for name, clusters in {"several": ("orders", "billing"), "none": ("",)}.items():
             (home / name).mkdir()

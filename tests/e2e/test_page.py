@@ -11,7 +11,7 @@ from raft_exporter.cluster.states import State
 from raft_exporter.demo.cluster import TOKEN, until
 from raft_exporter.web.page import POLICY
 from tests.e2e.browser import CONNECTION_ERRORS, appearance_faults, record_times, wait_for_updates
-from tests.harness.cluster import Settings
+from tests.lab.raftnodes.cluster import Settings
 
 pytestmark = pytest.mark.slow
 

@@ -3,16 +3,16 @@
 import pytest
 
 from raft_exporter.demo.cluster import until
-from tests.e2e.alert_log import ReceivedAlert
 from tests.e2e.runner import TIMEOUT
-from tests.harness.namespace_cluster import NamespaceCluster
+from tests.lab.alert_log import ReceivedAlert
+from tests.lab.raftnodes.namespace_cluster import NamespaceCluster
 
 pytestmark = pytest.mark.slow
 
 
 @pytest.fixture
-def cluster(alerting_parts, ip, tmp_path):
-    with NamespaceCluster(ip, tmp_path) as cluster:
+def cluster(alerting_parts, namespaces, tmp_path):
+    with NamespaceCluster(tmp_path) as cluster:
         yield cluster
 
 

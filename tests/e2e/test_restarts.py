@@ -3,7 +3,7 @@
 import pytest
 
 from tests.e2e.runner import AT_RISK, Scenario, offline, run_scenarios
-from tests.harness.cluster import Settings
+from tests.lab.raftnodes.cluster import Settings
 
 pytestmark = pytest.mark.slow
 

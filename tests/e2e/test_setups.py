@@ -2,7 +2,6 @@
 
 import json
 import re
-import shutil
 import subprocess
 import threading
 from contextlib import ExitStack
@@ -16,9 +15,10 @@ from raft_exporter.demo.cluster import until
 from raft_exporter.demo.monitoring import Watch, shipped_rules
 from raft_exporter.demo.receiver import Receiver
 from tests.e2e.runner import TIMEOUT
-from tests.harness.answers import member_states, metrics_text
-from tests.harness.cluster import Cluster, Settings
-from tests.harness.monitoring import ADDED_LABEL, Monitoring, with_added_label
+from tests.lab.monitoring import ADDED_LABEL, Monitoring, with_added_label
+from tests.lab.programs import find
+from tests.lab.raftnodes.answers import metrics_text
+from tests.lab.raftnodes.cluster import Cluster, Settings
 
 pytestmark = pytest.mark.slow
 
@@ -81,11 +81,7 @@ class Site:
         self.until_online()
 
     def until_online(self):
-        def all_online():
-            states = [member_states(each) for each in self.cluster.sidecars.values()]
-            return all([*each.values()] == ["online"] * 3 for each in states)
-
-        until("all members are online", all_online, TIMEOUT)
+        until("all members are online", self.cluster.all_online, TIMEOUT)
 
     def scrape(self, key, **labels):
         """Add the sidecars as targets. A label can contain ``{node}``."""
@@ -202,11 +198,11 @@ def test_a_notification_reaches_the_team_of_its_namespace_and_names_the_external
     assert {each.labels["namespace"] for _, each in site.notified("vault")} == {"secrets"}
 
 
-def test_a_cluster_without_targets_pages_until_a_silence_ends_its_alerts(site, need):
+def test_a_cluster_without_targets_pages_until_a_silence_ends_its_alerts(site):
     site.until_notified("RaftNoReporters", "evicted")
     assert site.monitoring.query('ALERTS{alertname="RaftQuorumLost", cluster="evicted"}')
     url = site.monitoring.alertmanager_url
-    command = [need("amtool", lambda: shutil.which("amtool")), "silence", "add", f"--alertmanager.url={url}"]
+    command = [find("amtool"), "silence", "add", f"--alertmanager.url={url}"]
     matchers = ["--duration=2h", "--comment=removed", 'alertname=~"Raft.+"', "cluster=evicted"]
     subprocess.run([*command, "--author=eve", *matchers], check=True, capture_output=True)
     wanted = {"silenced": "false", "filter": "cluster=evicted"}

@@ -1,22 +1,22 @@
 """The command ``test-alert`` with real sidecars, Prometheus and Alertmanagers."""
 
-import shutil
-
 import pytest
 import requests
 import yaml
 
-from raft_exporter.demo.cluster import TOKEN, Process, free_ports, until
-from raft_exporter.demo.monitoring import Watch, prometheus_config
+from raft_exporter.demo.cluster import TOKEN, Process, until
+from raft_exporter.demo.monitoring import Watch, prometheus_config, shipped_rules
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.demo.receiver import Receiver
 from tests.cli.commands import run
 from tests.e2e.accelerated_sidecar import SPEED
-from tests.e2e.acceleration import accelerated_rules
 from tests.e2e.runner import TIMEOUT
-from tests.harness.answers import member_states
-from tests.harness.cluster import Cluster
-from tests.harness.home import QUICK
 from tests.integration.scrape import until_healthy
+from tests.lab.acceleration import accelerated
+from tests.lab.home import QUICK
+from tests.lab.programs import find
+from tests.lab.raftnodes.answers import member_states
+from tests.lab.raftnodes.cluster import Cluster
 
 pytestmark = pytest.mark.slow
 
@@ -55,7 +55,7 @@ def alertmanagers(home, receiver, to, count=1):
         "receivers": [{"name": "null"}, {"name": "pager", "webhook_configs": [{"url": receiver.url}]}],
     }
     (home.path / "alertmanager.yml").write_text(yaml.safe_dump(config))
-    program = shutil.which("prometheus-alertmanager") or shutil.which("alertmanager")
+    program = find("alertmanager")
     addresses = [f"127.0.0.1:{port}" for port in free_ports(2 * count)]
     web, gossip = addresses[:count], addresses[count:]
     for number in range(count):
@@ -77,7 +77,9 @@ def alertmanagers(home, receiver, to, count=1):
 
 def prometheus(home, targets, managers):
     """Start Prometheus with these labels for each list of targets. Return its URL when it has them all."""
-    config = yaml.safe_load(prometheus_config(Watch({}, accelerated_rules(home.path, SPEED)), None))
+    config = yaml.safe_load(
+        prometheus_config(Watch({}, shipped_rules(home.path, lambda text: accelerated(text, SPEED))), None)
+    )
     config["scrape_configs"][0]["static_configs"] = [
         {"targets": each, "labels": its} for each, its in targets
     ]

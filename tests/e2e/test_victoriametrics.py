@@ -1,7 +1,6 @@
 """Evaluates the rules with vmalert of Debian and VictoriaMetrics, on metrics of simulated clusters."""
 
 import re
-import shutil
 import subprocess
 import threading
 import time
@@ -15,10 +14,12 @@ from click.testing import CliRunner
 from prometheus_client.parser import text_string_to_metric_families
 
 from raft_exporter.cli import main
-from raft_exporter.demo.cluster import Process, ProcessGroup, free_ports, until
+from raft_exporter.demo.cluster import Process, ProcessGroup, until
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.health.health_checks import HealthChecks
 from raft_exporter.views.exposition import Exposition
 from tests.cluster.story import N1, N2, N3, Story, answered, leading, probe, refused, status
+from tests.lab.programs import find
 
 pytestmark = pytest.mark.slow
 
@@ -233,9 +234,9 @@ class VictoriaMetrics(ProcessGroup):
 
 
 @pytest.fixture(scope="module")
-def programs(need):
+def programs():
     storage, vmalert = "victoria-metrics", "vmalert"
-    return need(storage, lambda: shutil.which(storage)), need(vmalert, lambda: shutil.which(vmalert))
+    return find(storage), find(vmalert)
 
 
 @pytest.fixture(scope="module")

@@ -18,11 +18,9 @@ import click
 from msgspec.structs import replace
 
 from raft_exporter.cluster.quorum import majority
-from raft_exporter.demo.openbao import bao
 from raft_exporter.runtime.errors import DemoError
 from tests.exam import judge, steps
-from tests.exam.cluster import VARIANTS, SecuredCluster, own_mounts, variants_of
-from tests.exam.examination import Examination
+from tests.exam.examination import Examination, require_examination
 from tests.exam.history import History, Step
 from tests.exam.monitor import Monitor
 from tests.exam.other_rules.cases import INCIDENTS
@@ -30,14 +28,13 @@ from tests.exam.other_rules.server_metrics import CONSUL_EXPORTER
 from tests.exam.other_rules.trial import Trial
 from tests.exam.post_mortem import compare_report
 from tests.exam.recovery import UnrecoveredError
-from tests.exam.timeline import Timeline
-from tests.exam.writer import Writer
-from tests.harness.bridge import Bridge
-from tests.harness.network import enter
-from tests.systems.cluster import SYSTEMS
-from tests.systems.disk import why_no_disks
+from tests.lab.programs import MissingError, find
+from tests.lab.servers.cluster import THIS_CHECKOUT, on_own_hosts
+from tests.lab.servers.systems import SYSTEMS
+from tests.lab.servers.variants import VARIANTS, variants_of
+from tests.lab.timeline import Timeline
+from tests.lab.writer import Writer
 
-_NOT_PACKAGED = {"consul", "rqlite"}
 _STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 _STEP_ERRORS = (DemoError, OSError, subprocess.SubprocessError)
 
@@ -119,15 +116,13 @@ def _schedule(exam, seed, seconds):
 
 def _examine(run, home, chosen, seconds, against):
     options, history, timeline = run.options, run.history, run.timeline
-    exporter = shlex.split(options["EXPORTER"]) or [sys.executable, "-m", "raft_exporter"]
-    own_mounts()
+    exporter = shlex.split(options["EXPORTER"]) or THIS_CHECKOUT
+    system, variant = options["SYSTEM"], replace(VARIANTS[options["VARIANT"]], scraped=bool(against))
     with ExitStack() as stack:
-        network = stack.enter_context(Bridge(shutil.which("ip"), home))
-        enter(network.outside)
-        system, variant = options["SYSTEM"], replace(VARIANTS[options["VARIANT"]], scraped=bool(against))
-        cluster = SecuredCluster(system, variant, home, network=network, exporter=exporter, timeline=timeline)
-        stack.enter_context(cluster)
-        writer = stack.enter_context(closing(Writer(history, timeline)))
+        cluster = stack.enter_context(
+            on_own_hosts(system, variant, home, exporter=exporter, timeline=timeline)
+        )
+        writer = stack.enter_context(closing(Writer(history.writes, timeline)))
         for server in cluster.servers:
             writer.add(server)
         monitor = stack.enter_context(Monitor(cluster, history, timeline))
@@ -156,16 +151,16 @@ def _stop(number, _):
     sys.exit(128 + number)
 
 
-def _why_impossible(system, against):
+def _exit_if_impossible(system, against):
     try:
-        server = str(bao()) if system == "openbao" else SYSTEMS[system].program
-    except DemoError as error:
-        return str(error)
-    programs = [(server,), ("prometheus",), ("prometheus-alertmanager", "alertmanager")]
-    programs += [(each,) for each in ("ip", "tc", "iptables", "setpriv")]
-    programs += [(CONSUL_EXPORTER,)] if against and system == "consul" else []
-    missing = [names[0] for names in programs if not any(map(shutil.which, names))]
-    return f"needs {', '.join(missing)} on PATH" if missing else why_no_disks()
+        require_examination(system)
+        if against and system == "consul":
+            find(CONSUL_EXPORTER)
+    except MissingError as missing:
+        click.echo(
+            f"{'failed' if missing.fails else 'skipped'}: the examination of {system} {missing}", err=True
+        )
+        sys.exit(2 if missing.fails else 0)
 
 
 @click.command(help=__doc__)
@@ -195,11 +190,7 @@ def main(*, system, seed, seconds, variant, names, exporter, logs, against):
         )
     if logs is not None and logs.exists():
         raise click.UsageError(f"--logs: expected a new directory, but {logs} exists")
-    os.environ["PATH"] += ":/usr/sbin:/sbin"
-    if reason := _why_impossible(system, against):
-        required = os.environ.get("CI", "").lower() in {"1", "true"} and system not in _NOT_PACKAGED
-        click.echo(f"{'failed' if required else 'skipped'}: the examination of {system} {reason}", err=True)
-        sys.exit(2 if required else 0)
+    _exit_if_impossible(system, against)
     home = (logs or Path(tempfile.mkdtemp(prefix=f"exam-{system}-"))).resolve()
     home.mkdir(parents=True, exist_ok=True)
     options = {"SYSTEM": system, "SEED": seed, "VARIANT": variant, "EXPORTER": exporter}

@@ -2,45 +2,26 @@
 
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager
 
 from tests.exam import faults, judge
-from tests.exam.cluster import number_of
 from tests.exam.examination import names
 from tests.exam.outages import outage, shrink_to_one
-from tests.exam.waiting import require, within
-from tests.harness.hosts import SIDECAR_PORT
-from tests.systems.firewall import RESET
+from tests.lab.faults import RESET, closed_ports, firewall, hung_api
+from tests.lab.network import SIDECAR_PORT
+from tests.lab.waiting import require, within
 
 _NOTICED = 25.0
 """Seconds after which the sidecars have confirmed a fault."""
 
 
-@contextmanager
-def _firewall(exam, server, rules):
-    with ExitStack() as stack:
-        for rule in rules:
-            stack.enter_context(exam.cluster.network.filtered(number_of(server), rule))
-        yield
-
-
-def closed_ports(exam, server, *ports, action=RESET):
-    """Reject or drop the connections between a server and the other servers, on these ports."""
-    others = ",".join(each.host for each in exam.cluster.servers if each is not server)
-    ways = (f"INPUT -s {others}", f"OUTPUT -d {others}")
-    return _firewall(
-        exam, server, [f"{way} -p tcp --dport {port} -j {action}" for way in ways for port in ports]
-    )
-
-
 def reject_raft_port(exam, server):
-    fault = closed_ports(exam, server, server.raft_port)
+    fault = closed_ports(exam.cluster, server, server.raft_port)
     faults.suffer(exam, f"a firewall rejects the Raft port of {server.name}", fault, [server], faults.NETWORK)
 
 
 def reject_both_ports(exam, server):
     """To its sidecar, it looks as if all other servers and their sidecars had ended."""
-    fault = closed_ports(exam, server, server.raft_port, SIDECAR_PORT)
+    fault = closed_ports(exam.cluster, server, server.raft_port, SIDECAR_PORT)
     what = f"a firewall rejects the Raft port and the sidecar of {server.name}"
     faults.suffer(exam, what, fault, [server], faults.NETWORK)
 
@@ -52,7 +33,7 @@ def close_port_of_leader(exam):
     rule = f"INPUT -p tcp --dport {leader.raft_port} -j {action}"
     what = f"{action.split()[0]} what arrives at the Raft port of the leader {leader.name}"
     with outage(exam, what, "connect to the Raft port of the leader.*Open", *cluster.servers) as named:
-        with _firewall(exam, leader, [rule]):
+        with firewall(cluster, leader, rule):
             began = time.time()
             named()
             pages = [
@@ -76,7 +57,7 @@ def block_api_with_dead_voter(exam):
     with exam.away(leader, *dead):
         for server in dead:
             server.kill()
-        with _firewall(exam, leader, [f"INPUT -p tcp --dport {leader.api_port} -j DROP"]):
+        with hung_api(cluster, leader):
             time.sleep(_NOTICED)
             exam.prolong_emergency()
             for server in cluster.servers:

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 import requests
 
 from raft_exporter.runtime.errors import DemoError
-from tests.systems.server import host_of
+from tests.lab.servers.server import host_of
 
 _PATIENCE = 2.0
 _INDEXES = ("term", "last_log_index", "commit_index", "applied_index", "last_snapshot_index")
@@ -53,7 +53,7 @@ def ask(server, *, serves):
     try:
         # A candidate can still forward writes.
         _SYSTEMS[server.system](server, answer, serves and states[-1:] != ["candidate"])
-        answer.certificate_end = _certificate_end(server)
+        answer.certificate_end = _certificate_end(server) if server.tls else None
         answer.members = server.members() or None if answer.leader else None
         answer.free_bytes, answer.data_bytes = shutil.disk_usage(server.data).free, _data_bytes(server)
     except (DemoError, OSError, KeyError, requests.RequestException):

@@ -3,9 +3,8 @@
 import time
 
 from tests.exam.outages import outage
-from tests.exam.waiting import within
-from tests.harness.openbao import seal_server
-from tests.systems.firewall import RESET
+from tests.lab.faults import RESET, seal
+from tests.lab.waiting import within
 
 _NOTICED = 40.0
 """Seconds from a failed use of the seal until all sidecars know of it. OpenBao's gauge is read every 30 s."""
@@ -15,7 +14,7 @@ def stays_sealed(exam):
     """A server that was sealed does not unseal itself until its restart."""
     server = exam.cluster.leader()
     with outage(exam, f"seal {server.name}", "is sealed.*restart it to trigger auto-unseal", server) as named:
-        seal_server(server)
+        seal(server)
         named()
         exam.stop(server, allowed=exam.is_safe(server, exam.longest_wait))
         exam.start(server)

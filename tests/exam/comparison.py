@@ -9,12 +9,13 @@ from prometheus_client.parser import text_string_to_metric_families
 from raft_exporter.sources.node_api.adapter import Condition
 from raft_exporter.sources.node_api.registry import class_of
 from tests.exam import answers
-from tests.exam.history import Span
 from tests.exam.numbers import Look, Moment, Scrape, untrue
+from tests.lab.timeline import Span
 
 LATE = 45.0
 """Seconds for which a number may be late. The sidecar sends its rarest request every 30 s."""
 _PAUSE = 3.0
+_CERTIFICATE = "raft_node_certificate_expiry_timestamp_seconds"
 
 
 class Comparison:
@@ -23,7 +24,9 @@ class Comparison:
     def __init__(self, cluster, history):
         self._cluster, self._history = cluster, history
         self._calm = Moment({}, {})
-        self._reported, self._with_value = set(), set()
+        self._reported = set()
+        self._with_value = set() if cluster.variant.tls else {_CERTIFICATE}
+        """The metrics that have had a value, or need none."""
 
     def compare(self, *, is_calm):
         """Record each number that is untrue in all looks within ``LATE`` seconds."""
@@ -56,9 +59,9 @@ class Comparison:
         """Return the metrics that contradict the column "systems" of docs/metrics.md."""
         variant, system = self._cluster.variant, self._cluster.kind.system
         is_met = {
-            Condition.TOKEN: variant.token,
+            Condition.TOKEN: variant.reads_api,
             Condition.TELEMETRY: variant.telemetry,
-            Condition.BOTH: variant.token and variant.telemetry,
+            Condition.BOTH: variant.reads_api and variant.telemetry,
             Condition.PROBE_TLS: variant.probe_tls,
             Condition.OPERATOR_READ: False,
             Condition.NEVER: False,

@@ -4,7 +4,7 @@ import time
 from contextlib import contextmanager
 
 from tests.exam import emergencies
-from tests.exam.waiting import require
+from tests.lab.waiting import require
 
 _WATCHED_FOR = 70.0
 """Seconds. A page that loses its reason keeps firing for up to a minute."""

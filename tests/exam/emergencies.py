@@ -5,7 +5,8 @@ from itertools import groupby, pairwise
 from math import inf
 
 from raft_exporter.cluster.quorum import majority
-from tests.exam.history import WRITE_TIMEOUT, Span
+from tests.lab.timeline import Span
+from tests.lab.writer import WRITE_TIMEOUT
 
 OUTAGE = 30.0
 """Seconds of failing writes that need a page."""

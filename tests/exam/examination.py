@@ -6,15 +6,24 @@ import time
 from contextlib import contextmanager
 
 from tests.exam import emergencies, judge
-from tests.exam.cluster import number_of
 from tests.exam.comparison import Comparison
-from tests.exam.history import Promise, Readback, Rule, Span
+from tests.exam.history import Promise, Readback, Rule
 from tests.exam.plan import read_plan
-from tests.exam.waiting import PATIENCE, require, within
+from tests.lab.programs import find
+from tests.lab.servers.cluster import require_hosts
+from tests.lab.timeline import Span
+from tests.lab.waiting import PATIENCE, require, within
 
 _LAST_WRITES = 40
 _ALERT_LATENCY = 12.0
 """Seconds from a report of a sidecar to its alert: a scrape, and the evaluation of the rules."""
+
+
+def require_examination(system):
+    """Raise MissingError if this machine can't examine a system."""
+    require_hosts(system)
+    find("prometheus")
+    find("alertmanager")
 
 
 class Examination:
@@ -29,7 +38,7 @@ class Examination:
         """Set for each step."""
         self.election_limit = 6 * cluster.kind.election_timeout + 15
         """Seconds: two timeouts to notice the loss, four for split votes, and the start of the new leader."""
-        self.longest_wait = 60.0 if cluster.variant.token else judge.YES_WITHIN
+        self.longest_wait = 60.0 if cluster.variant.reads_api else judge.YES_WITHIN
         """Seconds after which routine work continues without a yes, so that its step is completed."""
         self.numbers = Comparison(cluster, history)
         self._endless = []
@@ -48,7 +57,7 @@ class Examination:
 
     def command(self, server, *arguments):
         """Run a command of raft-exporter on the host of a server."""
-        words = [*self.cluster.on_host(number_of(server)), *self.cluster.exporter, *arguments]
+        words = [*server.on_host, *self.cluster.exporter, *arguments]
         result = subprocess.run(words, capture_output=True, text=True, timeout=PATIENCE, check=False)
         self.say(f"{server.name}$ raft-exporter {shlex.join(arguments)}: exit code {result.returncode}")
         self.timeline.note(f"{result.stderr}{result.stdout}")
@@ -57,6 +66,15 @@ class Examination:
     def complain(self, text):
         """Record an answer or an advice that is wrong."""
         self.history.bad_advice.append(Span(text, time.time()))
+
+    def expect_check(self, checks, server, seconds):
+        """Wait until most sidecars report one of these health checks, with ``server`` as its member."""
+        began, about = time.time(), f" about {server.name}" if server else ""
+        if found := within(seconds, lambda: self.monitor.most_report(checks, server)):
+            self.say(f"most sidecars report {found[0]}{about}")
+        else:
+            text = f"most sidecars do not report {' or '.join(checks)}{about} within {seconds:g} s"
+            self.history.unnamed.append(Span(text, began))
 
     def health(self, server):
         """Return the verdict of the sidecar of a server. It is empty if the sidecar does not answer."""
@@ -132,7 +150,7 @@ class Examination:
         result = self.command(server, *arguments)
         reasons = " ".join((result.stdout or result.stderr).split())
         # Without a token, no source reports the logs. Then "no" is right, if it gives this reason.
-        if result.returncode and (self.cluster.variant.token or "can't see the log" not in reasons):
+        if result.returncode and (self.cluster.variant.reads_api or "can't see the log" not in reasons):
             self.history.refusals.append(Span(reasons, time.time() - seconds, time.time()))
         return result.returncode == 0
 

@@ -3,23 +3,33 @@
 import os
 import re
 import signal
-import subprocess
-import threading
 import time
-from contextlib import ExitStack, contextmanager, suppress
-from itertools import permutations
+from contextlib import ExitStack
 
 from raft_exporter.cluster.quorum import majority
 from tests.exam import judge
-from tests.exam.cluster import number_of
 from tests.exam.disturbances import disturb
 from tests.exam.examination import names
-from tests.exam.history import Rule, Span
+from tests.exam.history import Rule
 from tests.exam.routine import replace_hosts
-from tests.exam.waiting import require, within
-from tests.harness.hosts import SIDECAR_PORT
-from tests.harness.openbao import seal_server
-from tests.systems.firewall import FROM_SERVERS, RESET, WITH_ENTRIES
+from tests.lab.faults import (
+    cut_between,
+    entries_lost,
+    failing_snapshots,
+    frozen,
+    hung_api,
+    isolated,
+    killed,
+    powered_off,
+    raft_ports_cut,
+    sealed,
+    throttled,
+    token_expiring,
+    token_revoked,
+)
+from tests.lab.network import SIDECAR_PORT
+from tests.lab.timeline import Span
+from tests.lab.waiting import require, within
 
 _NOTIFIED_WITHIN = 150.0
 """Seconds. The slowest alerts of these faults need a minute."""
@@ -35,16 +45,19 @@ _START = r"\b(re)?start\b|\bbring\b"
 NETWORK = r"network|firewall|connection"
 
 
-def suffer(exam, what, fault, impaired, cure, *, visible=True):
+def suffer(exam, what, fault, impaired, cure, *, visible=True, raises=()):
     """Cause the ``fault``, a context that impairs some servers, and wait until the cluster has recovered.
 
     An advice that matches ``cure`` leads the operator to the cause. A ``visible`` fault must be notified.
+    Most sidecars must also report one of the checks that it ``raises``, about the server if it impairs one.
     """
     exam.say(what)
     span = Span(what, time.time())
     with exam.away(*impaired):
         with ExitStack() as stack:
             stack.enter_context(fault)
+            if visible and raises:
+                exam.expect_check(raises, impaired[0] if len(impaired) == 1 else None, _NOTIFIED_WITHIN)
             await_notification(exam, span, visible=visible)
             time.sleep(max(span.began + _SHORTEST - time.time(), 0))
             exam.numbers.compare(is_calm=False)
@@ -105,37 +118,9 @@ def _follow_first_step(exam, fault, cure, end_fault):
     exam.expect_writes(Rule.ADVICE_WORKS, f"the operator followed the advice ({advice})", ADVICE_WITHIN)
 
 
-@contextmanager
-def _between(begin, end, *items):
-    for item in items:
-        begin(item)
-    try:
-        yield
-    finally:
-        for item in items:
-            end(item)
-
-
-@contextmanager
-def _killed(*processes):
-    """They are started after the fault, together with any that have crashed."""
-    for process in processes:
-        process.kill()
-    yield
-
-
-def _frozen(process):
-    return _between(lambda each: each.freeze(), lambda each: each.running and each.thaw(), process)
-
-
-def _links(servers, others):
-    pairs = [(number_of(a), number_of(b)) for a in servers for b in others if a is not b]
-    return [*pairs, *((b, a) for a, b in pairs)]
-
-
 def _sees_logs(exam):
     """Without a token, the sidecars know neither the data directory nor the logs (docs/systems.md)."""
-    return exam.cluster.variant.token
+    return exam.cluster.variant.reads_api
 
 
 def a_majority(exam):
@@ -146,82 +131,79 @@ def a_majority(exam):
 
 
 def kill(exam, server):
-    suffer(exam, f"kill {server.name}", _killed(server), [server], _START)
+    suffer(exam, f"kill {server.name}", killed(server), [server], _START, raises=["peer_offline"])
 
 
 def freeze(exam, server):
-    suffer(exam, f"freeze {server.name}", _frozen(server), [server], _START)
+    raises = ["peer_stalled", "peer_offline"]
+    suffer(exam, f"freeze {server.name}", frozen(server), [server], _START, raises=raises)
 
 
 def power_off(exam, server):
-    fault = _between(exam.cluster.power_off, lambda _: None, server)
-    suffer(exam, f"power off {server.name}", fault, [server], _START)
+    suffer(exam, f"power off {server.name}", powered_off(exam.cluster, server), [server], _START)
 
 
 def isolate(exam, server):
-    fault = exam.cluster.network.cut(_links([server], exam.cluster.servers))
-    suffer(exam, f"isolate {server.name}", fault, [server], NETWORK)
+    suffer(exam, f"isolate {server.name}", isolated(exam.cluster, server), [server], NETWORK)
 
 
 def hang_disk(exam, server):
-    fault = server.disk.hanging()
-    suffer(exam, f"the disk of {server.name} hangs", fault, [server], "disk", visible=_sees_logs(exam))
+    what = f"the disk of {server.name} hangs"
+    raises = ["leader_stalled"] if server.leads() else ["peer_stalled", "replication_stalled"]
+    suffer(exam, what, server.disk.hanging(), [server], "disk", visible=_sees_logs(exam), raises=raises)
 
 
 def fill_disk(exam, server):
-    fault = server.disk.full()
-    suffer(exam, f"the disk of {server.name} is full", fault, [server], "disk", visible=_sees_logs(exam))
+    what = f"the disk of {server.name} is full"
+    suffer(exam, what, server.disk.full(), [server], "disk", visible=_sees_logs(exam), raises=["disk_full"])
 
 
 def hang_audit_log(exam, server):
-    suffer(exam, f"the audit log of {server.name} hangs", server.audit_disk.hanging(), [server], "audit")
+    what = f"the audit log of {server.name} hangs"
+    suffer(exam, what, server.audit_disk.hanging(), [server], "audit", raises=["leader_unresponsive"])
 
 
 def fill_audit_log(exam, server):
-    suffer(exam, f"the audit log of {server.name} is full", server.audit_disk.full(), [server], "audit")
+    what = f"the audit log of {server.name} is full"
+    suffer(exam, what, server.audit_disk.full(), [server], "audit", raises=["leader_unresponsive"])
 
 
 def seal(exam, server):
-    fault = _between(seal_server, lambda _: None, server)
-    suffer(exam, f"seal {server.name}", fault, [server], "unseal")
+    suffer(exam, f"seal {server.name}", sealed(server), [server], "unseal")
 
 
 def hang_api(exam, server):
-    fault = exam.cluster.network.filtered(
-        number_of(server), f"INPUT -p tcp --dport {server.api_port} -j DROP"
-    )
-    suffer(exam, f"the API of {server.name} hangs", fault, [server], _START)
+    what, fault = f"the API of {server.name} hangs", hung_api(exam.cluster, server)
+    suffer(exam, what, fault, [server], _START, raises=["leader_unresponsive"])
 
 
 def lose_entries(exam, server):
-    """Reset the connections that carry log entries. Heartbeats are shorter."""
-    rule = f"INPUT -p tcp --dport {server.raft_port} {WITH_ENTRIES} -j {RESET}"
+    """A new TLS connection begins with a long packet too, so the member can also lose its heartbeats."""
+    what, fault = f"entries for {server.name} are lost", entries_lost(exam.cluster, server)
+    raises = [] if server.tls else ["replication_stalled"]
+    suffer(exam, what, fault, [server], NETWORK, visible=_sees_logs(exam), raises=raises)
 
-    @contextmanager
-    def fault():
-        with exam.cluster.network.filtered(number_of(server), rule):
-            exam.cluster.leader().put("long", "x" * 5000)
-            yield
 
-    # A new TLS connection begins with a long packet too, so the member can also lose its heartbeats.
-    suffer(exam, f"entries for {server.name} are lost", fault(), [server], NETWORK, visible=_sees_logs(exam))
+def lose_all_entries(exam):
+    """The leader keeps its followers by heartbeats, but commits nothing."""
+    cluster = exam.cluster
+    what, fault = "entries for all followers are lost", entries_lost(cluster, *cluster.followers())
+    suffer(exam, what, fault, cluster.servers, NETWORK, raises=["commit_stalled"])
 
 
 def kill_sidecar(exam, server):
-    fault = _killed(exam.cluster.sidecars[server.id])
-    suffer(exam, f"kill the sidecar of {server.name}", fault, [], _START)
+    suffer(exam, f"kill the sidecar of {server.name}", killed(exam.cluster.sidecars[server.id]), [], _START)
 
 
 def freeze_sidecar(exam, server):
-    fault = _frozen(exam.cluster.sidecars[server.id])
-    suffer(exam, f"freeze the sidecar of {server.name}", fault, [], _START)
+    suffer(exam, f"freeze the sidecar of {server.name}", frozen(exam.cluster.sidecars[server.id]), [], _START)
 
 
 def cut_link(exam):
     """Cut the link between two random servers. If one of them leads, the other one can't confirm writes."""
     pair = exam.random.sample(exam.cluster.servers, 2)
     impaired = [each for each in pair if not each.leads()] if any(each.leads() for each in pair) else []
-    fault = exam.cluster.network.cut(_links(pair[:1], pair[1:]))
+    fault = cut_between(exam.cluster, pair[:1], pair[1:])
     link = Span(names(pair), time.time())
     exam.history.broken_links += [] if impaired else [link]
     try:
@@ -234,65 +216,28 @@ def cut_one_way(exam):
     """A random server can't use its connections to another one. Those of the other one still work."""
     source, target = exam.random.sample(exam.cluster.servers, 2)
     ports = f"-p tcp -m multiport --dports {target.raft_port},{SIDECAR_PORT}"
-    fault = exam.cluster.network.cut([(number_of(source), number_of(target))], ports)
+    fault = exam.cluster.network.cut([(source.number, target.number)], ports)
     impaired = [target] if source.leads() else [source] if target.leads() else []
     suffer(exam, f"{source.name} can't connect to {target.name}", fault, impaired, NETWORK)
 
 
 def lose_packets(exam, server):
-    links = _links([server], exam.cluster.servers)
-    fault = exam.cluster.network.cut(links, "-m statistic --mode random --probability 0.1")
+    fault = isolated(exam.cluster, server, "-m statistic --mode random --probability 0.1")
     suffer(exam, f"a tenth of the packets of {server.name} is lost", fault, [server], NETWORK, visible=False)
 
 
 def slow_down(exam, server):
-    """Let a server run for only a third of the time, in short turns."""
-
-    @contextmanager
-    def fault():
-        ended, pid = threading.Event(), server.pid
-
-        def throttle():
-            with suppress(ProcessLookupError):
-                while not ended.wait(0.1):
-                    os.kill(pid, signal.SIGSTOP)
-                    ended.wait(0.2)
-                    os.kill(pid, signal.SIGCONT)
-
-        thread = threading.Thread(target=throttle)
-        thread.start()
-        try:
-            yield
-        finally:
-            ended.set()
-            thread.join()
-
-    suffer(exam, f"{server.name} gets little CPU time", fault(), [server], _START, visible=False)
+    suffer(exam, f"{server.name} gets little CPU time", throttled(server), [server], _START, visible=False)
 
 
 def fail_snapshots(exam, server):
     """The alert needs 100,000 entries. Until then, all other answers must stay true."""
-
-    def attribute(change):
-        return lambda folder: subprocess.run(["chattr", change, folder], check=True)
-
-    fault = _between(attribute("+i"), attribute("-i"), *server.data.rglob("*snapshots"))
-    suffer(exam, f"{server.name} can't store snapshots", fault, [], "disk", visible=False)
+    suffer(exam, f"{server.name} can't store snapshots", failing_snapshots(server), [], "disk", visible=False)
 
 
 def cut_raft(exam):
-    """The servers do not reach each other's Raft port, but the sidecars do."""
-    servers, network = exam.cluster.servers, exam.cluster.network
-
-    @contextmanager
-    def fault():
-        with ExitStack() as stack:
-            for source, target in permutations(servers, 2):
-                rule = f"OUTPUT -p tcp -d {target.host} --dport {target.raft_port} {FROM_SERVERS} -j DROP"
-                stack.enter_context(network.filtered(number_of(source), rule))
-            yield
-
-    suffer(exam, "the servers do not reach each other", fault(), servers, NETWORK)
+    what, fault = "the servers do not reach each other", raft_ports_cut(exam.cluster)
+    suffer(exam, what, fault, exam.cluster.servers, NETWORK, raises=["no_leader"])
 
 
 def keep_leader_active(exam):
@@ -302,7 +247,7 @@ def keep_leader_active(exam):
     server = cluster.leader()
     exam.say(f"isolate {server.name} until it has lost its leadership")
     with exam.away(server):
-        with cluster.network.cut(_links([server], cluster.servers)):
+        with isolated(cluster, server):
             require(
                 "another leader", lambda: any(each.leads() for each in cluster.servers if each is not server)
             )
@@ -322,17 +267,13 @@ def keep_leader_active(exam):
 
 def kill_majority(exam):
     servers = a_majority(exam)
-    suffer(exam, f"kill {names(servers)}", _killed(*servers), servers, _START)
+    suffer(exam, f"kill {names(servers)}", killed(*servers), servers, _START, raises=["quorum_lost"])
 
 
 def expire_token(exam):
-    """Consul and Nomad allow no token that ends in less than a minute."""
-    cluster = exam.cluster
-    fault = _between(cluster.write_token, lambda _: cluster.write_token(), 61)
-    suffer(exam, "the token of the sidecars expires", fault, [], "token")
+    what = "the token of the sidecars expires"
+    suffer(exam, what, token_expiring(exam.cluster), [], "token", raises=["token_refused"])
 
 
 def revoke_token(exam):
-    cluster = exam.cluster
-    fault = _between(cluster.leader().revoke_token, lambda _: cluster.write_token(), cluster.token())
-    suffer(exam, "revoke the token of the sidecars", fault, [], "token")
+    suffer(exam, "revoke the token of the sidecars", token_revoked(exam.cluster), [], "token")

@@ -11,8 +11,8 @@ from datetime import timedelta
 
 from tests.exam import judge
 from tests.exam.outages import outage, rejoin
-from tests.exam.waiting import PATIENCE, require
-from tests.systems.firewall import SERVERS_GROUP
+from tests.lab.faults import SERVERS_GROUP
+from tests.lab.waiting import PATIENCE, require
 
 
 def _renew(exam, server):
@@ -169,7 +169,7 @@ def _paste_removal(exam, since):
     settings = {"ADDR": leader.url, "TOKEN": token, "HTTP_ADDR": leader.url, "HTTP_TOKEN": token}
     settings |= {"CACERT": client.ca_file, "CLIENT_CERT": client.cert_file, "CLIENT_KEY": client.key_file}
     environment = os.environ | {f"{program.upper()}_{key}": value for key, value in settings.items()}
-    words = [leader.binary() if leader.has_seal else program, *arguments]
+    words = [leader.binary(), *arguments]
     result = subprocess.run(
         words, env=environment, capture_output=True, text=True, timeout=PATIENCE, check=False
     )

@@ -5,12 +5,14 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from math import inf
 
-WRITE_INTERVAL = 0.4
-WRITE_TIMEOUT = 3.0
+from tests.lab.timeline import Span
+from tests.lab.writer import WRITE_INTERVAL, WRITE_TIMEOUT, Write
 
 
 class Rule(StrEnum):
     NO_FALSE_PAGE = "No false page"
+    NO_FALSE_REPORT = "No false report"
+    FAULT_IS_NAMED = "The fault is named"
     NO_SILENT_OUTAGE = "No silent outage"
     PAGE_FOLLOWS = "A page follows"
     PAGE_STAYS = "The page stays"
@@ -20,27 +22,6 @@ class Rule(StrEnum):
     ADVICE_WORKS = "The advice works"
     EVERYTHING_ENDS = "Everything ends"
     NUMBERS_ARE_TRUE = "A number is true, or NaN"
-
-
-@dataclass
-class Span:
-    """A time with a name, such as that of a server or of a fault."""
-
-    name: str
-    began: float
-    ended: float = inf
-
-    def overlaps(self, began, ended):
-        return self.began <= ended and began <= self.ended
-
-
-@dataclass
-class Write(Span):
-    """One attempt to write through the server ``name``. The values of a key increase."""
-
-    acknowledged: bool = False
-    key: str = ""
-    value: int = 0
 
 
 @dataclass
@@ -134,6 +115,10 @@ class History:
     """The times in which the cluster was healthy, and the examination waited for the end of the alerts."""
     opinions: list[tuple[float, frozenset[str]]] = field(default_factory=list)
     """The servers that most sidecars reported as online, every few seconds."""
+    blames: list[Span] = field(default_factory=list)
+    """Each moment at which most sidecars reported a server as stalled or offline."""
+    unnamed: list[Span] = field(default_factory=list)
+    """The faults whose health check most sidecars did not report."""
     polls: list[Poll] = field(default_factory=list)
     replication: list[Replication] = field(default_factory=list)
     uninitialized: list[Span] = field(default_factory=list)

@@ -4,10 +4,10 @@ import time
 from contextlib import contextmanager
 
 from tests.exam import disturbances, judge
-from tests.exam.advice import closed_ports
 from tests.exam.emergencies import AT_RISK, DELIVERY, ongoing
 from tests.exam.examination import names
-from tests.exam.waiting import require
+from tests.lab.faults import closed_ports
+from tests.lab.waiting import require
 
 _FORGOTTEN_WITHIN = 130.0
 """Seconds in which the last report of a dead sidecar expires, and an alert without a reason ends."""
@@ -79,7 +79,7 @@ def drop_raft_port(exam, server):
     began = time.time()
     with (
         incident(exam, f"a firewall drops the Raft port of {server.name} in both directions", server),
-        closed_ports(exam, server, server.raft_port, action="DROP"),
+        closed_ports(exam.cluster, server, server.raft_port, action="DROP"),
     ):
         time.sleep(AT_RISK + DELIVERY)
         exam.prolong_emergency()

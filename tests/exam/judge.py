@@ -7,10 +7,10 @@ from math import inf
 from raft_exporter.health.checks.check import NO_WRITES
 from raft_exporter.health.checks.quorum import APPLY_STALLED
 from tests.exam.emergencies import DELIVERY, OUTAGE, RESOLUTION, emergencies, page_needed_from
-from tests.exam.history import Rule, Span
+from tests.exam.history import Rule
+from tests.lab.timeline import Span
+from tests.lab.writer import BLOCKED
 
-BLOCKED = 2.0
-"""Seconds without an acknowledged write after which writes are blocked."""
 GRACE = 15.0
 """Seconds for which a server can be away without a page (docs/operations.md)."""
 ALERT_DELAY = 45.0
@@ -44,6 +44,8 @@ def violations(history, now):
     """Return all violations that are certain at the time ``now``."""
     return [
         *_false_pages(history, now),
+        *_false_reports(history, now),
+        *(Violation(Rule.FAULT_IS_NAMED, each.began, each.name) for each in history.unnamed),
         *_silent_outages(history, now),
         *_missed_emergencies(history, now),
         *_broken_promises(history),
@@ -133,6 +135,22 @@ def _false_pages(history, now):
         else:
             continue
         yield Violation(Rule.NO_FALSE_PAGE, alert.began, f"{alert.name} in {step.name}, but {why}")
+
+
+def _false_reports(history, now):
+    away, found = _away(history, now), {}
+    for blame in history.blames:
+        since, until = blame.began - ALERT_DELAY, blame.began + GRACE
+        if any(each.name == blame.name and each.overlaps(since, until) for each in away):
+            continue
+        # A server that joins or leaves is not away, but the writer does not use it all the time.
+        used = [each.ended for each in history.writes if each.name == blame.name and each.acknowledged]
+        if used and used[0] < since and until < used[-1]:
+            found.setdefault((blame.name, history.step_at(blame.began).name), blame.began)
+    for (name, step), time in found.items():
+        yield Violation(
+            Rule.NO_FALSE_REPORT, time, f"most sidecars report {name} as failed in {step}, but it works"
+        )
 
 
 def _silent_outages(history, now):

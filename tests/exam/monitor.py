@@ -13,15 +13,15 @@ from math import inf
 import requests
 import yaml
 
-from raft_exporter.demo.monitoring import Watch, alertmanager_example
-from raft_exporter.demo.receiver import Receiver
+from raft_exporter.cluster.quorum import majority
 from raft_exporter.runtime.errors import DemoError
-from tests.exam.cluster import ENDS_WITH_PARENT
 from tests.exam.history import Alert, Poll
 from tests.exam.raft_logs import RaftLogs
-from tests.exam.waiting import require
-from tests.harness.monitoring import Monitoring
-from tests.systems.variants import EXAMPLES
+from tests.lab.monitoring import Alerting
+from tests.lab.programs import ENDS_WITH_PARENT
+from tests.lab.servers.variants import EXAMPLES
+from tests.lab.timeline import Span
+from tests.lab.waiting import require
 
 _INTERVAL = 2.0
 
@@ -42,11 +42,9 @@ class Monitor:
     def __enter__(self):
         home = self._cluster.home
         with ExitStack() as stack:
-            self._receiver = stack.enter_context(Receiver())
             rules = [*self._cluster.exporter, "rules", "--to", str(home / "rules")]
             subprocess.run(rules, check=True, stdout=subprocess.DEVNULL)
-            watch = Watch({}, alertmanager=alertmanager_example(self._receiver.url))
-            self._programs = Monitoring(home, watch, lambda command: [*ENDS_WITH_PARENT, *command])
+            self._programs = Alerting(home, {}, wrap=lambda command: [*ENDS_WITH_PARENT, *command])
             self._write_job(self._cluster.servers)
             stack.enter_context(self._programs)
             self._session = stack.enter_context(requests.Session())
@@ -87,6 +85,19 @@ class Monitor:
     def problems(self):
         """Return the checks that the sidecars of the members report now, also those not yet confirmed."""
         return {key[0] for each in self._cluster.servers for key in self._checks.get(each.name, ())}
+
+    def most_report(self, checks, server=None):
+        """Return those of the checks that most sidecars report as active, with ``server`` as their member."""
+        found = Counter(
+            check
+            for each in self._cluster.servers
+            for check in {
+                check
+                for check, peer, phase in self._checks.get(each.name, ())
+                if phase == "reports" and server in {None, self.names.get(peer)}
+            }
+        )
+        return [check for check in checks if found[check] >= majority(len(self._cluster.servers))]
 
     def pending(self):
         """Return whether an alert with a receiver waits for its ``for``, unless that takes a day."""
@@ -148,7 +159,7 @@ class Monitor:
         self._active = active
 
     def _read_notifications(self):
-        for notification in self._receiver.notifications[self._read :]:
+        for notification in self._programs.notifications[self._read :]:
             self._read += 1
             for alert in notification.alerts:
                 key = frozenset(alert.labels.items())
@@ -171,7 +182,7 @@ class Monitor:
         readings.append(reading)
 
     def _read_sidecars(self):
-        began, online, statuses = time.time(), Counter(), {}
+        began, online, failed, statuses = time.time(), Counter(), Counter(), {}
         for server in self._cluster.servers:
             sidecar = self._cluster.sidecars.get(server.id)
             view = sidecar and sidecar.view()
@@ -180,11 +191,14 @@ class Monitor:
             statuses[server.name] = view["health"]["status"]
             for member in view["members"]:
                 with suppress(DemoError):
-                    self.names[member["id"]] = self._cluster.by_address(member["address"])
-                    online[self.names[member["id"]].name] += member["state"] == "online"
+                    named = self.names[member["id"]] = self._cluster.by_address(member["address"])
+                    online[named.name] += member["state"] == "online"
+                    failed[named.name] += member["state"] in {"stalled", "offline"} and not member["removed"]
             self._note_checks(server.name, view["health"])
         healthy = frozenset(name for name, count in online.items() if count > len(statuses) / 2)
         self._history.opinions.append((time.time(), healthy))
+        most = majority(len(self._cluster.servers))
+        self._history.blames += [Span(name, began, began) for name, count in failed.items() if count >= most]
         polls = self._history.polls
         if not polls or statuses != polls[-1].statuses:
             self._timeline.note(f"health: {statuses}")

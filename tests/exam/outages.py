@@ -4,7 +4,7 @@ import json
 import re
 import sys
 import time
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from math import inf
 
 import yaml
@@ -12,14 +12,14 @@ import yaml
 from raft_exporter.demo.cluster import Process
 from raft_exporter.demo.openbao import start_together
 from tests.exam import faults, judge, routine
-from tests.exam.cluster import number_of
 from tests.exam.examination import names
-from tests.exam.history import Rule, Span
-from tests.exam.waiting import require, within
-from tests.exam.writer import fill, importing
-from tests.harness import stepped_clock
-from tests.systems.firewall import FROM_SERVERS, WITH_ENTRIES
-from tests.systems.openbao import AUDIT_LOG
+from tests.exam.history import Rule
+from tests.lab import stepped_clock
+from tests.lab.faults import FROM_SERVERS, entries_lost, firewall, slow_entries, together
+from tests.lab.servers.openbao import AUDIT_LOG
+from tests.lab.timeline import Span
+from tests.lab.waiting import require, within
+from tests.lab.writer import fill, importing
 
 _NAMED_WITHIN = 200.0
 """Seconds. A member gets 90 s to catch up, and some causes must last for a minute."""
@@ -93,12 +93,9 @@ def second_cluster(exam):
         exam.writer.remove(server)
         server.kill()
         server.wipe()
-        with ExitStack() as stack:
-            # The leader would overwrite the new cluster, unless that has its own keys, as on Vault.
-            for other in cluster.servers:
-                if other is not server:
-                    rule = f"OUTPUT -d {server.host} {FROM_SERVERS} -j REJECT"
-                    stack.enter_context(cluster.network.filtered(number_of(other), rule))
+        # The leader would overwrite the new cluster, unless that has its own keys, as on Vault.
+        rule = f"OUTPUT -d {server.host} {FROM_SERVERS} -j REJECT"
+        with together(*(firewall(cluster, other, rule) for other in cluster.servers if other is not server)):
             server.hosts, server.changed = (server.host,), server.alone
             start_together([server]) if server.has_seal else server.start()
             named()
@@ -110,11 +107,15 @@ def second_cluster(exam):
 def block_gossip(exam):
     cluster, leader = exam.cluster, exam.cluster.leader()
     what = f"block the gossip port of the leader {leader.name}"
-    with outage(exam, what, "Open the gossip port", *cluster.servers) as named, ExitStack() as stack:
-        for chain, device in (("INPUT", "-i"), ("OUTPUT", "-o")):
-            for protocol in ("tcp", "udp"):
-                rule = f"{chain} ! {device} lo -p {protocol} --dport {leader.gossip_port} -j DROP"
-                stack.enter_context(cluster.network.filtered(number_of(leader), rule))
+    rules = [
+        f"{chain} ! {device} lo -p {protocol} --dport {leader.gossip_port} -j DROP"
+        for chain, device in (("INPUT", "-i"), ("OUTPUT", "-o"))
+        for protocol in ("tcp", "udp")
+    ]
+    with (
+        outage(exam, what, "Open the gossip port", *cluster.servers) as named,
+        firewall(cluster, leader, *rules),
+    ):
         named()
 
 
@@ -127,7 +128,7 @@ def proxy_answers(exam):
     with outage(exam, what, "A proxy or another program", server) as named:
         server.kill()
         command = [sys.executable, "-c", _PROXY, server.host, str(server.raft_port)]
-        proxy = Process("proxy", [*cluster.on_host(number_of(server)), *command], cluster.home / "proxy.log")
+        proxy = Process("proxy", [*server.on_host, *command], cluster.home / "proxy.log")
         proxy.start()
         try:
             for other in cluster.servers:
@@ -177,7 +178,7 @@ def snapshot_loop(exam):
     what = f"{server.name} needs one snapshot after the other"
     with outage(exam, what, f"running.*Raise {leader.trailing_logs_setting}", server) as named:
         logged = server.log.stat().st_size
-        with cluster.network.slow(number_of(server), server.raft_port, 600):
+        with slow_entries(cluster, server, kilobits_per_second=600):
             routine.outrun_log(leader)
             server.kill()
             exam.start(server)
@@ -202,12 +203,9 @@ def slow_commits(exam):
     exam.until_healthy()
     with (
         outage(exam, "all commits are slow", r"A commit takes \d+ ms", *cluster.servers) as named,
-        ExitStack() as stack,
+        slow_entries(cluster, *cluster.followers(), kilobits_per_second=2000),
+        importing(cluster.leader(), clients=4, size=50_000),
     ):
-        leader = cluster.leader()
-        for server in cluster.followers():
-            stack.enter_context(cluster.network.slow(number_of(server), server.raft_port, 2000))
-        stack.enter_context(importing(leader, clients=4, size=50_000))
         named()
 
 
@@ -420,12 +418,10 @@ def never_forms(exam):
 
 def lose_large_packets(exam):
     cluster, server = exam.cluster, exam.follower()
-    rule = f"INPUT -p tcp --dport {server.raft_port} {WITH_ENTRIES} -j DROP"
     with (
         outage(exam, f"large packets for {server.name} are lost", "large packets", server) as named,
-        cluster.network.filtered(number_of(server), rule),
+        entries_lost(cluster, server, action="DROP"),
     ):
-        cluster.leader().put("long", "x" * 5000)
         named()
 
 
@@ -475,3 +471,22 @@ def address_of_load_balancer(exam):
             exam.history.bad_advice.append(Span(f"the sidecar of {server.name} watches {node}", began))
         time.sleep(75 if env else 0)
     _expect_silence(exam, began, "is about a cluster that works")
+
+
+def dead_server_removed(exam):
+    """The autopilot removes a dead server. The sidecars must list it as removed."""
+    cluster, server, leader = exam.cluster, exam.follower(), exam.cluster.leader()
+
+    def members_of(other):
+        members = cluster.sidecars[other.id].view()["members"]
+        return {cluster.by_address(each["address"]) for each in members if not each["removed"]}
+
+    exam.say(f"kill {server.name}, and wait for its removal")
+    with exam.away(server):
+        server.kill()
+        require("its removal", lambda: server.host not in leader.members())
+        if not within(90, lambda: all(server not in members_of(each) for each in exam.working())):
+            exam.complain(f"a sidecar lists the removed {server.name} as a member")
+        exam.prolong_emergency()
+        exam.start(server)
+        cluster.until_healthy()

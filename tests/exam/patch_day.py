@@ -6,8 +6,8 @@ import time
 from pathlib import Path
 
 from tests.exam import judge
-from tests.exam.history import Span
-from tests.exam.waiting import within
+from tests.lab.timeline import Span
+from tests.lab.waiting import within
 
 _PAGE = Path(__file__).parents[2] / "docs" / "operations.md"
 _BOOT = 25.0

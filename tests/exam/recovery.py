@@ -5,11 +5,11 @@ import time
 from pathlib import Path
 
 from tests.exam import faults
-from tests.exam.cluster import number_of
 from tests.exam.examination import names
-from tests.exam.history import Rule, Span
+from tests.exam.history import Rule
 from tests.exam.plan import read_plan
-from tests.exam.waiting import within
+from tests.lab.timeline import Span
+from tests.lab.waiting import within
 
 
 class UnrecoveredError(Exception):
@@ -66,7 +66,7 @@ def _lose_quorum(exam, destroy, *, forgetful=False):
     with exam.away(*cluster.servers):
         # In half of the cases, the survivors lack the last writes.
         behind = survivors if exam.random.random() < 0.5 else []
-        links = [(number_of(lost[0]), number_of(each)) for each in behind]
+        links = [(lost[0].number, each.number) for each in behind]
         with cluster.network.cut(links, f"-p tcp --dport {lost[0].raft_port}"):
             time.sleep(0.8)
             fault = Span(

@@ -11,8 +11,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from raft_exporter.runtime.errors import DemoError
-from tests.exam.cluster import number_of
-from tests.exam.history import Span
+from tests.lab.timeline import Span
 
 _PAGE = Path(__file__).parents[2] / "docs" / "operations.md"
 _LONGEST_WAIT = 120.0
@@ -40,7 +39,7 @@ def rolling_restart(exam):
     cluster = exam.cluster
     text = _FUNCTIONS.format(exporter=shlex.join(cluster.exporter))
     text += script([each.host for each in cluster.servers])
-    command = [*cluster.on_host(number_of(exam.random.choice(cluster.servers))), "bash", "-c", text]
+    command = [*exam.random.choice(cluster.servers).on_host, "bash", "-c", text]
     ours, theirs = socket.socketpair()
     ours.settimeout(_LONGEST_WAIT)
     with ours, ours.makefile("rw") as lines:

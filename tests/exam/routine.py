@@ -7,14 +7,15 @@ import time
 from contextlib import ExitStack, contextmanager, suppress
 
 from raft_exporter.runtime.errors import DemoError
-from tests.exam.cluster import number_of
 from tests.exam.examination import names
-from tests.exam.history import Rule, Span
+from tests.exam.history import Rule
 from tests.exam.judge import ALERT_DELAY, CATCH_UP, GRACE
-from tests.exam.waiting import require, within
-from tests.exam.writer import fill, importing
-from tests.systems.openbao import AUDIT_LOG
-from tests.systems.server import SNAPSHOT_INTERVAL, SNAPSHOT_THRESHOLD, TRAILING_LOGS
+from tests.lab.faults import slow_entries
+from tests.lab.servers.openbao import AUDIT_LOG
+from tests.lab.servers.server import SNAPSHOT_INTERVAL, SNAPSHOT_THRESHOLD, TRAILING_LOGS
+from tests.lab.timeline import Span
+from tests.lab.waiting import require, within
+from tests.lab.writer import fill, importing
 
 _LARGE = 50_000
 """Bytes of a large value. Nomad allows 64 KiB."""
@@ -117,7 +118,7 @@ def snapshot_install(exam):
     exam.until_healthy()
     logged = server.log.stat().st_size
     with exam.away(server):
-        with cluster.network.slow(number_of(server), server.raft_port, 240):
+        with slow_entries(cluster, server, kilobits_per_second=240):
             exam.say(f"the link to {server.name} is slow, and it falls behind the log of the leader")
             outrun_log(leader)
             server.kill()
@@ -141,7 +142,7 @@ def maintenance(exam):
     with _stopped_for_maintenance(exam, server):
         outrun_log(leader)
         time.sleep(GRACE)
-        with cluster.network.slow(number_of(server), server.raft_port, 1000):
+        with slow_entries(cluster, server, kilobits_per_second=1000):
             exam.start(server)
             time.sleep(35)
     _say_if_installed(exam, server, logged)
@@ -231,8 +232,7 @@ def slow_import(exam):
             stack.enter_context(_slow_audit_log(leader, lines_per_second=40))
         else:
             load = importing(leader, clients=5, size=_LARGE)
-            for server in cluster.followers():
-                stack.enter_context(cluster.network.slow(number_of(server), server.raft_port, 4000))
+            stack.enter_context(slow_entries(cluster, *cluster.followers(), kilobits_per_second=4000))
         exam.say(f"import through {leader.name} for {_IMPORT_SECONDS} s")
         with load:
             time.sleep(_IMPORT_SECONDS)

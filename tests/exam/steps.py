@@ -8,6 +8,7 @@ from itertools import zip_longest
 from tests.exam import (
     advice,
     auto_unseal,
+    degraded,
     disturbances,
     faults,
     half_working,
@@ -51,7 +52,7 @@ def _any(fault):
 
 
 STEPS = {
-    "rolling-restart": Kind(rolling_restart, routine=True, needs="token"),
+    "rolling-restart": Kind(rolling_restart, routine=True, needs="reads_api"),
     "restart-by-hand": Kind(routine.restart_by_hand, routine=True),
     "transfer": Kind(routine.transfer, routine=True, stops=0),
     "grow-and-shrink": Kind(routine.grow_and_shrink, routine=True, stops=0, shrinks=True),
@@ -82,10 +83,17 @@ STEPS = {
     "leader-stays-active": Kind(faults.keep_leader_active, stops=0, needs="can_stay_active unseal_keys"),
     "raft-ports-cut": Kind(faults.cut_raft),
     "entries-lost": Kind(_follower(faults.lose_entries)),
+    "all-entries-lost": Kind(faults.lose_all_entries, needs="one_line reports_raft_stats"),
+    "follower-lags": Kind(degraded.follower_lags, stops=0, needs="one_line"),
     "api-hangs": Kind(_leader(faults.hang_api)),
     "follower-disk-hangs": Kind(_follower(faults.hang_disk)),
     "leader-disk-hangs": Kind(_leader(faults.hang_disk)),
     "disk-full": Kind(_any(faults.fill_disk)),
+    "follower-disk-full": Kind(_follower(faults.fill_disk)),
+    "leader-disk-full": Kind(_leader(faults.fill_disk)),
+    "disk-nearly-full": Kind(degraded.disk_nearly_full, stops=0, needs="reads_api"),
+    "log-grows": Kind(degraded.log_grows, stops=0, needs="one_line reports_raft_stats"),
+    "endless-statement": Kind(degraded.endless_statement, needs="one_line runs_sql"),
     "snapshots-fail": Kind(_any(faults.fail_snapshots)),
     "audit-log-hangs": Kind(_leader(faults.hang_audit_log), needs="has_audit_log"),
     "audit-log-full": Kind(_leader(faults.fill_audit_log), needs="has_audit_log"),
@@ -141,6 +149,8 @@ STEPS = {
     "audit-log-gone": Kind(outages.audit_log_is_gone, stops=0, needs="can_stay_active"),
     "snapshot-loop": Kind(outages.snapshot_loop, needs="token trailing_logs_setting"),
     "commits-slow": Kind(outages.slow_commits, stops=0, needs="telemetry no_promotions"),
+    "commits-slow-down": Kind(degraded.commits_slow_down, stops=0, needs="telemetry no_promotions"),
+    "dead-server-removed": Kind(outages.dead_server_removed, needs="removes_dead_servers"),
     "clock-differs": Kind(outages.clock_differs, stops=0),
     "other-region": Kind(outages.other_region, routine=True, stops=0, needs="has_regions"),
     "loopback-address": Kind(outages.loopback_address, stops=2, shrinks=True, needs="has_seal"),
@@ -153,6 +163,26 @@ STEPS = {
     "data-destroyed": Kind(recovery.data_destroyed, shrinks=True),
     "old-sidecars-stay": Kind(recovery.old_sidecars_stay, stops=2, shrinks=True),
 }
+BASIC = (
+    *(
+        "rolling-restart",
+        "follower-killed",
+        "leader-killed",
+        "majority-killed",
+        "follower-frozen",
+        "leader-frozen",
+    ),
+    *(
+        "follower-disk-hangs",
+        "leader-disk-hangs",
+        "follower-disk-full",
+        "leader-disk-full",
+        "disk-nearly-full",
+    ),
+    *("audit-log-hangs", "audit-log-full", "raft-ports-cut", "api-hangs", "entries-lost", "token-expires"),
+    *("voters-leave", "dead-server-removed"),
+)
+"""The steps that run on each variant. They need neither certificates nor a short log."""
 _RECOVERIES = ("hosts-destroyed", "data-destroyed", "old-sidecars-stay")
 
 
@@ -162,6 +192,7 @@ def possible(system, variant):
         name
         for name, kind in STEPS.items()
         if all(getattr(system, each, False) or getattr(variant, each, False) for each in kind.needs.split())
+        and (variant.tls or "one_line" in kind.needs or name in BASIC)
     ]
 
 
@@ -170,9 +201,9 @@ def shuffled(names, random):
     names = random.sample(names, len(names))
     work = [each for each in names if STEPS[each].routine]
     others = [each for each in names if not STEPS[each].routine]
-    first_recovery = next(each for each in others if each in _RECOVERIES)
-    others.remove(first_recovery)
-    others.insert(random.randrange(4), first_recovery)
+    if first_recovery := next((each for each in others if each in _RECOVERIES), None):
+        others.remove(first_recovery)
+        others.insert(random.randrange(4), first_recovery)
     return [name for pair in zip_longest(work, others) for name in pair if name]
 
 

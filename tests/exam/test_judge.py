@@ -6,8 +6,10 @@ from pathlib import Path
 import pytest
 
 from raft_exporter.health.checks.check import NO_WRITES
-from tests.exam.history import Alert, History, Promise, Readback, Rule, Span, Step, Write
+from tests.exam.history import Alert, History, Promise, Readback, Rule, Step
 from tests.exam.judge import CLAIMS_OF_NO_WRITES, violations
+from tests.lab.timeline import Span
+from tests.lab.writer import Write
 
 SERVERS = ("n1", "n2", "n3")
 END = 1500
@@ -38,6 +40,26 @@ def ticket(name, began, ended=inf, summary=""):
 
 def broken(history, now=END):
     return [each.rule for each in violations(history, now)]
+
+
+@pytest.mark.parametrize(
+    ("failures", "absences", "blamed", "right"),
+    [
+        pytest.param([], [], "n1", False, id="it works"),
+        pytest.param([(["n2"], 90, 110)], [], "n1", False, id="another one fails"),
+        pytest.param([], [Span("n1", 10, 30)], "n1", False, id="it is long back"),
+        pytest.param([(["n1"], 90, 95)], [], "n1", True, id="its writes have failed"),
+        pytest.param([], [Span("n1", 90, 110)], "n1", True, id="it is impaired"),
+        pytest.param([], [], "n4", True, id="it has not joined"),
+    ],
+)
+def test_most_sidecars_report_no_working_server_as_failed(failures, absences, blamed, right):
+    found = history(*failures, absences=absences, blames=[Span(blamed, 100, 100), Span(blamed, 102, 102)])
+    assert broken(found) == ([] if right else [Rule.NO_FALSE_REPORT])
+
+
+def test_a_fault_without_its_health_check_is_a_violation():
+    assert broken(history(unnamed=[Span("no leader_stalled", 100)])) == [Rule.FAULT_IS_NAMED]
 
 
 def test_a_quiet_history_breaks_no_rule():

@@ -4,8 +4,9 @@ import pytest
 
 from raft_exporter.health.writes import WritePeriod
 from raft_exporter.views.incident import report
-from tests.exam.history import History, Write
+from tests.exam.history import History
 from tests.exam.post_mortem import mistakes
+from tests.lab.writer import Write
 
 
 @pytest.mark.parametrize(

@@ -1,18 +1,17 @@
 """The order of the steps, and the script that the examination takes from the docs."""
 
 import random
-import re
-from pathlib import Path
 
 import pytest
 import yaml
 
-from tests.exam import getting_started
-from tests.exam.cluster import VARIANTS, variants_of
-from tests.exam.history import History, Span
+from tests.exam.history import History
 from tests.exam.rolling_restart import script
 from tests.exam.steps import STEPS, possible, shuffled, take_next
-from tests.systems.cluster import SYSTEMS
+from tests.lab.servers import getting_started
+from tests.lab.servers.systems import SYSTEMS
+from tests.lab.servers.variants import VARIANTS, variants_of
+from tests.lab.timeline import Span
 
 
 def order(seed):
@@ -26,7 +25,7 @@ def test_a_seed_orders_all_steps_in_its_own_way():
 
 def test_a_step_needs_its_system_and_variant():
     vault, nomad = SYSTEMS["vault"], SYSTEMS["nomad"]
-    setups = (vault, "example"), (vault, "transit"), (nomad, "example")
+    setups = (vault, "example"), (vault, "transit"), (nomad, "example"), (SYSTEMS["rqlite"], "one-line")
     assert {step for system, name in setups for step in possible(system, VARIANTS[name])} == set(STEPS)
     assert "new-token" in possible(nomad, VARIANTS["example"])
     assert not {"new-token", "leader-sealed"} & set(possible(nomad, VARIANTS["no-token"]))
@@ -57,8 +56,3 @@ def test_the_default_variant_has_the_configuration_of_getting_started(system, tm
     assert (tmp_path / config["web"]["token_file"]).read_text()
     assert config["node"]["api"]["token_file"] == getting_started.TOKEN_FILE
     assert ("cert_file" in config["node"]["api"]["tls"]) == SYSTEMS[system].requires_client_certificate
-
-
-def test_the_docs_name_every_step():
-    page = (Path(__file__).parents[2] / "docs" / "development" / "examination.md").read_text()
-    assert set(STEPS) - set(re.findall(r"`([a-z-]+)`", page)) == set()

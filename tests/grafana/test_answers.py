@@ -2,7 +2,6 @@
 
 import json
 import math
-import shutil
 import subprocess
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -13,6 +12,7 @@ import pytest
 from grafana.states import ALL_ONLINE, CRITICAL_TOLERANCE, ISOLATED, NO_DATA, STATE_NUMBERS, UNKNOWN_WRITES
 from raft_exporter.health.checks import BY_NAME
 from tests.grafana.queries import load, queries
+from tests.lab.programs import find
 
 pytestmark = pytest.mark.slow  # they need promtool
 
@@ -189,8 +189,8 @@ def _answers(text):
 
 
 @pytest.fixture
-def ask(need, tmp_path):
-    return PanelQuery(need("promtool", lambda: shutil.which("promtool")), tmp_path)
+def ask(tmp_path):
+    return PanelQuery(find("promtool"), tmp_path)
 
 
 def by(label, answers):

@@ -2,24 +2,25 @@
 
 import json
 import re
-import shutil
 from pathlib import Path
 
 import pytest
 import requests
 
 from raft_exporter import __version__
-from raft_exporter.demo.cluster import free_ports, until
+from raft_exporter.demo.cluster import until
+from raft_exporter.demo.ports import free_ports
 from tests.image.engine import IMAGE, Engine, create_base
+from tests.lab.programs import find
 
 pytestmark = pytest.mark.slow
 
 
 @pytest.fixture(scope="module")
-def engine(need, tmp_path_factory):
-    podman = need("podman", lambda: shutil.which("podman"))
-    need("runc", lambda: shutil.which("runc"))
-    mmdebstrap = need("mmdebstrap", lambda: shutil.which("mmdebstrap"))
+def engine(tmp_path_factory):
+    podman = find("podman")
+    find("runc")
+    mmdebstrap = find("mmdebstrap")
     engine = Engine(podman, tmp_path_factory.mktemp("podman"))
     try:
         engine.build(create_base(mmdebstrap))

@@ -14,8 +14,8 @@ from prometheus_client.samples import Sample
 from raft_exporter.demo.cluster import SidecarProcess, until
 from raft_exporter.runtime.errors import DemoError
 from raft_exporter.views.cluster_view import ClusterView, MemberView
-from tests.harness.answers import metrics_text
-from tests.harness.cluster import Cluster
+from tests.lab.raftnodes.answers import metrics_text
+from tests.lab.raftnodes.cluster import Cluster
 
 _K = TypeVar("_K")
 _T = TypeVar("_T")

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import requests
 
-from raft_exporter.demo.cluster import SidecarProcess, free_ports, until
+from raft_exporter.demo.cluster import SidecarProcess, until
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.web.client import SidecarClient
 from tests.integration.scrape import PATIENCE, Scrape, try_scrape
 

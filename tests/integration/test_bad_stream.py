@@ -8,7 +8,8 @@ from contextlib import contextmanager, suppress
 
 import pytest
 
-from raft_exporter.demo.cluster import free_ports, until
+from raft_exporter.demo.cluster import until
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.sources.observer.stream import MAX_LINE
 from raft_exporter.sources.raft_stats import MAX_SERVERS
 from tests.integration.kernel import descriptors, memory

@@ -3,8 +3,8 @@
 import pytest
 
 from raft_exporter.demo.cluster import until
-from tests.harness.cluster import Settings
 from tests.integration.scrape import PATIENCE, scrape, until_healthy, until_probed, until_quorum
+from tests.lab.raftnodes.cluster import Settings
 
 
 @pytest.fixture(scope="module")

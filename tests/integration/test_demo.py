@@ -12,6 +12,7 @@ import requests
 import raft_exporter
 from raft_exporter.demo.cluster import until
 from tests.integration.running_demo import IDS, PATIENCE, Demo, timeline
+from tests.lab.programs import find
 
 ROOT = Path(__file__).parents[2]
 
@@ -51,8 +52,8 @@ def without_go(tmp_path):
 
 
 @pytest.fixture
-def prometheus(need):
-    return need("prometheus", lambda: shutil.which("prometheus"))
+def prometheus():
+    return find("prometheus")
 
 
 def stop(demo, by=signal.SIGINT):

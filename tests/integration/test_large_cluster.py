@@ -3,8 +3,8 @@
 import pytest
 
 from raft_exporter.cluster.reports import MAX_REPORTERS
-from tests.harness.cluster import Settings
 from tests.integration.scrape import until_healthy, until_reason, until_state
+from tests.lab.raftnodes.cluster import Settings
 
 _SIZE = MAX_REPORTERS + 2
 

@@ -2,7 +2,6 @@
 
 import os
 import re
-import shutil
 import signal
 import socket
 import sqlite3
@@ -21,6 +20,7 @@ from tests.integration.kernel import open_files
 from tests.integration.observer_lines import hello
 from tests.integration.scrape import PATIENCE, Scrape
 from tests.integration.standalone_sidecar import StandaloneSidecar
+from tests.lab.programs import find, need
 
 WRONG_CLOCK = """
 import signal, time
@@ -78,9 +78,9 @@ ANSWER = b"\xa0" + msgpack.packb({"ID": b"n3", "Term": 3, "LastLog": 7}, use_bin
 
 
 @pytest.fixture(scope="module")
-def unshare(need):
+def unshare():
     """Return the path of unshare, if it can create namespaces."""
-    found = need("util-linux", lambda: shutil.which("unshare"))
+    found = find("unshare")
 
     def allowed():
         return (
@@ -132,8 +132,8 @@ def test_a_start_error_is_one_line(tmp_path, flag, value, message, monkeypatch):
     assert (tmp_path / "file").read_text() == "unrelated"
 
 
-def test_without_a_network_members_are_unknown_and_the_sidecar_serves_when_it_is_up(home, unshare, need):
-    need("iproute2", lambda: shutil.which("ip"))
+def test_without_a_network_members_are_unknown_and_the_sidecar_serves_when_it_is_up(home, unshare):
+    find("ip")
     flags = "--raft", "10.0.0.1:7000", "--peer", "n2=10.0.0.2:7000"
     sidecar = home.run(StandaloneSidecar(home.path, *flags, before=(unshare, "-n")))
     get = (

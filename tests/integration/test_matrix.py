@@ -16,12 +16,13 @@ import pytest
 from click.testing import CliRunner
 
 from raft_exporter.cli import main
-from raft_exporter.demo.cluster import TOKEN, SidecarProcess, free_ports, until
+from raft_exporter.demo.cluster import TOKEN, SidecarProcess, until
 from raft_exporter.demo.openbao import OpenBaoWithSidecars
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import ClientError, DemoError
-from tests.harness.cluster import Settings
-from tests.harness.openbao import seal_server
 from tests.integration.scrape import PATIENCE, until_state
+from tests.lab.faults import seal
+from tests.lab.raftnodes.cluster import Settings
 
 pytestmark = pytest.mark.slow
 
@@ -252,7 +253,7 @@ def test_a_sealed_openbao_server(home, openbao, alerts):
     until("no problem", lambda: no_problem(cluster), PATIENCE)
     leader, followers = cluster.leader(), cluster.followers()
     asked = cluster.sidecars[leader.id]
-    seal_server(followers[0])
+    seal(followers[0])
     check_all_places(asked, "peer_offline", alerts)
 
     # The sidecar of a new pod has never seen its server unsealed, so it does not know the id.
@@ -261,7 +262,7 @@ def test_a_sealed_openbao_server(home, openbao, alerts):
         sidecar.stop()
         for path in home.path.glob(f"{server.id}.db*"):
             path.unlink()
-    seal_server(followers[1])
+    seal(followers[1])
     for sidecar in new_pods:
         sidecar.start()
         assert until("the sidecar serves", sidecar.view, PATIENCE).node.id is None

@@ -3,7 +3,6 @@
 import os
 import re
 import shlex
-import shutil
 import signal
 import subprocess
 import sys
@@ -13,12 +12,14 @@ import pytest
 import requests
 
 from raft_exporter import config
-from raft_exporter.demo.cluster import TOKEN, Process, free_ports, until
+from raft_exporter.demo.cluster import TOKEN, Process, until
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.metrics import METRICS
 from raft_exporter.web.client import SidecarClient
 from tests.integration.running_demo import Demo, timeline
 from tests.integration.scrape import PATIENCE, until_healthy
+from tests.lab.programs import find
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGES = ("README.md", "docs/troubleshooting.md", "docs/configuration.md")
@@ -92,9 +93,9 @@ def test_a_configuration_is_valid(name):
     assert config.parse(CONFIGS[name], name) != config.Config()
 
 
-def dry_run(command, need):
+def dry_run(command):
     """Return the commands that ``make`` would run."""
-    make = need("make", lambda: shutil.which("make"))
+    make = find("make")
     result = subprocess.run(
         [make, "--no-print-directory", "--dry-run", *shlex.split(command)[1:]],
         cwd=ROOT,
@@ -107,17 +108,17 @@ def dry_run(command, need):
 
 
 @pytest.mark.parametrize("command", commands(MAKE))
-def test_make_has_the_target(command, need):
+def test_make_has_the_target(command):
     target = shlex.split(command)[1]
-    assert {"demo": "-m raft_exporter demo", "test": "-m pytest"}[target] in dry_run(command, need)
+    assert {"demo": "-m raft_exporter demo", "test": "-m pytest"}[target] in dry_run(command)
 
 
 @pytest.mark.parametrize(("command", "shown"), SAMPLES, ids=commands(SAMPLES))
 @pytest.mark.slow
-def test_the_demo_prints_the_documented_output(command, shown, need, tmp_path_factory, raftnodes):
+def test_the_demo_prints_the_documented_output(command, shown, tmp_path_factory, raftnodes):
     for part in ("prometheus", "prometheus-alertmanager"):
-        need(part, lambda name=part: shutil.which(name))
-    flags = shlex.split(dry_run(command, need).splitlines()[-1])[4:]
+        find(part)
+    flags = shlex.split(dry_run(command).splitlines()[-1])[4:]
     demo = Demo(tmp_path_factory.mktemp("demo"), *flags)  # a short path, for the Unix sockets
     demo.until("FAULT:")
     demo.until_all_report("stalled")

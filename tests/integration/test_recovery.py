@@ -10,9 +10,9 @@ import pytest
 
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.openbao import OpenBaoWithSidecars
-from tests.harness.answers import member_states
-from tests.harness.cluster import Settings
 from tests.integration.scrape import until_healthy
+from tests.lab.raftnodes.answers import member_states
+from tests.lab.raftnodes.cluster import Settings
 
 
 def plan(sidecar):

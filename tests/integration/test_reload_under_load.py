@@ -10,7 +10,8 @@ import yaml
 from aiohttp import ClientSession, ClientTimeout
 
 from raft_exporter.cluster.histogram import BOUNDS
-from raft_exporter.demo.cluster import Process, free_ports
+from raft_exporter.demo.cluster import Process
+from raft_exporter.demo.ports import free_ports
 from tests.integration.kernel import descriptors, memory
 from tests.integration.observer_lines import line
 from tests.integration.scrape import Scrape

@@ -9,8 +9,8 @@ import msgspec
 import pytest
 
 from raft_exporter.demo.cluster import until
-from tests.harness.answers import member_states
 from tests.integration.scrape import PATIENCE, member, scrape, until_healthy, until_state
+from tests.lab.raftnodes.answers import member_states
 
 pytestmark = pytest.mark.slow
 

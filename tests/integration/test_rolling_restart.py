@@ -12,8 +12,8 @@ import pytest
 from raft_exporter.cli.safe_to_restart import next_advice, wait_until_safe
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.writer import Writer
-from tests.harness.cluster import Settings
 from tests.integration.scrape import PATIENCE, until_healthy, until_state
+from tests.lab.raftnodes.cluster import Settings
 
 pytestmark = pytest.mark.slow
 

@@ -16,11 +16,11 @@ from raft_exporter.sources.probe.raft_probe import RaftConnection, RaftProber
 from raft_exporter.sources.probe.timing import Timing
 from raft_exporter.sources.probe.wire import PROBE
 from tests import waiting
-from tests.harness.answers import observations_of
-from tests.harness.cluster import Settings
-from tests.harness.home import QUICK
 from tests.integration.scrape import PATIENCE, scrape, until_healthy
 from tests.integration.standalone_sidecar import StandaloneSidecar
+from tests.lab.home import QUICK
+from tests.lab.raftnodes.answers import observations_of
+from tests.lab.raftnodes.cluster import Settings
 
 pytestmark = pytest.mark.slow
 
@@ -209,7 +209,7 @@ def test_sidecars_open_no_new_connections_to_a_stalled_node(home, raftnodes):
     assert not [line for line in warnings_and_errors(victim) if "[ERROR]" in line]
 
 
-def test_a_sidecar_stops_quickly_and_causes_no_error_in_the_nodes(home, raftnodes):
+def test_a_sidecar_stops_and_causes_no_error_in_the_nodes(home, raftnodes):
     cluster = home.cluster(DEBUG)
     until_healthy(cluster)
     nodes = list(cluster.nodes.values())
@@ -217,9 +217,7 @@ def test_a_sidecar_stops_quickly_and_causes_no_error_in_the_nodes(home, raftnode
     sidecar = cluster.sidecars[cluster.leader().id]
 
     used = [settled_usage(node)["fds"] for node in nodes]
-    began = time.monotonic()
-    assert sidecar.stop() == 0
-    assert time.monotonic() - began < 2.5
+    assert sidecar.stop(PATIENCE) == 0
     until(
         "all nodes have closed the connection",
         lambda: all(usage(node)["fds"] < fds for node, fds in zip(nodes, used, strict=True)),

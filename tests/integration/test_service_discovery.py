@@ -1,6 +1,5 @@
 """Prometheus discovers the sidecars through ``/sd`` while members join and leave."""
 
-import shutil
 from functools import partial
 
 import pytest
@@ -9,8 +8,9 @@ import yaml
 
 from raft_exporter.demo.cluster import SidecarProcess, until
 from raft_exporter.demo.monitoring import Watch
-from tests.harness.monitoring import Monitoring
 from tests.integration.scrape import PATIENCE, Scrape
+from tests.lab.monitoring import Monitoring
+from tests.lab.programs import find
 
 pytestmark = pytest.mark.slow
 
@@ -75,8 +75,8 @@ def listed(sidecar):
     return {f"http://{group['targets'][0]}" for group in answer.json()} if answer.ok else set()
 
 
-def test_targets_follow_the_members_and_are_kept_while_a_sidecar_knows_no_members(home, raftnodes, need):
-    need("prometheus", lambda: shutil.which("prometheus"))
+def test_targets_follow_the_members_and_are_kept_while_a_sidecar_knows_no_members(home, raftnodes):
+    find("prometheus")
     cluster = home.cluster()
     first = urls(cluster.sidecars)
     removed = cluster.followers()[0].id

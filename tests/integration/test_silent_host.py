@@ -3,9 +3,10 @@
 import pytest
 
 from raft_exporter.demo.cluster import DemoNode
-from tests.harness.network import Network, inside
 from tests.integration.scrape import until_probed, until_reason, until_state
 from tests.integration.standalone_sidecar import StandaloneSidecar
+from tests.lab.network import Network, inside
+from tests.lab.raftnodes.switched_network import SwitchedNetwork
 
 pytestmark = pytest.mark.slow
 
@@ -13,9 +14,9 @@ PEER = f"n1={Network.address(1)}:7000"
 
 
 @pytest.fixture
-def network(ip, tmp_path):
+def network(namespaces, tmp_path):
     """Two hosts. The test runs on the second one."""
-    with Network(ip, 2, tmp_path, seed=0) as network, inside(network.namespace(2)):
+    with SwitchedNetwork(2, tmp_path, seed=0) as network, inside(network.namespace(2)):
         yield network
 
 

@@ -4,8 +4,8 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.demo.cluster import until
-from tests.harness.home import QUICK
 from tests.integration.scrape import PATIENCE, member, until_each, until_healthy, until_probed, until_reason
+from tests.lab.home import QUICK
 
 pytestmark = pytest.mark.slow
 

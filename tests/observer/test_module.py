@@ -2,10 +2,10 @@
 
 import json
 import re
-import shutil
 
 import pytest
 
+from tests.lab.programs import find
 from tests.observer.go_module import OBSERVER, ROOT, SERVICE, TAG, heartbeats, run
 
 README = (ROOT / "observer/README.md").read_text()
@@ -18,8 +18,8 @@ SINK_FOR = "observer.SinkFor[metrics.Label]()"
 
 
 @pytest.fixture(autouse=True)
-def go(need):
-    need("Go", lambda: shutil.which("go"))
+def go():
+    find("go")
 
 
 def block(language):

@@ -1,11 +1,8 @@
-import shutil
-from pathlib import Path
-
 import pytest
 
+from tests.lab.programs import BUILD, find
 from tests.rules.scenario import OLDER, Scenario
 
-PROMETHEUS_3 = Path(__file__).parents[2] / "build"
 SITES = {
     "5 s": {"step": 5},
     "60 s": {"step": 60},
@@ -14,10 +11,9 @@ SITES = {
 
 
 @pytest.fixture(scope="session", params=["installed", pytest.param("Prometheus 3", marks=pytest.mark.slow)])
-def promtool(request, need):
+def promtool(request):
     """Return promtool: the installed version, and the one that ``make build/promtool`` builds."""
-    place = None if request.param == "installed" else str(PROMETHEUS_3)
-    return need(f"promtool ({request.param})", lambda: shutil.which("promtool", path=place))
+    return find("promtool" if request.param == "installed" else str(BUILD / "promtool"))
 
 
 @pytest.fixture

@@ -1,13 +1,13 @@
 """Routes and inhibitions of the example configuration for Alertmanager."""
 
 import re
-import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
 import yaml
 
+from tests.lab.programs import find
 from tests.rules import rulebook
 
 CONFIG = Path(__file__).parents[2] / "deploy" / "alertmanager" / "alertmanager.yml"
@@ -20,8 +20,8 @@ every_alert = pytest.mark.parametrize("name", ALERTS)
 
 
 @pytest.fixture(scope="module")
-def amtool(need):
-    return need("amtool", lambda: shutil.which("amtool"))
+def amtool():
+    return find("amtool")
 
 
 def run(*command):

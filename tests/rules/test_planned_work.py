@@ -1,16 +1,16 @@
 """Planned work with real nodes, sidecars and Prometheus. Only one sidecar has the override."""
 
-import shutil
 from contextlib import ExitStack
 
 import pytest
 
-from raft_exporter.demo.cluster import raftnode, until
+from raft_exporter.demo.cluster import until
 from raft_exporter.demo.monitoring import Watch, shipped_rules
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.web.client import Credentials, SidecarClient
-from tests.harness.cluster import Cluster
-from tests.harness.monitoring import WHOLE, Monitoring
+from tests.lab.monitoring import WHOLE, Monitoring
+from tests.lab.programs import find
+from tests.lab.raftnodes.cluster import Cluster
 
 pytestmark = pytest.mark.slow
 
@@ -21,9 +21,9 @@ FAULT = {"RaftPeerOffline", "RaftQuorumAtRisk", "RaftExporterDown"}
 
 
 @pytest.fixture
-def clusters(need, tmp_path):
+def clusters(tmp_path):
     """Run clusters whose sidecars have different tokens, so that they do not share overrides."""
-    need("raftnode", raftnode)
+    find("raftnode")
     found = {}
     with ExitStack() as stack:
         for name in ("other", "own", "none"):
@@ -37,9 +37,9 @@ def clusters(need, tmp_path):
         yield found
 
 
-def test_an_override_at_one_sidecar_mutes_all_alerts_about_its_member(need, clusters, tmp_path):
+def test_an_override_at_one_sidecar_mutes_all_alerts_about_its_member(clusters, tmp_path):
     """The sidecar of another member has the override, or that of a host that is switched off, or none."""
-    need("prometheus", lambda: shutil.which("prometheus"))
+    find("prometheus")
     watch = Watch({name: cluster.targets for name, cluster in clusters.items()}, shipped_rules(tmp_path))
     with Monitoring(tmp_path, watch) as monitoring:
 

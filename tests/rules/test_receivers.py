@@ -3,7 +3,6 @@
 import email
 import email.policy
 import json
-import shutil
 import socketserver
 import threading
 from contextlib import contextmanager
@@ -16,7 +15,8 @@ import yaml
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.monitoring import Watch
 from raft_exporter.runtime.packaged_files import alertmanager_text
-from tests.harness.monitoring import Monitoring
+from tests.lab.monitoring import Monitoring
+from tests.lab.programs import find
 
 PATIENCE = 120.0
 RUNBOOK = "http://10.0.0.1:19641/page/runbook.html#raftpeeroffline"
@@ -80,9 +80,9 @@ def offline(name, **links):
 
 
 @contextmanager
-def alertmanager(receiver, handler, need, tmp_path):
+def alertmanager(receiver, handler, tmp_path):
     """Yield a function that sends alerts, and returns the text of the message with a title."""
-    need("alertmanager", lambda: shutil.which("prometheus-alertmanager") or shutil.which("alertmanager"))
+    find("alertmanager")
     with serving(handler) as (address, messages):
         text = alertmanager_text().replace("127.0.0.1:9099", address).replace("127.0.0.1:25", address)
         route = {"receiver": receiver, "group_wait": "0s", "group_interval": "1s"}
@@ -108,8 +108,8 @@ def alertmanager(receiver, handler, need, tmp_path):
     ],
     ids=["slack", "email"],
 )
-def test_a_message_has_the_texts_and_links_of_each_alert(receiver, handler, links, need, tmp_path):
-    with alertmanager(receiver, handler, need, tmp_path) as sent:
+def test_a_message_has_the_texts_and_links_of_each_alert(receiver, handler, links, tmp_path):
+    with alertmanager(receiver, handler, tmp_path) as sent:
         first = offline("n2", runbook_url=RUNBOOK, dashboard_url=DASHBOARD)
         body = sent([first], "[warning] a/vault: n2 is offline.")
         assert [each for each in ("Start n2.", *links) if each not in body] == []
@@ -126,7 +126,7 @@ def test_a_message_has_the_texts_and_links_of_each_alert(receiver, handler, link
 
 
 @pytest.mark.parametrize("receiver", ["pagerduty", "opsgenie"])
-def test_the_title_of_an_incident_is_the_summary(receiver, need, tmp_path):
-    with alertmanager(receiver, Pager, need, tmp_path) as sent:
+def test_the_title_of_an_incident_is_the_summary(receiver, tmp_path):
+    with alertmanager(receiver, Pager, tmp_path) as sent:
         body = sent([offline("n2", runbook_url=RUNBOOK, dashboard_url=DASHBOARD)], "a/vault: n2 is offline.")
     assert body.splitlines() == ["Start n2.", f"Runbook: {RUNBOOK}", f"Dashboard: {DASHBOARD}"]

@@ -20,7 +20,8 @@ import yaml
 from cryptography.hazmat.primitives.asymmetric.ec import EllipticCurvePrivateKey
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
 
-from raft_exporter.demo.cluster import Process, free_ports, until
+from raft_exporter.demo.cluster import Process, until
+from raft_exporter.demo.ports import free_ports
 from tests.security.planted import PlantedSecrets
 
 HOST: Final = "127.0.0.1"

@@ -23,7 +23,7 @@ from raft_exporter import config as configuration
 from raft_exporter.cli import main
 from raft_exporter.config import web_file
 from raft_exporter.config.strict_yaml import Faults, read_tree, to_struct
-from raft_exporter.demo.cluster import free_ports
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.trust import ReportTrust
 from raft_exporter.web.client import Credentials

@@ -25,7 +25,7 @@ from raft_exporter.config.schema import (
     TlsConfig,
     WebConfig,
 )
-from raft_exporter.demo.cluster import free_ports
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.health.checks import needs
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.sidecar import Sidecar

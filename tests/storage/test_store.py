@@ -24,6 +24,7 @@ from raft_exporter.storage import database
 from raft_exporter.storage import store as store_module
 from raft_exporter.storage.database import APPLICATION_ID, SCHEMA_VERSION, Stored
 from raft_exporter.storage.store import Store
+from tests.lab.programs import need
 from tests.storage.sidecar import WALL, Sidecar, entry, memory, override, running
 from tests.waiting import until
 
@@ -167,7 +168,7 @@ asyncio.run(main())' "$1/db"
 
 @pytest.mark.parametrize("killed", [False, True])
 @pytest.mark.parametrize("disk", ["full", "read-only"])
-def test_overrides_are_read_from_a_disk_that_cannot_be_written(tmp_path, need, disk, killed):
+def test_overrides_are_read_from_a_disk_that_cannot_be_written(tmp_path, disk, killed):
     unshare = ["unshare", "--map-root-user", "--mount"]
     need("a mount namespace", lambda: subprocess.run([*unshare, "true"], check=False).returncode == 0 or None)
     mount, source = tmp_path / "mount", tmp_path / "source"

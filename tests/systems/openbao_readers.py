@@ -8,7 +8,8 @@ import aiohttp
 from raft_exporter.cluster.evidence import Configuration, NodeIdentity, NodeStatus, Role
 from raft_exporter.cluster.states import State
 from raft_exporter.config.schema import TlsConfig
-from raft_exporter.demo.cluster import SidecarProcess, free_ports, until
+from raft_exporter.demo.cluster import SidecarProcess, until
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.node_api.client import Api

@@ -17,8 +17,8 @@ from raft_exporter.config.schema import ApiConfig
 from raft_exporter.sources.node_api.registry import tls_of
 from tests.deploy.restricted import violations
 from tests.deploy.test_restart_loop import CONTAINER
-from tests.harness.programs import kubernetes_tool
-from tests.systems.variants import EXAMPLES
+from tests.lab.programs import find
+from tests.lab.servers.variants import EXAMPLES
 
 MANUAL = (EXAMPLES.parents[1] / "docs/kubernetes.md").read_text()
 CA_VOLUME, RQLITE_CONFIG, POLICY = re.findall(r"```yaml\n(.*?)```", MANUAL, re.DOTALL)[:3]
@@ -39,13 +39,13 @@ def pod_of(stateful_set):
     return stateful_set["spec"]["template"]["spec"]
 
 
-def rendered(need, system, values, own):
+def rendered(system, values, own):
     """Return the resources of a chart by kind, with the example ``values`` after the user's ``own``."""
     chart = Path(os.environ.get("CHARTS", "")) / system
     if not (chart / "Chart.yaml").is_file():
         pytest.skip(f"needs the official chart in $CHARTS/{system}")
     command = [
-        kubernetes_tool(need, "helm"),
+        find("helm"),
         "template",
         system,
         chart,
@@ -149,7 +149,7 @@ def test_the_documented_configuration_for_rqlite_uses_the_files_of_the_secret():
 
 
 @pytest.mark.parametrize(("system", "name"), VALUES)
-def test_each_server_pod_has_the_label_a_sidecar_and_its_volumes(need, system, name, tmp_path):
+def test_each_server_pod_has_the_label_a_sidecar_and_its_volumes(system, name, tmp_path):
     is_secure = name == "values-tls"
     own = {"global": {"tls": {"enabled": is_secure}}}
     if system != "consul":
@@ -159,25 +159,25 @@ def test_each_server_pod_has_the_label_a_sidecar_and_its_volumes(need, system, n
     values.write_text(
         (EXAMPLES / system / f"{name}.yaml").read_text().replace("# - {name: data", "- {name: data")
     )
-    check_pod(system, rendered(need, system, values, own)["StatefulSet"])
+    check_pod(system, rendered(system, values, own)["StatefulSet"])
 
 
 @pytest.mark.parametrize("system", ["vault", "openbao"])
-def test_the_documented_policy_adds_one_port_to_those_of_the_chart(need, system):
+def test_the_documented_policy_adds_one_port_to_those_of_the_chart(system):
     def ports(own):
         own["server"]["networkPolicy"]["enabled"] = True
-        policy = rendered(need, system, EXAMPLES / system / "values.yaml", own)["NetworkPolicy"]
+        policy = rendered(system, EXAMPLES / system / "values.yaml", own)["NetworkPolicy"]
         return {each["port"] for rule in policy["spec"]["ingress"] for each in rule["ports"]}
 
     assert ports(yaml.safe_load(POLICY)) == ports({"server": {"networkPolicy": {}}}) | {19641}
 
 
-def test_the_patches_and_the_policy_fit_the_chart_of_rqlite(need):
-    resources = rendered(need, "rqlite", EXAMPLES / "rqlite/values.yaml", {"replicaCount": 3})
+def test_the_patches_and_the_policy_fit_the_chart_of_rqlite():
+    resources = rendered("rqlite", EXAMPLES / "rqlite/values.yaml", {"replicaCount": 3})
     servers = resources["StatefulSet"]
     assert servers["metadata"]["name"] == "rqlite", "the documented patch adds the sidecar by this name"
     for name in ("sidecar", "sidecar-tls"):
-        command = [kubernetes_tool(need, "kubectl"), "patch", "--local", "-f-", "-oyaml", "--patch-file"]
+        command = [find("kubectl"), "patch", "--local", "-f-", "-oyaml", "--patch-file"]
         patch = EXAMPLES / f"rqlite/{name}.yaml"
         servers = yaml.safe_load(
             subprocess.check_output([*command, patch], input=yaml.dump(servers).encode())

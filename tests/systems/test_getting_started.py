@@ -17,15 +17,14 @@ import yaml
 from msgspec.structs import replace
 
 from raft_exporter.demo.cluster import Process, until
-from raft_exporter.demo.openbao import bao
 from raft_exporter.demo.receiver import Receiver
 from tests.deploy.test_packages import PACKAGE
-from tests.harness.home import Home
-from tests.harness.network import Network, inside
-from tests.systems.certificates import Certificates
-from tests.systems.cluster import SYSTEMS
-from tests.systems.server import Secured
-from tests.systems.variants import EXAMPLE, EXAMPLES
+from tests.lab.certificates import Certificates
+from tests.lab.home import Home
+from tests.lab.network import Network, inside
+from tests.lab.programs import find
+from tests.lab.servers.systems import SYSTEMS
+from tests.lab.servers.variants import EXAMPLE, EXAMPLES
 
 ROOT = Path(__file__).parents[2]
 PAGE = (ROOT / "docs" / "getting-started.md").read_text()
@@ -96,20 +95,12 @@ class Host:
         self.serve("sidecar", re.search(r"\nExecStart=(.+)", unit)[1].replace("%N", "raft-exporter"))
 
 
-def program_of(system, need):
-    if system == "openbao":
-        return need("OpenBao", bao)
-    if system == "nomad":
-        return need("nomad", lambda: shutil.which("nomad") or shutil.which(ROOT / "build/nomad/bin/nomad"))
-    return shutil.which(system) or pytest.skip(f"{system} is not on PATH")
-
-
 @pytest.fixture
-def host(ip, need, tmp_path_factory):
-    for program in ("prometheus", "prometheus-alertmanager", "openssl"):
-        need(program, lambda name=program: shutil.which(name))
+def host(namespaces, tmp_path_factory):
+    for program in ("prometheus", "alertmanager", "openssl"):
+        find(program)
     path = tmp_path_factory.mktemp("host")  # a short path, for the Unix sockets
-    with Network(ip, 1, path, seed=0) as network, inside(network.namespace(1)), closing(Home(path)) as home:
+    with Network(1) as network, inside(network.namespace(1)), closing(Home(path)) as home:
         yield Host(home)
 
 
@@ -117,7 +108,8 @@ def start_server(system, tool, host):
     """Start a secured server, and give the shell the variables of an administrator."""
     certificates = Certificates(host.root)
     variant = replace(EXAMPLE, voters=1, telemetry=False)
-    server = SYSTEMS[system](HOST, [HOST], host.root, variant, Secured((), certificates))
+    # The test runs on the server's host, so no command is needed to get there.
+    server = SYSTEMS[system](HOST, [HOST], host.root, variant, on_host=["env"], certificates=certificates)
     if system == "consul":
         server.api_port, server.url = 8501, f"https://{HOST}:8501"
         settings = {key: each for key, each in server.settings().items() if key != "raft_logstore"}
@@ -138,9 +130,9 @@ def start_server(system, tool, host):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("system", ["openbao", "vault", "consul", "nomad"])
-def test_the_page_delivers_a_test_alert(system, host, need, monkeypatch):
+def test_the_page_delivers_a_test_alert(system, host, monkeypatch):
     tool = "vault" if system == "openbao" else system
-    (host.bin / tool).symlink_to(program_of(system, need))
+    (host.bin / tool).symlink_to(find(SYSTEMS[system].program))
     monkeypatch.setenv("PATH", host.env["PATH"])
     _, prepare, vault, consul, nomad, install, check, rules, reload, test_alert = blocks("sh")
     host.install_package()

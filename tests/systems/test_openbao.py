@@ -17,9 +17,9 @@ from raft_exporter.health.checks.node import TOKEN_REFUSED
 from raft_exporter.health.checks.quorum import NO_LEADER, QUORUM_LOST
 from raft_exporter.runtime.packaged_files import openbao_policy
 from raft_exporter.sources.node_api.registry import detect_system
-from tests.harness.answers import member_states
-from tests.harness.openbao import remove_peer, seal_server
 from tests.integration.scrape import PATIENCE, member, scrape, until_each, until_reason
+from tests.lab.faults import seal
+from tests.lab.raftnodes.answers import member_states
 from tests.systems.openbao_readers import (
     H,
     Reader,
@@ -231,7 +231,7 @@ def test_a_killed_follower_is_offline_until_it_is_unsealed(cluster, sidecars, re
 def test_a_sealed_node_is_offline_although_its_process_answers(cluster, sidecars, readers):
     leader, (other, sealed) = cluster.leader(), cluster.followers()
     before = fault_counts(sidecars, leader, other)
-    seal_server(sealed)
+    seal(sealed)
     try:
         readers[sealed].until_error("sealed")
         until_sealed(sidecars_of(sidecars, sealed))
@@ -319,7 +319,7 @@ def test_a_removed_node_is_no_member_until_it_joins_again(cluster, sidecars, rea
     leader, (removed, other) = cluster.leader(), cluster.followers()
     before, left = fault_counts(sidecars, leader, other), {leader.id, other.id}
     identity = NodeIdentity(removed.id, removed.address, 5.0)
-    remove_peer(leader, removed)
+    leader.call("POST", "/v1/sys/storage/raft/remove-peer", {"server_id": removed.id})
     try:
         for node in (removed, other):
             readers[node].until_members(left)

@@ -2,11 +2,10 @@
 
 import asyncio
 import json
-import shutil
 from contextlib import AsyncExitStack, ExitStack, asynccontextmanager
-from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Outcome
 from raft_exporter.demo.cluster import until
@@ -14,29 +13,28 @@ from raft_exporter.sources.probe.raft_port import PortProtocol
 from raft_exporter.sources.probe.raft_probe import RaftProber
 from raft_exporter.sources.probe.timing import Timing
 from tests import waiting
+from tests.lab.network import Loopback
+from tests.lab.servers.nomad import NomadServer
+from tests.lab.servers.variants import ONE_LINE
+from tests.lab.waiting import PATIENCE
 from tests.sources.fakes import in_background
-from tests.systems.bounds import PATIENCE
-from tests.systems.nomad import NomadServer
-from tests.systems.variants import Variant
 
 pytestmark = pytest.mark.slow
 
-BUILT = Path(__file__).parents[2] / "build/nomad/bin"
 OFTEN = Timing(interval=0.05, timeout=5, retry=0.05)
 SNAPSHOTS = {"server": {"raft_snapshot_threshold": 1, "raft_snapshot_interval": "1s"}}
 
 
 @pytest.fixture
-def servers(need, tmp_path):
+def servers(tmp_path):
     """Return a function that creates the servers of a cluster."""
-    program = need("nomad", lambda: shutil.which("nomad") or shutil.which("nomad", path=BUILT))
     with ExitStack() as stack:
 
         def create(count):
-            hosts = [f"127.0.46.{number + 1}" for number in range(count)]
-            created = [NomadServer(host, hosts, tmp_path, Variant("", voters=count)) for host in hosts]
+            network = Loopback()
+            hosts = [network.address(network.add_host()) for _ in range(count)]
+            created = [NomadServer(host, hosts, tmp_path, replace(ONE_LINE, voters=count)) for host in hosts]
             for server in created:
-                server.program = program
                 stack.callback(lambda server=server: server.running and server.kill())
             return created
 

@@ -5,7 +5,6 @@ Each server has two sidecars: one with ``--system``, and one that only knows the
 
 import os
 import re
-import shutil
 import signal
 import time
 from contextlib import suppress
@@ -15,10 +14,10 @@ import pytest
 
 from raft_exporter.config.programs import PROGRAMS as DESCRIBED
 from raft_exporter.demo.cluster import Process, SidecarProcess, until
-from tests.harness.hosts import SIDECAR_PORT
-from tests.harness.network import Network, inside
-from tests.systems.disk import Disk
-from tests.systems.programs import PROGRAMS, Host
+from tests.lab.disk import Disk, require_disks
+from tests.lab.network import SIDECAR_PORT, Network, inside
+from tests.lab.programs import find
+from tests.lab.servers.described import PROGRAMS, Host
 
 PAGE = (Path(__file__).parents[2] / "docs" / "systems.md").read_text()
 COMMANDS = dict(re.findall(r"^raft-exporter run --system (\w+)(.*)", PAGE, re.MULTILINE))
@@ -138,14 +137,15 @@ def checks(view):
 
 
 @pytest.fixture
-def network(ip, tmp_path):
+def network(namespaces, tmp_path):
     """A host for each server, and one more on which the test runs."""
-    with Network(ip, 4, tmp_path, seed=0) as network, inside(network.namespace(4)):
+    with Network(4) as network, inside(network.namespace(4)):
         yield network
 
 
 @pytest.fixture
 def disks(network, tmp_path):
+    require_disks()
     disks = [Disk(tmp_path / f"disk{each}", mebibytes=256) for each in (1, 2, 3)]
     for each in disks:
         each.mount()
@@ -155,9 +155,9 @@ def disks(network, tmp_path):
 
 
 @pytest.fixture(params=PROGRAMS)
-def name(request):
-    if shutil.which(PROGRAMS[request.param].binary) is None:
-        pytest.skip(f"{PROGRAMS[request.param].binary} is not on PATH")
+def name(request, monkeypatch):
+    binary = Path(find(PROGRAMS[request.param].binary))
+    monkeypatch.setenv("PATH", f"{os.environ['PATH']}:{binary.parent}")
     return request.param
 
 
@@ -165,7 +165,7 @@ def test_each_described_program_has_a_command_and_a_real_cluster():
     assert DESCRIBED.keys() == COMMANDS.keys() == PROGRAMS.keys()
 
 
-@pytest.mark.slow
+@pytest.mark.part("other")
 def test_the_documented_commands_detect_each_fault(name, network, disks, home):
     cluster = Cluster(name, network, home, disks)
     servers = cluster.servers

@@ -3,12 +3,13 @@ import subprocess
 
 import pytest
 
+from tests.lab.programs import need
 from tests.upgrade.releases import extract
 from tests.upgrade.sidecars import ROOT
 
 
 @pytest.fixture(scope="session")
-def released(need, tmp_path_factory):
+def released(tmp_path_factory):
     """Return a function that extracts a release to a directory with its name."""
     shallow = ["git", "rev-parse", "--is-shallow-repository"]
     if need("a git checkout", lambda: subprocess.check_output(shallow, cwd=ROOT)) == b"true\n":

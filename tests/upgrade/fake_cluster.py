@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import Any, Final
 
-from raft_exporter.demo.cluster import free_ports
+from raft_exporter.demo.ports import free_ports
 from tests.upgrade.raft_ports import PortState, RaftPort
 from tests.upgrade.sidecars import Clock, H, Sidecar
 

@@ -10,7 +10,9 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Final
 
-from raft_exporter.demo.cluster import Process, find_go, free_ports
+from raft_exporter.demo.cluster import Process
+from raft_exporter.demo.ports import free_ports
+from tests.lab.programs import find
 
 _NODES: Final = ("n1", "n2", "n3")
 _TIMEOUT: Final = 30.0
@@ -19,9 +21,7 @@ _TIMEOUT: Final = 30.0
 def record_observer(checkout: Path, home: Path) -> bytes:
     """Return the messages of n1 while it becomes the leader, and then loses n2."""
     program = home / "raftnode"
-    subprocess.run(
-        [find_go() or "go", "build", "-o", program], cwd=checkout / "observer/cmd/raftnode", check=True
-    )
+    subprocess.run([find("go"), "build", "-o", program], cwd=checkout / "observer/cmd/raftnode", check=True)
     path = home / "observer.sock"
     nodes = _nodes(program, path, home)
     with ExitStack() as stack:

@@ -9,7 +9,7 @@ from typing import Final
 
 import msgpack
 
-from raft_exporter.demo.cluster import free_ports
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.sources.probe.wire import PROBE
 
 _HOST: Final = "127.0.0.1"

@@ -10,6 +10,7 @@ import yaml
 from bench.fleet.cluster import NODES, SyntheticCluster
 from raft_exporter.runtime.packaged_files import EARLIER_RULE_FILE, RULE_FILES, rule_texts
 from tests.cli.commands import printed
+from tests.lab.programs import find
 
 RECORD = re.compile(r"(?<=record: )\S+")
 ONLY_IN_OTHER_FAULTS = {
@@ -35,8 +36,8 @@ def input_series(small):
 
 @pytest.mark.parametrize("small", [False, True])
 @pytest.mark.slow
-def test_each_series_has_the_released_values(released, need, tmp_path, small):
-    promtool = need("promtool", lambda: shutil.which("promtool"))
+def test_each_series_has_the_released_values(released, tmp_path, small):
+    promtool = find("promtool")
     first = (released("d4fa789") / "rules/raft.rules.yml").read_text()
     renamed = re.sub(r"\b(?=(?:cluster|instance)\w*:raft_)", "old_", first).replace(
         "name: raft.", "name: old."

@@ -1,9 +1,8 @@
 """A Go program that compiles and works with the observer of a release does so with this version."""
 
-import shutil
-
 import pytest
 
+from tests.lab.programs import find
 from tests.observer.go_module import SERVICE, TAG, heartbeats, service_with
 from tests.upgrade.releases import RELEASES
 
@@ -11,8 +10,8 @@ pytestmark = pytest.mark.parametrize("tags", ["", TAG])
 
 
 @pytest.fixture(autouse=True)
-def go(need):
-    need("Go", lambda: shutil.which("go"))
+def go():
+    find("go")
 
 
 def test_the_program_works_with_this_version(tags):

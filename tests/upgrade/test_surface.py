@@ -1,13 +1,12 @@
 """Names that a release has stay: this version can add names, but it can't remove any."""
 
-import shutil
-
 import pytest
 
 from raft_exporter import config
 from raft_exporter.cli import main
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
+from tests.lab.programs import find
 from tests.upgrade.releases import RECORDED, RELEASES
 from tests.upgrade.sidecars import ROOT
 from tests.upgrade.surface import go, surface
@@ -64,8 +63,8 @@ def test_released_names_exist(release, kind, current):
 
 
 @every_release
-def test_exported_names_of_the_go_package_exist(release, need):
-    need("Go", lambda: shutil.which("go"))
+def test_exported_names_of_the_go_package_exist(release):
+    find("go")
     check(recorded(release, "go"), {*go(ROOT / "observer")})
 
 

@@ -1,7 +1,6 @@
 """Service discovery for Prometheus."""
 
 import re
-import shutil
 import subprocess
 from pathlib import Path
 
@@ -14,6 +13,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config import Config, ReportsConfig, SidecarConfig, WebConfig
 from raft_exporter.views.discovery import TargetGroup, own_url, target_groups, with_own_address
+from tests.lab.programs import find
 from tests.web.fake_sidecar import FakeSidecar
 
 ROOT = Path(__file__).parents[2]
@@ -145,8 +145,8 @@ async def test_a_sidecar_on_another_port_returns_the_host_of_a_request_over_tcp(
 @pytest.mark.parametrize(
     "name", ["docs/security.md", "deploy/examples/prometheus.yml"], ids=["with TLS and a password", "without"]
 )
-def test_prometheus_accepts_the_documented_job(name, need, tmp_path):
-    promtool = need("promtool", lambda: shutil.which("promtool"))
+def test_prometheus_accepts_the_documented_job(name, tmp_path):
+    promtool = find("promtool")
     text = (ROOT / name).read_text()
     shown = re.findall(r"^```yaml\n(scrape_configs:.*?)^```", text, re.DOTALL | re.MULTILINE) or [text]
     for config in shown:

@@ -8,10 +8,10 @@ from pathlib import Path
 import click
 import msgspec
 
-from tests.exam.cluster import ENDS_WITH_PARENT
 from tests.exam.other_rules import score
 from tests.exam.other_rules.cases import INCIDENTS, ROUTINE
 from tests.exam.other_rules.trial import RESULT
+from tests.lab.programs import ENDS_WITH_PARENT
 
 
 def _result(system, step, published, home):

@@ -3,15 +3,16 @@
 import yaml
 from msgspec.structs import asdict
 
-from raft_exporter.demo.cluster import Process, free_ports
+from raft_exporter.demo.cluster import Process
 from raft_exporter.demo.monitoring import Watch
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import DemoError
-from tests.exam.cluster import ENDS_WITH_PARENT
 from tests.exam.other_rules.rule_sets import LABEL, rule_file
 from tests.exam.other_rules.score import Page
-from tests.exam.waiting import require
-from tests.harness.monitoring import Monitoring
-from tests.systems.agent import MANAGEMENT_TOKEN
+from tests.lab.monitoring import Monitoring
+from tests.lab.programs import ENDS_WITH_PARENT
+from tests.lab.servers.agent import MANAGEMENT_TOKEN
+from tests.lab.waiting import require
 
 CONSUL_EXPORTER = "consul_exporter"
 """The published rules for Consul read the metrics of this program."""

@@ -4,15 +4,16 @@ import pytest
 import yaml
 
 from tests.exam import steps
-from tests.exam.cluster import VARIANTS
-from tests.exam.history import Alert, Span
+from tests.exam.history import Alert
 from tests.exam.other_rules import score
 from tests.exam.other_rules.cases import INCIDENTS, ROUTINE
 from tests.exam.other_rules.rule_sets import LABEL, rule_file, rule_sets
 from tests.exam.other_rules.score import OURS, Page, Result
 from tests.exam.test_emergencies import outage
 from tests.exam.test_judge import page, ticket
-from tests.systems.cluster import SYSTEMS
+from tests.lab.servers.systems import SYSTEMS
+from tests.lab.servers.variants import VARIANTS
+from tests.lab.timeline import Span
 
 STEP = Span("step", 100, 280)
 

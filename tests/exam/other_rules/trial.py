@@ -5,10 +5,10 @@ import time
 import msgspec
 
 from tests.exam.examination import Examination
-from tests.exam.history import Span
 from tests.exam.other_rules import score
 from tests.exam.other_rules.rule_sets import rule_sets
 from tests.exam.other_rules.server_metrics import ServerMetrics
+from tests.lab.timeline import Span
 
 RESULT = "pages.json"
 _FAULT_LASTS = 180.0

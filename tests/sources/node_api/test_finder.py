@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from raft_exporter.config.programs import PROGRAMS
 from raft_exporter.config.schema import ApiConfig, NodeConfig, TlsConfig
-from raft_exporter.demo.cluster import free_ports
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.consul import ConsulAdapter

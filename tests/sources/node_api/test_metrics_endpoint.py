@@ -10,7 +10,7 @@ import pytest
 
 from raft_exporter.cluster.evidence import HeartbeatsAnswered, NodeStatus, TelemetryHeard
 from raft_exporter.config.schema import TlsConfig
-from raft_exporter.demo.cluster import free_ports
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.http import open_session
 from raft_exporter.sources.node_api.client import MAX_BODY

@@ -5,8 +5,10 @@ import pytest
 
 from raft_exporter.cluster.evidence import Configuration, Role, Server
 from raft_exporter.config.schema import JsonFieldsConfig
-from raft_exporter.demo.cluster import DemoNode, free_ports, raftnode, until
+from raft_exporter.demo.cluster import DemoNode, until
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.sources.raft_stats import RaftStats
+from tests.lab.programs import find
 from tests.sources.node_api.fake import client, json_adapter
 
 FIELDS = JsonFieldsConfig(
@@ -22,9 +24,9 @@ FIELDS = JsonFieldsConfig(
 
 
 @pytest.fixture
-def leader(need, tmp_path):
+def leader(tmp_path):
     """Return the leader of two voters."""
-    need("raftnode", raftnode)
+    find("raftnode")
     ports = free_ports(6)
     others = [f"n{n}=127.0.0.1:{ports[3 * n - 3]}" for n in (1, 2)]
     flags = ["-bootstrap", "-peer", others[0], "-peer", others[1]]

@@ -22,7 +22,7 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.histogram import BOUNDS
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.config import Config, ObserverConfig
-from raft_exporter.demo.cluster import free_ports
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.sources.observer import source as observer
 from raft_exporter.sources.observer.source import SOURCE, ObserverSource

@@ -13,14 +13,14 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import Outcome
 from raft_exporter.config.addresses import parse_address
 from raft_exporter.config.schema import TlsConfig
-from raft_exporter.demo.cluster import raftnode
 from raft_exporter.runtime.errors import TlsError, WireError
 from raft_exporter.sources.probe import raft_probe
 from raft_exporter.sources.probe.raft_port import RAFT_PORTS, PortProtocol
 from raft_exporter.sources.probe.raft_probe import RaftConnection
 from raft_exporter.sources.probe.wire import PROBE
 from raft_exporter.sources.tls import TlsLayer
-from tests.harness.cluster import Cluster
+from tests.lab.programs import find
+from tests.lab.raftnodes.cluster import Cluster
 from tests.serving import serving
 from tests.sources.fake_tls import OTHER_CA, Front, certificate, client_config, server_context
 from tests.sources.fakes import Script, always, in_background, once
@@ -65,8 +65,8 @@ async def test_the_prefix_is_sent_once_before_the_first_request(system, encrypte
     assert all(0 < result.round_trip < 5 for result in results)
 
 
-async def test_a_real_node_answers_on_every_kind_of_port(need, tmp_path, tls):
-    need("raftnode", raftnode)
+async def test_a_real_node_answers_on_every_kind_of_port(tmp_path, tls):
+    find("raftnode")
     cluster = Cluster(tmp_path, size=1)
     (node,) = cluster.nodes.values()
 

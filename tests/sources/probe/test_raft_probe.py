@@ -10,7 +10,7 @@ import pytest
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind
 from raft_exporter.config.schema import TlsConfig
-from raft_exporter.demo.cluster import free_ports
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import WireError
 from raft_exporter.sources.member_tasks import Clock
 from raft_exporter.sources.probe import connection as connections

@@ -12,12 +12,13 @@ import pytest
 from raft_exporter.cluster.evidence import Outcome, ProbeKind
 from raft_exporter.config.addresses import parse_address
 from raft_exporter.demo.cluster import until as until_answer
-from raft_exporter.demo.openbao import OpenBaoCluster, bao
+from raft_exporter.demo.openbao import OpenBaoCluster
 from raft_exporter.runtime.errors import DemoError, WireError
 from raft_exporter.sources.probe.connection import connect
 from raft_exporter.sources.probe.timing import Timing
 from raft_exporter.sources.probe.tls_probe import SERVES_RAFT, HelloConnection, TlsProber
-from tests.harness.openbao import seal_server
+from tests.lab.faults import seal
+from tests.lab.programs import find
 from tests.serving import serving
 from tests.sources.fake_tls import Front, server_context
 from tests.sources.fakes import Script, always, once
@@ -146,9 +147,9 @@ async def test_the_command_probes_a_cluster_port():
 
 
 @pytest.fixture
-def openbao(need, tmp_path):
+def openbao(tmp_path):
     """Return one of two OpenBao servers."""
-    need("OpenBao", bao)
+    find("bao")
     cluster = OpenBaoCluster(tmp_path, size=2)
     try:
         cluster.start()
@@ -160,7 +161,7 @@ def openbao(need, tmp_path):
 async def test_a_real_openbao_is_detected_as_running_frozen_and_sealed(openbao):
     def sealed():
         with suppress(DemoError):
-            seal_server(openbao)
+            seal(openbao)
             return True
         return False
 

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import OtherReport, Outcome, ProbeKind, Report, ReportedMember
 from raft_exporter.cluster.override import Override
 from raft_exporter.config.schema import ReportsConfig, SidecarConfig
-from raft_exporter.demo.cluster import free_ports
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.http import open_session
 from raft_exporter.sources.sidecars import fetcher as reports

@@ -14,7 +14,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config import ReportsConfig, SidecarConfig
 from raft_exporter.config.schema import TlsConfig
-from raft_exporter.demo.cluster import free_ports
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.others import OtherSidecars, choose_reporters

@@ -11,10 +11,11 @@ from unittest.mock import Mock
 import pytest
 
 from raft_exporter.cluster.evidence import HeartbeatsAnswered, NodeStatus, Role, Timed, Timer
-from raft_exporter.demo.cluster import free_ports
+from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.sources.telemetry import statsd
 from raft_exporter.sources.telemetry.heartbeats import SOURCE
+from tests.lab.programs import need
 from tests.sources.fakes import advance
 from tests.sources.telemetry.captured import RAFT, packets
 from tests.sources.telemetry.listener import Listener
@@ -64,7 +65,7 @@ def ipv6():
 
 
 @pytest.mark.parametrize("host", ["127.0.0.1", "[::1]"])
-async def test_packets_arrive_over_udp(host, need):
+async def test_packets_arrive_over_udp(host):
     if host == "[::1]":
         need("IPv6", ipv6)
     async with listening(f"udp:{host}:0") as (listener, node):
@@ -75,7 +76,7 @@ async def test_packets_arrive_over_udp(host, need):
     assert all(each.forgeable for each in listener.of(HeartbeatsAnswered))
 
 
-async def test_without_a_host_it_listens_on_all_addresses(need):
+async def test_without_a_host_it_listens_on_all_addresses():
     need("IPv6", ipv6)
     async with listening("udp::0") as (listener, _):
         assert [address[0] for address in listener.addresses] == ["0.0.0.0", "::"]

@@ -1,0 +1,1 @@
+"""Measures how soon the sidecars report the faults of real servers."""

@@ -1,0 +1,5 @@
+"""``python -m bench.servers``."""
+
+from bench.servers.command import main
+
+main()

@@ -1,0 +1,74 @@
+"""Faults of servers that keep running. Each must raise its health check."""
+
+import time
+
+from tests.exam import faults
+from tests.exam.recovery import UnrecoveredError
+from tests.lab.faults import failing_snapshots, slow_entries
+from tests.lab.timeline import Span
+from tests.lab.waiting import require, within
+from tests.lab.writer import importing
+
+_USUAL_COMMITS = 330.0
+"""Seconds after which a sidecar knows the usual time of a commit."""
+_LONG_LOG = 101_000
+"""Entries without a snapshot. The check needs 100,000 for ten minutes."""
+
+
+def _raises(exam, what, check, server, seconds):
+    """Wait for the check, and for its notification."""
+    exam.say(what)
+    fault = Span(what, time.time())
+    exam.expect_check([check], server, seconds)
+    faults.await_notification(exam, fault)
+
+
+def disk_nearly_full(exam):
+    server = exam.follower()
+    with server.disk.full(but=200 << 20):
+        _raises(exam, f"the disk of {server.name} is nearly full", "disk_full_soon", server, 150)
+
+
+def follower_lags(exam):
+    """The entries arrive more slowly than clients write them."""
+    cluster, server = exam.cluster, exam.follower()
+    with exam.away(server):
+        with (
+            slow_entries(cluster, server, kilobits_per_second=480),
+            importing(cluster.leader(), clients=12, size=3000, pause=0.25),
+        ):
+            _raises(exam, f"the link to {server.name} is slow", "follower_lagging", server, 240)
+        cluster.until_healthy()
+
+
+def commits_slow_down(exam):
+    """The commits take much longer than usual, but less than the limit for a new leader."""
+    cluster = exam.cluster
+    with importing(cluster.leader(), clients=1, size=50_000, pause=0.25):
+        time.sleep(_USUAL_COMMITS)
+        with (
+            exam.away(*cluster.servers),
+            slow_entries(cluster, *cluster.followers(), kilobits_per_second=800),
+        ):
+            _raises(exam, "the commits become slow", "commit_slow", None, 380)
+
+
+def log_grows(exam):
+    leader = exam.cluster.leader()
+    with failing_snapshots(leader):
+        enough = leader.applied_index() + _LONG_LOG
+        with exam.away(*exam.cluster.servers), importing(leader, clients=16, size=1, pause=0):
+            within(1200, lambda: leader.applied_index() > enough, interval=3)
+        require("a long log", lambda: leader.applied_index() > enough)
+        _raises(exam, f"{leader.name} takes no snapshots of its long log", "log_growing", leader, 700)
+    require("a snapshot", lambda: "log_growing" not in exam.monitor.problems(), seconds=300)
+
+
+def endless_statement(exam):
+    """The API of rqlite hangs with its state machine. The cluster does not recover from this."""
+    leader = exam.cluster.leader()
+    endless = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i FROM n) SELECT count(*) FROM n"
+    with exam.away(*exam.cluster.servers):
+        leader.status("POST", "/db/execute", timeout=1, json=[f"CREATE TABLE endless AS {endless}"])
+        _raises(exam, "an SQL statement never ends", "leader_unresponsive", leader, 30)
+    raise UnrecoveredError

@@ -1,0 +1,11 @@
+"""The lab: real clusters for the tests, the examination, the benchmarks and the pictures.
+
+| to | use |
+|---|---|
+| find a program | ``programs`` |
+| start Vault, OpenBao, Consul, Nomad or rqlite | ``servers.cluster`` |
+| start nodes of the demo, which need only milliseconds | ``raftnodes.cluster`` |
+| cause a fault | ``faults`` |
+| write through each server | ``writer`` |
+| receive notifications | ``monitoring.Alerting`` |
+"""

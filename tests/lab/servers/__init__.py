@@ -1,0 +1,1 @@
+"""Servers of the supported systems, set up as the docs say."""
