@@ -1,10 +1,13 @@
 # Recorded series for your own queries, and for sidecars before version 0.3.0. With newer sidecars, no alert needs this file.
 # If a target has a label such as `name`, Prometheus moves ours to `exported_name`. So these rules read both.
-# docs/development/rules.md describes each series.
+# Use only the series marked "Stable". The others are steps of these rules, and can change.
+# A name has three parts: level, metric and operation. The level `instance` is one sidecar, by (cluster, namespace, job, instance).
+# The rules count the votes of the sidecars. A sidecar has a vote while its node is a member and is not isolated.
 groups:
 - name: raft.rules
   interval: 5s
   rules:
+  # Stable: the end of each override, as a Unix time.
   - record: instance_peer:raft_override_expiry:last
     expr: >
       max by (cluster, namespace, job, instance, peer) (label_replace(raft_peer_override_end_timestamp_seconds > 0
@@ -17,6 +20,8 @@ groups:
       max by (cluster, namespace, job, instance, check, peer) (label_replace(label_replace(label_replace(time() * raft_cluster_check_active,
       "check", "$1", "exported_check", "(.+)"), "peer", "$1", "exported_peer", "(.+)"),
       "peer", "", "check", "quorum_.+|no_leader|writes_unknown|commit_.+|voters_missing|leader_unstable"))
+  # Stable: each problem that a sidecar reports, or reported in the last hour before it stopped answering; the value is the Unix
+  # time of the last report.
   - record: instance:raft_health_check:last
     expr: >
       (instance:raft_health_check:timestamp
@@ -35,11 +40,13 @@ groups:
       / on (cluster, namespace) group_left () max by (cluster, namespace)
       (cluster:raft_shared_label:votes or on (cluster, namespace) cluster:raft_voting_sidecar:count > 0)
   # The listed checks need a majority. For the others, one sidecar is enough.
+  # Stable: the share of the votes for each check that any sidecar reports.
   - record: cluster:raft_health_check:ratio
     expr: >
       max by (cluster, namespace, check, peer) (label_replace(cluster:raft_all_isolated:group, "check", "quorum_lost", "", "")
       or instance:raft_health_check:last{check!~"quorum_.+|no_leader|writes_unknown|(leader|peer|replication)_stalled|peer_(offline|flapping)|voters_missing|term_too_high|leader_unstable"} ^ 0
       or cluster:raft_health_check:share) unless on (cluster, namespace, peer) instance_peer:raft_override_expiry:last
+  # Stable: the checks that most sidecars report; with a quarter of the votes, they stay for a minute.
   - record: cluster:raft_health_check:active
     expr: >
       cluster:raft_health_check:ratio > 0.5
@@ -50,6 +57,7 @@ groups:
       cluster:raft_health_check:active unless (cluster:raft_health_check:active{check="quorum_at_risk"}
       and on (cluster, namespace) instance_peer:raft_override_expiry:last unless on (cluster, namespace)
       cluster:raft_health_check:active{check=~"peer_(offline|flapping)|(peer|leader|replication)_stalled|follower_lagging|disk_full"})
+  # Stable: the active checks with the name of the member.
   - record: cluster:raft_problem:active
     expr: >
       cluster:raft_unmuted_check:active * on (cluster, namespace, peer) group_left (name) topk by (cluster, namespace, peer) (1,
@@ -91,10 +99,13 @@ groups:
 - name: raft.sidecars
   interval: 10s
   rules:
+  # Stable: 1 for each target that does not answer.
   - record: instance:raft_target_down:group
     expr: group by (cluster, namespace, job, instance) (up == 0)
+  # Stable: 1 for each sidecar whose node is isolated, 0 if its node is not a member.
   - record: instance:raft_voteless_sidecar:max
     expr: max by (cluster, namespace, job, instance) (raft_node_in_configuration == 0 or raft_node_isolated == 1)
+  # Stable: the number of sidecars that have a vote; 0 if the others do not know the members.
   - record: cluster:raft_voting_sidecar:count
     expr: sum by (cluster, namespace) (raft_cluster_quorum > bool 0 unless on (cluster, namespace, job, instance) instance:raft_voteless_sidecar:max)
   - record: instance:raft_older_sidecar:http
@@ -120,6 +131,7 @@ groups:
 - name: raft.leaders
   interval: 30s
   rules:
+  # Stable: 1 for each sidecar that has no vote or does not answer, with its node as `peer`.
   - record: instance:raft_voteless_node:last
     expr: >
       group by (cluster, namespace, job, instance, peer) (label_replace(label_replace(last_over_time(raft_node_info{id!=""}[5m])
@@ -130,12 +142,14 @@ groups:
     expr: >
       max by (cluster, namespace, job, instance) (raft_node_term and on (cluster, namespace, job, instance)
       (raft_node_role{role="leader", exported_role=""} or raft_node_role{exported_role="leader"}) == 1)
+  # Stable: the term of each node that reports that it leads.
   - record: cluster_peer:raft_leader_term:max
     expr: >
       max by (cluster, namespace, peer) (label_replace(label_replace(raft_node_info{id!=""}, "id", "$1", "exported_id", "(.+)"), "peer", "$1", "id", "(.+)")
       * on (cluster, namespace, job, instance) group_left () instance:raft_leader_term:max)
   - record: raft_cluster_leader_term
     expr: instance:raft_older_sidecar:info * on (cluster, namespace, job, instance) group_left () instance:raft_leader_term:max
+  # Stable: 1 if two leaders can belong to two clusters, so that they raise no alert.
   - record: cluster:raft_several_clusters:group
     expr: >
       group by (cluster, namespace) (cluster:raft_voting_sidecar:count > cluster:raft_expected_sidecar:count + 1
@@ -147,12 +161,14 @@ groups:
   rules:
   - record: instance:raft_members:sum
     expr: sum by (cluster, namespace, job, instance) (raft_cluster_members{suffrage!="staging"})
+  # Stable: the number of members, times the jobs that scrape a sidecar.
   - record: cluster:raft_expected_sidecar:count
     expr: max by (cluster, namespace) (instance:raft_members:sum) * max by (cluster, namespace) (count by (cluster, namespace, instance, id, exported_id) (raft_node_info))
   - record: raft_cluster_share
     expr: >
       instance:raft_older_sidecar:info / on (cluster, namespace, job, instance) group_left () (instance:raft_members:sum > 0)
       unless on (cluster, namespace, job, instance) instance:raft_voteless_sidecar:max == 0
+  # Stable: 1 for each sidecar without a vote whose node the others do not list, or whose node has a new sidecar.
   - record: instance:raft_former_member:group
     expr: >
       instance:raft_voteless_node:last and on (cluster, namespace) cluster:raft_voting_sidecar:count > 0
@@ -161,6 +177,7 @@ groups:
       unless on (cluster, namespace, job, instance) instance:raft_voteless_sidecar:max, "peer", "$1", "exported_peer", "(.+)")
       unless on (cluster, namespace, peer) (instance:raft_sidecar:last == 1 and on (cluster, namespace, peer) instance:raft_sidecar:last == 0))
   # It stays for an hour of a fault. One sidecar too many can be that of a replaced host.
+  # Stable: only if more sidecars vote than that: the number that replaces the count of all votes.
   - record: cluster:raft_shared_label:votes
     expr: >
       clamp_max(cluster:raft_expected_sidecar:count, 3) and (cluster:raft_voting_sidecar:count > max_over_time(cluster:raft_expected_sidecar:count[1m])
@@ -170,6 +187,7 @@ groups:
 - name: raft.members
   interval: 1m
   rules:
+  # Stable: 1 for each sidecar, with its node as `peer`; 0 for a day if it does not answer and is still a target.
   - record: instance:raft_sidecar:last
     expr: >
       max by (cluster, namespace, job, instance, peer) (label_replace(label_replace(raft_node_info{id!=""}
@@ -177,6 +195,7 @@ groups:
       "id", "$1", "exported_id", "(.+)"), "peer", "$1", "id", "(.*)"))
   - record: cluster:raft_seen:timestamp
     expr: time() * group by (cluster, namespace) (instance:raft_sidecar:last or cluster:raft_voting_sidecar:count > 0)
+  # Stable: the Unix time at which the cluster last had a target, for a day; 0 if it has other labels since.
   - record: cluster:raft_last_seen:timestamp
     expr: >
       max by (cluster, namespace) (cluster:raft_seen:timestamp)
@@ -187,12 +206,14 @@ groups:
       topk by (cluster, namespace, peer) (1, group by (cluster, namespace, peer, name) (label_replace(label_replace(
       raft_peer_info{exported_name!=""} or raft_peer_info{name!=""} unless on (cluster, namespace, job, instance, name) up{name!=""},
       "peer", "$1", "exported_peer", "(.+)"), "name", "$1", "exported_name", "(.+)")))
+  # Stable: 1 for each member, with its name as `name`: the name that people use, or the id where there is none.
   - record: cluster_peer_name:raft_member:last
     expr: >
       max by (cluster, namespace, peer, name) (cluster_peer_name:raft_named_member:group
       or on (cluster, namespace, peer) label_replace(group by (cluster, namespace, peer) (
       label_replace(raft_peer_info{name=""}, "peer", "$1", "exported_peer", "(.+)")
       or instance:raft_sidecar:last and on (cluster, namespace, job, instance) up{name!=""}), "name", "$1", "peer", "(.*)"))
+  # Stable: 1 for each sidecar with a vote.
   - record: instance:raft_voting_sidecar:group
     expr: group by (cluster, namespace, job, instance) (raft_cluster_quorum > 0 unless on (cluster, namespace, job, instance) instance:raft_voteless_sidecar:max)
   - record: instance:raft_older_https:group
@@ -219,6 +240,7 @@ groups:
     expr: >
       group by (cluster, namespace, job, instance)
       (raft_exporter_build_info{version="0.1.0", exported_version=""} or raft_exporter_build_info{exported_version="0.1.0"})
+  # Stable: the names of the members, in clusters with a sidecar of version 0.1.0.
   - record: cluster_peer_name:raft_older_member:last
     expr: cluster_peer_name:raft_member:last and on (cluster, namespace) instance:raft_oldest_sidecar:group
   - record: raft_cluster_check_active
@@ -233,6 +255,7 @@ groups:
 - name: raft.older_warnings
   interval: 4m
   rules:
+  # Stable: 1 for each warning that a sidecar of version 0.1.0 reports only in `raft_health_check`.
   - record: instance:raft_older_warning:active
     expr: >
       (raft_health_check{check!~"quorum_lost|no_leader|leader_stalled|quorum_at_risk|node_isolated", exported_check=""}

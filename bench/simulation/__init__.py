@@ -1,1 +1,20 @@
-"""Invariants of simulated clusters with random faults."""
+"""Simulates clusters with random faults, and compares the sidecars' answers with the truth.
+
+The runs have three or five voters, writes, maintenances with clocks that differ, sidecars without reports,
+and firewalls. A fifth of them have an incident of about two minutes, in which sidecars die, pause and
+restart, and hosts reboot. The sidecars run the product's code. The alert rules are a model.
+
+Each sidecar is asked twice per second. Its answer may be about the last 5 s, because it needs that long to
+notice a change. The rules:
+
+* A restart that is called safe keeps the quorum, and no two maintenances may begin at the same time. With
+  reports turned off, a yes may assume the links between the other voters, if it states that.
+* If writes fail for 30 s, or the next failure would stop them for a minute without a maintenance, a page
+  follows within 30 s. It fires without a gap until that is over, and no sidecar reports ``ok``. If a voter
+  restarts in that minute and its main loop stays silent, the time to catch up replaces the minute.
+* While a leader commits, no sidecar has a ``peers.json``, or reports the quorum as lost.
+* Sidecars that receive the reports of the same sidecars agree on leader, writes and problems within 4 s.
+  They are not compared while one of them still counts a late report.
+* When all faults are over, each restart is called safe.
+* With five voters, reports and no firewall, each member has its expected state.
+"""

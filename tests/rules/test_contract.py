@@ -124,10 +124,10 @@ def test_the_documented_queries_read_existing_metrics(query):
     assert {each.name for each in selectors(parse(query))} <= LABELS.keys()
 
 
-def test_documentation_lists_all_released_series():
-    text = (DOCS / "development" / "rules.md").read_text()
+def test_a_comment_describes_each_released_series():
+    text = (DOCS.parent / "rules" / "raft.rules.yml").read_text()
     released = (Path(__file__).parents[1] / "upgrade/released/1e329783/surface.txt").read_text()
-    listed = re.findall(r"^\| `(\w+:\w+:\w+)` \|", text, re.MULTILINE)
+    listed = re.findall(r"# Stable: .*\n(?: *#.*\n)* *- record: (\S+)", text)
     assert set(listed) == {each for each in RECORDS if f"series {each}\n" in released} - LABELS.keys()
 
 
