@@ -3,13 +3,13 @@
 import runpy
 
 from raft_exporter.cluster import member
-from raft_exporter.health import published
+from raft_exporter.health.alerts import prometheus_series
 
 SPEED = 9.0
 """The default divisor for the durations in the rules and the Alertmanager configuration."""
 
 if __name__ == "__main__":
     member.FLAPPING_SECONDS /= SPEED
-    published.HELD /= SPEED
-    published.SHORTEST /= SPEED
+    prometheus_series.HELD /= SPEED
+    prometheus_series.SHORTEST /= SPEED
     runpy.run_module("raft_exporter.demo.network", run_name="__main__", alter_sys=True)

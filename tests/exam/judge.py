@@ -5,7 +5,7 @@ from itertools import groupby
 from math import inf
 
 from raft_exporter.health.checks.check import NO_WRITES
-from raft_exporter.health.checks.quorum import APPLY_STALLED
+from raft_exporter.health.checks.leader import APPLY_STALLED
 from tests.exam.emergencies import DELIVERY, OUTAGE, RESOLUTION, emergencies, page_needed_from
 from tests.exam.history import Rule
 from tests.lab.timeline import Span

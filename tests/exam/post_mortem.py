@@ -4,7 +4,7 @@ import re
 from datetime import datetime
 from math import inf
 
-from raft_exporter.health.writes import union, without
+from raft_exporter.health.verdict.write_history import union, without
 from tests.exam.emergencies import RESOLUTION
 
 _LONG_PAUSE = 10.0

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_exporter.health.writes import WritePeriod
+from raft_exporter.health.verdict.write_history import WritePeriod
 from raft_exporter.views.incident import report
 from tests.exam.history import History
 from tests.exam.post_mortem import mistakes

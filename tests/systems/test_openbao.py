@@ -13,8 +13,9 @@ from raft_exporter.cluster.evidence import NodeIdentity, Role, Suffrage
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.openbao import OpenBaoCluster
+from raft_exporter.health.checks.leader import NO_LEADER
 from raft_exporter.health.checks.node import TOKEN_REFUSED
-from raft_exporter.health.checks.quorum import NO_LEADER, QUORUM_LOST
+from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.runtime.packaged_files import openbao_policy
 from raft_exporter.sources.node_api.registry import detect_system
 from tests.integration.scrape import PATIENCE, member, scrape, until_each, until_reason
