@@ -17,7 +17,7 @@ OBSERVER := github.com/raft-exporter/raft-exporter/observer
 
 .PHONY: help
 help: ## Show this list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-10s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-11s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: setup
 setup: ## Make .venv and install what is missing (the other targets do this first)
@@ -31,9 +31,12 @@ demo: setup ## Run a small Raft cluster with its sidecars; ARGS="--for 30s --che
 
 # Tests of one file run in one process.
 PYTEST = $(PYTHON_BIN) -m pytest --numprocesses 4 --dist loadfile
-# These tests need a quiet machine. On a busy one, OpenBao servers do stall, and a process takes seconds to exit.
-ALONE := tests/systems/test_openbao.py \
-	tests/integration/test_safety.py::test_a_sidecar_stops_quickly_and_causes_no_error_in_the_nodes
+# These tests need a quiet machine. On a busy one, OpenBao servers do stall.
+ALONE := tests/systems/test_openbao.py
+# A step of the examination mostly waits, and the steps take different times.
+EXAMINE = $(PYTHON_BIN) -m pytest --numprocesses 6 --maxschedchunk 1
+# Without micromamba, the tests that need these programs are skipped. With CI=true, they fail.
+conda = $(if $(shell command -v micromamba),$(addprefix build/,$(1)))
 
 .PHONY: test
 test: setup build/raftnode ## Run the tests (five minutes on two cores)
@@ -42,8 +45,7 @@ test: setup build/raftnode ## Run the tests (five minutes on two cores)
 	$(PYTEST) -m "not slow" $(ARGS)
 
 .PHONY: test-long
-test-long: setup build/raftnode build/promtool ## Run the long tests: faults of real clusters, alerts up to the notification, simulations, data races
-	@if command -v micromamba >/dev/null; then $(MAKE) --silent build/nomad build/kubernetes; fi
+test-long: setup build/raftnode build/promtool $(call conda,servers kubernetes) ## Run the long tests: faults of real clusters, alerts up to the notification, simulations, data races
 	$(PYTEST) -m slow $(addprefix --deselect=,$(ALONE)) $(ARGS)
 	$(PYTHON_BIN) -m pytest $(ALONE)
 	cd $(RAFTNODE) && go test -race . $(OBSERVER)
@@ -56,19 +58,26 @@ chaos: setup build/raftnode ## Run random faults on a real cluster and check all
 		$(if $(ROUND),--round $(ROUND))
 
 .PHONY: exam
-exam: setup ## Examine routine work and faults on a secured cluster (root): SYSTEM=vault SEED=1 SECONDS=900
+exam: setup $(call conda,servers) ## Examine routine work and faults on a secured cluster (root): SYSTEM=vault SEED=1 SECONDS=900
 	$(PYTHON_BIN) -m tests.exam $(if $(SYSTEM),--system $(SYSTEM)) $(if $(SEED),--seed $(SEED)) \
 		$(if $(SECONDS),--seconds $(SECONDS)) $(if $(VARIANT),--variant $(VARIANT)) $(if $(STEPS),--steps "$(STEPS)") \
 		$(if $(EXPORTER),--exporter "$(EXPORTER)") $(if $(LOGS),--logs "$(LOGS)")
 
-# Both run at the same time. Their steps cause no alerts that stay for minutes.
 .PHONY: exam-short
-exam-short: setup build/nomad ## Run a short examination of OpenBao and of Nomad (root, micromamba; four minutes)
-	export PATH="$$PATH:$(CURDIR)/build/nomad/bin"; \
-	examine() { $(PYTHON_BIN) -m tests.exam --variant example --system $$1 --steps $$2 2>&1 | sed -u "s/^/$$1: /"; }; \
-	examine nomad snapshot-install,rolling-restart,transfer & nomad=$$!; \
-	examine openbao rolling-restart,slow-import,tolerance || failed=1; \
-	wait $$nomad && [ -z "$${failed:-}" ]
+exam-short: setup $(call conda,servers) ## Examine the main faults on Vault, OpenBao and Nomad (root; ten minutes)
+	$(EXAMINE) tests/exam --part short $(ARGS)
+
+# With exit code 5, ARGS has selected no test of a part.
+.PHONY: test-full
+test-full: setup build/raftnode build/promtool $(call conda,servers seaweedfs) ## Run all that CI omits (root); PART=vault-1 takes under an hour
+	for part in $(or $(PART),$$($(PYTHON_BIN) -m tests.exam.parts)); do \
+		$(EXAMINE) --part $$part $(ARGS) || [ $$? = 5 ] || failed="$${failed:-} $$part"; \
+	done; \
+	if [ -n "$${failed:-}" ]; then echo "failed parts:$$failed" >&2; exit 1; fi
+
+.PHONY: test-parts
+test-parts: setup ## List the parts of test-full
+	@$(PYTHON_BIN) -m tests.exam.parts
 
 .PHONY: lint
 lint: setup ## Run all linters
@@ -166,11 +175,12 @@ build/raftnode: setup
 	@mkdir -p build
 	cd $(RAFTNODE) && go build -o "$(CURDIR)/$@" .
 
-build/nomad:
-	micromamba create --yes --quiet --prefix "$(CURDIR)/build/nomad" --channel conda-forge nomad
-
-build/kubernetes:
-	micromamba create --yes --quiet --prefix "$(CURDIR)/$@" --channel conda-forge kubernetes-client kubernetes-helm
+CONDA_PACKAGES_servers := vault nomad
+CONDA_PACKAGES_kubernetes := kubernetes-client kubernetes-helm
+CONDA_PACKAGES_seaweedfs := seaweedfs
+build/servers build/kubernetes build/seaweedfs:
+	micromamba create --yes --quiet --prefix "$(CURDIR)/$@" --channel conda-forge $(CONDA_PACKAGES_$(@F)) \
+		|| { rm -rf $@; exit 1; }
 
 build/nfpm:
 	GOBIN="$(CURDIR)/build" go install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0

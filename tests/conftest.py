@@ -5,6 +5,7 @@ from collections.abc import Generator, Iterator
 from contextlib import closing
 from pathlib import Path
 
+import coverage
 import pytest
 from hypothesis import settings
 
@@ -14,6 +15,7 @@ from tests.lab.home import Home
 from tests.lab.network import Network
 from tests.lab.programs import MissingError, find
 
+_CORE = ("tests/cluster/", "tests/health/")
 _HOMES = pytest.StashKey[Path]()
 
 # The duration of an example depends on the load of the machine.
@@ -102,6 +104,19 @@ def module_home(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPat
     path = request.node.stash[_HOMES] = tmp_path_factory.mktemp("home")
     with closing(Home(path)) as home:
         yield home
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object]:
+    """With --cov, measure only the examples of the core. They must cover it without random input."""
+    measurement = coverage.Coverage.current()
+    if measurement is None or (item.nodeid.startswith(_CORE) and not item.get_closest_marker("hypothesis")):
+        return (yield)
+    measurement.stop()
+    try:
+        return (yield)
+    finally:
+        measurement.start()
 
 
 @pytest.hookimpl(wrapper=True)

@@ -191,7 +191,7 @@ def possible(system, variant):
     return [
         name
         for name, kind in STEPS.items()
-        if all(getattr(system, each, False) or getattr(variant, each, False) for each in kind.needs.split())
+        if all(getattr(variant if hasattr(variant, each) else system, each) for each in kind.needs.split())
         and (variant.tls or "one_line" in kind.needs or name in BASIC)
     ]
 

@@ -1,4 +1,4 @@
-"""The examinations of CI (``make exam-short``), and all other steps in parts (``make test-full``).
+"""Runs each step on a new cluster.
 
 Each runs in a process of its own, because it moves into its own network.
 """
@@ -10,35 +10,11 @@ import zlib
 import pytest
 
 from tests.exam.examination import require_examination
-from tests.exam.steps import BASIC, STEPS, possible
+from tests.exam.parts import PARTS
+from tests.exam.steps import STEPS
 from tests.lab.programs import ENDS_WITH_PARENT
-from tests.lab.servers.systems import SYSTEMS
-from tests.lab.servers.variants import VARIANTS, variants_of
 
-SHORT = [
-    (system, "getting-started", step)
-    for step in ("leader-disk-hangs", "follower-killed", "majority-killed", "rolling-restart")
-    for system in ("vault", "openbao", "nomad")
-]
-PER_PART = 30
-"""A step takes about four minutes, and four run at the same time."""
-
-
-def cases_of(system):
-    """Yield each step once, with the first variant that allows it, and the basic steps with each variant."""
-    done = set()
-    for variant in variants_of(system):
-        for step in possible(SYSTEMS[system], VARIANTS[variant]):
-            if (step in BASIC or step not in done) and (system, variant, step) not in SHORT:
-                yield system, variant, step
-            done.add(step)
-
-
-CASES = [pytest.param(*case, marks=pytest.mark.part("short")) for case in SHORT] + [
-    pytest.param(*case, marks=pytest.mark.part(f"{system}-{number // PER_PART + 1}"))
-    for system in SYSTEMS
-    for number, case in enumerate(cases_of(system))
-]
+CASES = [pytest.param(*case, marks=pytest.mark.part(name)) for name, cases in PARTS.items() for case in cases]
 
 
 def test_each_step_runs_and_no_case_runs_twice():

@@ -27,6 +27,7 @@ def test_a_step_needs_its_system_and_variant():
     vault, nomad = SYSTEMS["vault"], SYSTEMS["nomad"]
     setups = (vault, "example"), (vault, "transit"), (nomad, "example"), (SYSTEMS["rqlite"], "one-line")
     assert {step for system, name in setups for step in possible(system, VARIANTS[name])} == set(STEPS)
+    assert "commits-slow" not in possible(nomad, VARIANTS["getting-started"])
     assert "new-token" in possible(nomad, VARIANTS["example"])
     assert not {"new-token", "leader-sealed"} & set(possible(nomad, VARIANTS["no-token"]))
 
