@@ -24,6 +24,8 @@ class Sidecars:
         """The processes that are killed or frozen, and the sidecars that do not run."""
         self.not_following = set()
         """The nodes that answer probes, but reject the leader, as with a wrong certificate."""
+        self.without_entries = set()
+        """The nodes that get heartbeats, but no entries."""
         self.heartbeat_age = 0.1
         """What each follower reports about its leader. None: telemetry has not delivered it yet."""
         self.blocked = {}
@@ -140,7 +142,7 @@ class Sidecars:
 
     def _replicate(self):
         if self.writes:
-            following = list(filter(self._follows, self.stories))
+            following = filter(self._follows, self.stories.keys() - self.without_entries)
             self.logs |= dict.fromkeys(following, max(self.logs.values()) + 1)
 
     def _observed(self, node):

@@ -47,8 +47,9 @@ class WriteSample(NamedTuple):
 def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader: bool) -> WriteSample:
     """Return the sample of a verdict. Unless the sidecar ``sees_leader``, only new commits are evidence."""
     limits = state.thresholds
-    problems = [problem for problem in (*verdict.problems, *verdict.pending) if problem.check.affects_writes]
-    doubt = max((now - _earliest_start(problem) for problem in problems), default=0.0)
+    problems = (*verdict.problems, *verdict.pending)
+    outages = (problem for problem in problems if problem.check.affects_writes)
+    doubt = max((now - _earliest_start(outage, problems) for outage in outages), default=0.0)
     if verdict.has_leader is False:
         return WriteSample(now, False, limits.suspect_after, doubt)
     if verdict.writes is False:
@@ -59,8 +60,14 @@ def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader:
     )
 
 
-def _earliest_start(problem: Problem) -> float:
-    return problem.since - (_UNNOTICED if problem.check is LEADER_UNRESPONSIVE else 0.0)
+def _earliest_start(outage: Problem, problems: Iterable[Problem]) -> float:
+    """Return when an outage may have begun: with the fault of a voter that was confirmed just before it."""
+    faults = (
+        problem.since
+        for problem in problems
+        if problem.check.lowers_tolerance and problem.since + problem.raise_after >= outage.since - _MAX_GAP
+    )
+    return min((outage.since - (_UNNOTICED if outage.check is LEADER_UNRESPONSIVE else 0.0), *faults))
 
 
 class WriteHistory:

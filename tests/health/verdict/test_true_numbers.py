@@ -24,6 +24,7 @@ from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.exposition import Exposition
 from tests.cluster.story import Story, greeted, leading, probe, refused, report, row, status
 from tests.exam.numbers import Scrape
+from tests.health.sidecars import Sidecars
 
 WALL = 1_700_000_000.0
 PROCESSES = (greeted("n1"), greeted("n2"), greeted("n3"))
@@ -194,3 +195,18 @@ def test_each_sidecar_reports_the_version_of_its_server(story):
     story.run(15.0, StatusLost())
     assert versions() == ["", "", ""]
     assert story.table.report(story.now).server_version == ""
+
+
+@pytest.mark.parametrize(("dead", "leader"), [("n3", "n1"), ("n1", "n3")], ids=["a follower", "the leader"])
+def test_the_quorum_follows_an_offline_member_within_one_report(dead, leader):
+    sidecars = Sidecars().run(30)
+    own = sidecars["n2"]
+    sidecars.dead, sidecars.leader, sidecars.deaf = {dead}, leader, {("n2", "n1"), ("n2", "n3")}
+    while number(own, "raft_peer_state", peer=dead, state="offline") != 1:
+        assert sidecars.run(0.5).now < 40
+    assert number(own, "raft_cluster_failure_tolerance") == 0
+    assert number(own, "raft_cluster_voters_online") == 3, "the earlier reports of the others still count"
+    sidecars.deaf = set()
+    sidecars.run(0.5)
+    assert number(own, "raft_cluster_voters_online") == 2
+    assert number(own, "raft_cluster_failure_tolerance") == 0

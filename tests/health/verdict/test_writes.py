@@ -58,6 +58,24 @@ def test_the_time_before_the_first_unserved_request_is_not_proven():
     assert last_served_at - 1 <= found.unknown[0][0] <= last_served_at
 
 
+@examples(
+    "dead, behind",
+    {"both followers": (set(), {"n2", "n3"}), "the last follower": ({"n3"}, {"n2"})},
+)
+def test_the_time_until_a_majority_counts_as_stalled_is_not_proven(dead, behind):
+    sidecars = Sidecars(writes=True)
+    sidecars.dead = dead
+    histories = {node: WriteHistory() for node in sidecars.stories}
+    while sidecars.now < 90:
+        sidecars.without_entries = behind if sidecars.now >= 60 else set()
+        for node in sidecars.run(0.5).stories:
+            histories[node].add(sidecars[node].health.writes, sidecars.now)
+    found = impact([period for history in histories.values() for period in history.periods], 5.0, 90.0)
+    assert found.blocked
+    assert without([(63.0, 85.0)], union([*found.blocked, *found.unknown])) == []
+    assert without(found.unknown, [(55.0, 90.0)]) == []
+
+
 def test_a_late_detection_takes_back_that_writes_worked():
     history = WriteHistory()
     history.restore([WritePeriod(0.0, 100.0, True)])
