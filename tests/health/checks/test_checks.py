@@ -27,7 +27,6 @@ from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.alerts.notifications import WRITES_WORK
-from raft_exporter.health.alerts.prometheus_series import keep_firing
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
@@ -779,7 +778,7 @@ def test_a_solved_problem_is_shown_until_its_alert_ends(story, repaired):
     view = cluster_view(story.table, story.now, 0.0, story.health).health
     assert [each.check for each in view.ending] == ["quorum_at_risk", "peer_offline"]
     assert view.ending[0].effect == f"{WRITES_WORK}."
-    last_sample = round(story.now + view.ending[0].ends_in_seconds) - keep_firing(QUORUM_AT_RISK)
+    last_sample = round(story.now + view.ending[0].ends_in_seconds) - QUORUM_AT_RISK.keep_firing
     for at, published in ((last_sample - 2, True), (last_sample + 2, False)):
         story.run(at, *alive, probe("n3"))
         assert (("quorum_at_risk", "") in story.health.published.series) is published
