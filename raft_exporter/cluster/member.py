@@ -127,6 +127,7 @@ class Member:
         """When this index was first reported."""
         self.log_grew_after = NEVER
         """The last time at which its log is known to have been shorter."""
+        self._is_log_relayed = False
         self.certificate_lifetime: float | None = None
         self.certificate_end: float | None = None
         """When its certificate expires. None if it has none, or if it is unknown."""
@@ -255,14 +256,20 @@ class Member:
         """Record that its main loop worked at the time ``at``, according to telemetry or a new commit."""
         self.evidence.main_loop_at = max(self.evidence.main_loop_at, at)
 
-    def add_log(self, last_log_index: int, at: float) -> None:
-        """Add the last index of its log."""
-        if at >= self.log_at:
-            if last_log_index != self.last_log_index:
-                self.log_changed_at = at
-            if self.last_log_index is not None and last_log_index > self.last_log_index:
+    def add_log(self, last_log_index: int, at: float, *, is_relayed: bool = False) -> None:
+        """Add the last index of its log. It ``is_relayed`` if it comes from the leader's API.
+
+        The leader can count differently from the member, so a change of the source is no change of the log.
+        """
+        if at < self.log_at:
+            return
+        if self.last_log_index is None:
+            self.log_changed_at = at
+        elif is_relayed == self._is_log_relayed and last_log_index != self.last_log_index:
+            self.log_changed_at = at
+            if last_log_index > self.last_log_index:
                 self.log_grew_after = self.log_at
-            self.last_log_index, self.log_at = last_log_index, at
+        self.last_log_index, self.log_at, self._is_log_relayed = last_log_index, at, is_relayed
 
     def add_own_report(self, row: ReportedMember, at: float) -> None:
         """Add what its own sidecar reported about it at the time ``at``, isolated or not."""

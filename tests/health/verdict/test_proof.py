@@ -7,6 +7,7 @@ from raft_exporter.cluster.evidence import (
     Assessment,
     Configuration,
     MainLoopWorked,
+    MemberLog,
     Outcome,
     ReportedVoter,
     RequestServed,
@@ -25,6 +26,7 @@ from tests.cluster.story import (
     N3,
     Story,
     examples,
+    greeted,
     leading,
     probe,
     refused,
@@ -156,6 +158,22 @@ def test_new_sidecars_that_can_not_see_the_main_loop_do_not_resolve_a_stalled_le
         assert sidecars.restart(node).run(12).answers() == {("n1", None, "leader_stalled n1")}
     sidecars.evidence["n1"] = [MainLoopWorked(0.0), TelemetryHeard(0.0)]
     assert sidecars.run(8).statuses() == {"ok"}
+
+
+@pytest.mark.parametrize("index", [9, 11], ids=["applied", "stored"])
+def test_the_index_of_the_autopilot_does_not_resolve_a_stalled_leader_whose_sidecar_restarts(index):
+    sidecars = Sidecars()
+    sidecars.blocked = {(node, "n1"): greeted for node in sidecars.stories}
+    sidecars.logs |= {"n2": max(index, 10), "n3": max(index, 10)}
+    sidecars.evidence = {node: [MemberLog("n1", index)] for node in ("n2", "n3")}
+    sidecars.evidence["n1"] = [MainLoopWorked(0.0), TelemetryHeard(0.0)]
+    sidecars.run(5).evidence["n1"] = [TelemetryHeard(0.0)]
+    assert sidecars.run(10).answers() == {("n1", False, "leader_stalled n1")}
+    sidecars.stopped = {"n1"}
+    assert sidecars.run(40).answers() == {("n1", None, "leader_stalled n1")}
+    assert sidecars.restart("n1").run(12).answers() == {("n1", None, "leader_stalled n1")}
+    sidecars.evidence["n1"] = [MainLoopWorked(0.0), TelemetryHeard(0.0)]
+    assert sidecars.run(15).answers() == {("n1", True)}
 
 
 def test_a_restarted_leader_that_its_followers_still_name_proves_no_writes():
