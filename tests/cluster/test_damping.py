@@ -74,7 +74,6 @@ def test_four_failures_in_fifteen_minutes_are_flapping(story):
     assert not story.flapping("n3")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("pause", "flapping"), [(360.0, True), (700.0, False)])
 def test_a_slow_crash_loop_is_flapping_without_a_break_from_its_fifth_failure(story, pause, flapping):
     before_each_crash = []

@@ -6,7 +6,7 @@ from typing import NamedTuple
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import RequestServed, ServerOpinion, TelemetryHeard, Timed, Timer
+from raft_exporter.cluster.evidence import RequestServed, ServerOpinion, Sign, TelemetryHeard, Timed, Timer
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.problems.problem import Phase
 from tests.cluster.story import greeted, names_all, unanswered
@@ -178,6 +178,13 @@ CASES = {
         both(deaf("n3"), sidecar("n3", clocks={"n1": 0.0, "n2": 0.0})),
     ),
 }
+QUICK = {
+    "leader_unresponsive, no commits",
+    "peer_stalled, not applying",
+    "follower_lagging",
+    "certificate_expiring",
+}
+"""These run in ``make test``, which must cover each ``can_tell``."""
 EXCEPTIONS = {"no_leader", "voters_missing"}
 """The checks whose problems end without their source. Each has a test of its own."""
 
@@ -208,8 +215,13 @@ def test_each_check_with_a_source_has_a_case():
     assert {case.problem.split()[0] for case in CASES.values()} == with_source - EXCEPTIONS
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("case", CASES.values(), ids=CASES)
+@pytest.mark.parametrize(
+    "case",
+    [
+        pytest.param(case, id=name, marks=() if name in QUICK else pytest.mark.slow)
+        for name, case in CASES.items()
+    ],
+)
 def test_a_problem_stays_without_its_source_until_that_shows_a_repair(case):
     sidecars, check = fired(case), BY_NAME[case.problem.split()[0]]
     alerts, released = firing(sidecars), sidecars.released()
@@ -223,9 +235,15 @@ def test_a_problem_stays_without_its_source_until_that_shows_a_repair(case):
     assert (sidecars.answers(), sidecars.released()) == ({("n1", True)}, set(ALL))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
-    "name", ["disk_full_soon", "apply_stalled", "replication_stalled", "follower_lagging", "term_too_high"]
+    "name",
+    [
+        "term_too_high",
+        *(
+            pytest.param(name, marks=pytest.mark.slow)
+            for name in ("disk_full_soon", "apply_stalled", "replication_stalled", "follower_lagging")
+        ),
+    ],
 )
 def test_a_problem_has_no_gap_if_its_source_returns_without_a_repair(name):
     case = CASES[name]
@@ -293,6 +311,14 @@ def test_a_problem_without_its_source_ends_when_its_member_goes_offline():
     during(sidecars, case.loss, 15)
     sidecars.blocked, sidecars.dead = {}, {"n3"}
     assert case.problem not in sidecars.run(5)["n1"].agreed()
+
+
+def test_an_expired_certificate_ends_with_its_sign():
+    sidecars = Sidecars()
+    during(sidecars, sidecar("n3", api_sign=Sign.EXPIRED), 15)
+    assert "certificate_expiring n3" in sidecars["n1"].agreed()
+    during(sidecars, sidecar("n3", api_sign=None), 10)
+    assert sidecars.answers() == {("n1", True)}
 
 
 def test_a_source_that_never_worked_keeps_no_problem_from_ending():

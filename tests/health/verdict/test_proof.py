@@ -173,6 +173,7 @@ def test_the_index_of_the_autopilot_does_not_resolve_a_stalled_leader_whose_side
     assert sidecars.run(40).answers() == {("n1", None, "leader_stalled n1")}
     assert sidecars.restart("n1").run(12).answers() == {("n1", None, "leader_stalled n1")}
     sidecars.evidence["n1"] = [MainLoopWorked(0.0), TelemetryHeard(0.0)]
+    sidecars.logs = dict.fromkeys(sidecars.logs, 12)
     assert sidecars.run(15).answers() == {("n1", True)}
 
 

@@ -71,7 +71,6 @@ def test_all_sidecars_name_the_cause_that_only_one_observes(sign, fault):
     assert agreed(sidecars.run(50))["quorum_at_risk"] == sign
 
 
-@pytest.mark.slow
 @examples(
     "renewed, profile, cause",
     {
@@ -118,7 +117,6 @@ def test_a_name_that_does_not_resolve_is_named_with_the_host_that_asked():
     assert sidecars.run(5).statuses() == {"ok"}
 
 
-@pytest.mark.slow
 @examples(
     "node, sign, expected",
     {
@@ -244,7 +242,6 @@ def test_a_page_keeps_its_cause_until_the_member_has_caught_up():
     assert story.health.published.series["quorum_at_risk", ""].problem.title.startswith("n3 is down.")
 
 
-@pytest.mark.slow
 @examples(
     "ahead, log, cause",
     {
