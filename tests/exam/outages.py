@@ -298,6 +298,13 @@ def member_moves(exam, *, at_once=False):
     cluster, server = exam.cluster, exam.follower()
     member = rf"({server.name}|{re.escape(server.host)}(:\d+)?)"
     words = rf"{member} is running at a new address.*Its new address is \d.*old address back"
+    if at_once:  # a pod keeps its name, which lets the sidecars find it before the page
+        server.host_name = "pod"
+        with exam.away(server):
+            exam.stop(server, allowed=False)
+            exam.start(server)
+            exam.until_healthy()
+        exam.until_reported()
     with outage(exam, f"{server.name} moves to a new address", words, server) as named:
         if at_once:  # like a pod: the others see its port close
             server.stop(patience=30)

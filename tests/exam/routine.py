@@ -177,6 +177,8 @@ def leave_behind(leader, server):
     """Outrun a follower on a slow link. On a busy machine, the first writes can be too slow for that."""
 
     def is_behind():
+        for _ in range(2):  # the same keys, so that the snapshot does not grow
+            fill(leader, "large", 25, _LARGE)
         outrun_log(leader)
         return leader.applied_index() - server.applied_index() > TRAILING_LOGS + SNAPSHOT_THRESHOLD
 

@@ -129,7 +129,7 @@ STEPS = {
     ),
     "same-id-twice": Kind(outages.same_id_twice, needs="has_seal unseal_keys"),
     "member-moves": Kind(outages.member_moves, needs="has_seal"),
-    "pod-moves": Kind(lambda exam: outages.member_moves(exam, at_once=True), needs="has_seal"),
+    "pod-moves": Kind(lambda exam: outages.member_moves(exam, at_once=True), stops=2, needs="has_seal"),
     "certificate-loses-name": Kind(half_working.certificate_loses_name, needs="gossip_port"),
     "certificate-of-other-ca": Kind(half_working.certificate_of_other_ca),
     "certificate-runs-out": Kind(half_working.certificate_runs_out, stops=2),

@@ -170,6 +170,7 @@ class Cluster(RaftCluster):
         twin = self.new_server()
         twin.storage["node_id"], twin.hosts = server.raft_id, server.hosts
         twin.unseal_key, twin.headers = server.unseal_key, server.headers
+        twin.host_name = server.host_name
         self.power_off(server)
         self._create_disks(twin)
         shutil.copytree(server.data, twin.data, dirs_exist_ok=True)

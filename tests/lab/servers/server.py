@@ -93,6 +93,8 @@ class Server(RaftNode):
         """The host of its address in the Raft configuration."""
         self.hosts = tuple(hosts)
         self.variant = variant
+        self.host_name = ""
+        """The name of its host from its next start on. By default, all have that of this machine."""
         self.changed: dict[str, Any] = {}
         """The settings that differ from the usual ones at its next start."""
         self.certificates = certificates
@@ -174,7 +176,8 @@ class Server(RaftNode):
 
     def start(self) -> None:
         """Start the server with its current settings."""
-        self._command = [*self._before, *self.command()]
+        named = ("unshare", "--uts", "sh", "-c", 'hostname "$0" && exec "$@"', self.host_name)
+        self._command = [*self._before, *(named if self.host_name else ()), *self.command()]
         super().start()
 
     def join(self, member: Self) -> None:
