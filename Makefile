@@ -31,10 +31,8 @@ demo: setup ## Run a small Raft cluster with its sidecars; ARGS="--for 30s --che
 
 # Tests of one file run in one process.
 PYTEST = $(PYTHON_BIN) -m pytest --numprocesses 4 --dist loadfile
-# These tests need a quiet machine. On a busy one, OpenBao servers do stall.
-ALONE := tests/systems/test_openbao.py
 # A step of the examination mostly waits, and the steps take different times.
-EXAMINE = $(PYTHON_BIN) -m pytest --numprocesses 6 --maxschedchunk 1
+EXAMINE = $(PYTHON_BIN) -m pytest tests/exam --numprocesses 6 --maxschedchunk 1
 # Without micromamba, the tests that need these programs are skipped. With CI=true, they fail.
 conda = $(if $(shell command -v micromamba),$(addprefix build/,$(1)))
 
@@ -46,8 +44,7 @@ test: setup build/raftnode ## Run the tests (five minutes on two cores)
 
 .PHONY: test-long
 test-long: setup build/raftnode build/promtool $(call conda,servers kubernetes) ## Run the long tests: faults of real clusters, alerts up to the notification, simulations, data races
-	$(PYTEST) -m slow $(addprefix --deselect=,$(ALONE)) $(ARGS)
-	$(PYTHON_BIN) -m pytest $(ALONE)
+	$(PYTEST) -m slow $(ARGS)
 	cd $(RAFTNODE) && go test -race . $(OBSERVER)
 	cd $(RAFTNODE) && go test -tags hashicorpmetrics $(OBSERVER)
 	cd observer && go test ./...
@@ -65,13 +62,14 @@ exam: setup $(call conda,servers) ## Examine routine work and faults on a secure
 
 .PHONY: exam-short
 exam-short: setup $(call conda,servers) ## Examine the main faults on Vault, OpenBao and Nomad (root; ten minutes)
-	$(EXAMINE) tests/exam --part short $(ARGS)
+	$(EXAMINE) --part short $(ARGS)
 
 # With exit code 5, ARGS has selected no test of a part.
 .PHONY: test-full
 test-full: setup build/raftnode build/promtool $(call conda,servers seaweedfs) ## Run all that CI omits (root); PART=vault-1 takes under an hour
 	for part in $(or $(PART),$$($(PYTHON_BIN) -m tests.exam.parts)); do \
-		$(EXAMINE) --part $$part $(ARGS) || [ $$? = 5 ] || failed="$${failed:-} $$part"; \
+		case $$part in other | alone) run="$(PYTEST)" ;; *) run="$(EXAMINE)" ;; esac; \
+		$$run --part $$part $(ARGS) || [ $$? = 5 ] || failed="$${failed:-} $$part"; \
 	done; \
 	if [ -n "$${failed:-}" ]; then echo "failed parts:$$failed" >&2; exit 1; fi
 

@@ -14,7 +14,7 @@ from tests.grafana.queries import load, names, queries
 from tests.lab.monitoring import Monitoring
 from tests.lab.raftnodes.namespace_cluster import NamespaceCluster
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.part("other")
 
 _MAX_SERIES = 300
 """The maximum for five nodes. With more series, a panel is not readable."""

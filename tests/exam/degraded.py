@@ -6,7 +6,7 @@ from tests.exam import faults
 from tests.exam.recovery import UnrecoveredError
 from tests.lab.faults import failing_snapshots, slow_entries
 from tests.lab.timeline import Span
-from tests.lab.waiting import require, within
+from tests.lab.waiting import require
 from tests.lab.writer import importing
 
 _USUAL_COMMITS = 330.0
@@ -57,9 +57,8 @@ def log_grows(exam):
     leader = exam.cluster.leader()
     with failing_snapshots(leader):
         enough = leader.applied_index() + _LONG_LOG
-        with exam.away(*exam.cluster.servers), importing(leader, clients=16, size=1, pause=0):
-            within(1200, lambda: leader.applied_index() > enough, interval=3)
-        require("a long log", lambda: leader.applied_index() > enough)
+        with exam.away(*exam.cluster.servers), importing(leader, clients=32, size=1, pause=0):
+            require("a long log", lambda: leader.applied_index() > enough, interval=3, seconds=1800)
         _raises(exam, f"{leader.name} takes no snapshots of its long log", "log_growing", leader, 700)
     require("a snapshot", lambda: "log_growing" not in exam.monitor.problems(), seconds=300)
 

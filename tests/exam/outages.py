@@ -182,7 +182,7 @@ def snapshot_loop(exam):
             routine.leave_behind(leader, server)
             server.kill()
             exam.start(server)
-            with importing(leader, clients=2, size=10):
+            with importing(leader, clients=6, size=10):
                 named()
                 exam.say(f"raise {leader.trailing_logs_setting} on {leader.name}")
                 leader.keep_log(100_000)

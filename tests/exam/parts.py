@@ -5,12 +5,14 @@ from tests.lab.servers.systems import SYSTEMS
 from tests.lab.servers.variants import VARIANTS, variants_of
 
 SHORT = [
-    (system, "getting-started", step)
-    for step in ("leader-disk-hangs", "follower-killed", "majority-killed", "rolling-restart")
+    (system, "getting-started", steps)
+    for steps in ("rolling-restart,leader-disk-hangs", "follower-killed,majority-killed")
     for system in ("vault", "openbao", "nomad")
 ]
+"""Two steps share a cluster, so that all run at the same time."""
+_IN_SHORT = {(system, variant, step) for system, variant, steps in SHORT for step in steps.split(",")}
 PER_PART = 30
-"""A step takes about five minutes, the longest one 25. Six run at the same time."""
+"""A step takes about five minutes, and log-grows up to 45. Six run at the same time."""
 
 
 def cases_of(system):
@@ -18,14 +20,14 @@ def cases_of(system):
     done = set()
     for variant in variants_of(system):
         for step in possible(SYSTEMS[system], VARIANTS[variant]):
-            if (step in BASIC or step not in done) and (system, variant, step) not in SHORT:
+            if (step in BASIC or step not in done) and (system, variant, step) not in _IN_SHORT:
                 yield system, variant, step
             done.add(step)
 
 
 def parts_of(system):
     """Return the cases of a system by the name of their part."""
-    cases = list(cases_of(system))
+    cases = sorted(cases_of(system), key=lambda case: case[2] != "log-grows")  # the longest one begins first
     starts = range(0, len(cases), PER_PART)
     return {f"{system}-{number}": cases[start : start + PER_PART] for number, start in enumerate(starts, 1)}
 
@@ -33,4 +35,4 @@ def parts_of(system):
 PARTS = {"short": SHORT} | {name: cases for system in SYSTEMS for name, cases in parts_of(system).items()}
 
 if __name__ == "__main__":
-    print("other", *(name for name in PARTS if name != "short"), sep="\n")  # noqa: T201
+    print("other", "alone", *(name for name in PARTS if name != "short"), sep="\n")  # noqa: T201

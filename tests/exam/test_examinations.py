@@ -1,4 +1,4 @@
-"""Runs each step on a new cluster.
+"""Runs each case of ``parts.py`` on a new cluster.
 
 Each runs in a process of its own, because it moves into its own network.
 """
@@ -18,16 +18,16 @@ CASES = [pytest.param(*case, marks=pytest.mark.part(name)) for name, cases in PA
 
 
 def test_each_step_runs_and_no_case_runs_twice():
-    cases = [each.values for each in CASES]
+    cases = [(*each.values[:2], step) for each in CASES for step in each.values[2].split(",")]
     assert {step for _, _, step in cases} == STEPS.keys()
     assert len(set(cases)) == len(cases)
 
 
-@pytest.mark.parametrize(("system", "variant", "step"), CASES)
-def test_a_step_breaks_no_rule(system, variant, step):
+@pytest.mark.parametrize(("system", "variant", "steps"), CASES)
+def test_the_steps_break_no_rule(system, variant, steps):
     require_examination(system)
-    seed = zlib.crc32(f"{system} {variant} {step}".encode()) % 1000  # each case has its own disturbance
-    options = f"--system={system}", f"--variant={variant}", f"--steps={step}", f"--seed={seed}"
+    seed = zlib.crc32(f"{system} {variant} {steps}".encode()) % 1000  # each case has its own disturbance
+    options = f"--system={system}", f"--variant={variant}", f"--steps={steps}", f"--seed={seed}"
     command = [*ENDS_WITH_PARENT, sys.executable, "-m", "tests.exam", *options]
     result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     if result.returncode:

@@ -33,7 +33,8 @@ from tests.systems.openbao_readers import (
     until_sealed,
 )
 
-pytestmark = pytest.mark.slow
+# These tests need a quiet machine. On a busy one, OpenBao servers do stall.
+pytestmark = pytest.mark.part("alone")
 
 
 @pytest.fixture(scope="module")
