@@ -143,6 +143,9 @@ def _false_reports(history, now):
         since, until = blame.began - ALERT_DELAY, blame.began + GRACE
         if any(each.name == blame.name and each.overlaps(since, until) for each in away):
             continue
+        # It can forward writes while its own Raft is stalled.
+        if any(since <= each.at <= until and blame.name in each.missing for each in history.replication):
+            continue
         # A server that joins or leaves is not away, but the writer does not use it all the time.
         used = [each.ended for each in history.writes if each.name == blame.name and each.acknowledged]
         if used and used[0] < since and until < used[-1]:

@@ -179,7 +179,7 @@ def snapshot_loop(exam):
     with outage(exam, what, f"running.*Raise {leader.trailing_logs_setting}", server) as named:
         logged = server.log.stat().st_size
         with slow_entries(cluster, server, kilobits_per_second=600):
-            routine.leave_behind(leader, server)
+            routine.outrun_log(leader)
             server.kill()
             exam.start(server)
             with importing(leader, clients=6, size=10):

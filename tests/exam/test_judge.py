@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from raft_exporter.health.checks.check import NO_WRITES
-from tests.exam.history import Alert, History, Promise, Readback, Rule, Step
+from tests.exam.history import Alert, History, Promise, Readback, Replication, Rule, Step
 from tests.exam.judge import CLAIMS_OF_NO_WRITES, violations
 from tests.lab.timeline import Span
 from tests.lab.writer import Write
@@ -56,6 +56,13 @@ def broken(history, now=END):
 def test_most_sidecars_report_no_working_server_as_failed(failures, absences, blamed, right):
     found = history(*failures, absences=absences, blames=[Span(blamed, 100, 100), Span(blamed, 102, 102)])
     assert broken(found) == ([] if right else [Rule.NO_FALSE_REPORT])
+
+
+def test_a_server_that_forwards_writes_but_stores_no_entries_may_be_reported():
+    readings = [
+        Replication(at, set(SERVERS), {"n1"} if at == 102 else set(), set()) for at in (100, 102, 104)
+    ]
+    assert broken(history(replication=readings, blames=[Span("n1", 100, 100)])) == []
 
 
 def test_a_fault_without_its_health_check_is_a_violation():

@@ -248,7 +248,7 @@ def test_a_second_connection_replaces_the_first(target, stream):
 
 
 @pytest.mark.parametrize("transport", ["unix", "tcp"])
-@pytest.mark.slow
+@pytest.mark.part("other")
 def test_a_flood_of_lines_is_counted_with_bounded_memory_and_does_not_block_scrapes(home, transport):
     target = home.run(Target(home.path))
     chunk, expected = _flood_chunk()

@@ -9,7 +9,7 @@ from tests.lab.raftnodes.cluster import Settings
 _SIZE = MAX_REPORTERS + 2
 
 
-@pytest.mark.slow
+@pytest.mark.part("other")
 def test_every_sidecar_of_ten_detects_a_dead_and_a_frozen_node(home, raftnodes):
     cluster = home.cluster(Settings(), size=_SIZE)
     until_healthy(cluster)

@@ -18,7 +18,7 @@ from tests.integration.scrape import Scrape
 from tests.test_sidecar import RaftPort
 from tests.waiting import until
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.part("other")
 
 RELOADS = 500
 SCRAPES_PER_SECOND = 20

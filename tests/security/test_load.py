@@ -10,7 +10,7 @@ from raft_exporter.web.server import MAX_CONNECTIONS, MAX_HEADERS
 from tests.security.target import HOST
 from tests.security.test_bombs import GET, scrape
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.part("other")
 
 OTHERS = 50
 """The number of descriptors that are not client connections."""

@@ -128,7 +128,7 @@ def mutated(rng):
 
 @settings(max_examples=100)
 @given(st.integers(0))
-@pytest.mark.slow
+@pytest.mark.part("other")
 def test_a_million_mutated_answers_are_an_answer_or_a_wire_error(seed):
     rng = random.Random(seed)
     for _number in range(BODIES_IN_ALL // 200):

@@ -84,7 +84,7 @@ def is_possible(evidence):
     return True
 
 
-@pytest.mark.slow
+@pytest.mark.part("other")
 def test_a_million_mutated_packets_give_only_valid_evidence():
     draw = random.Random(20_261_128)
     base = seeds()
