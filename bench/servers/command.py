@@ -65,7 +65,7 @@ def reports_about(host: str, view: dict[str, Any]) -> set[str]:
     }
 
 
-def _agreeing(cluster: Cluster, server: Server, words: tuple[str, ...]) -> int:
+def _agreeing(cluster: Any, server: Server, words: tuple[str, ...]) -> int:
     views = filter(None, (sidecar.view() for sidecar in cluster.sidecars.values()))
     return sum(not reports_about(server.host, view).isdisjoint(words) for view in views)
 

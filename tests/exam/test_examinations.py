@@ -29,7 +29,9 @@ def test_the_steps_break_no_rule(system, variant, steps):
     seed = zlib.crc32(f"{system} {variant} {steps}".encode()) % 1000  # each case has its own disturbance
     options = f"--system={system}", f"--variant={variant}", f"--steps={steps}", f"--seed={seed}"
     command = [*ENDS_WITH_PARENT, sys.executable, "-m", "tests.exam", *options]
-    result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    # Linux shares the CPU by session. Each server has its own, and the judge must not get less.
+    output = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
+    result = subprocess.run(command, start_new_session=True, check=False, **output)
     if result.returncode:
         pytest.fail(result.stdout, pytrace=False)
     assert "SUMMARY: " in result.stdout
