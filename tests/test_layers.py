@@ -123,9 +123,12 @@ def test_no_module_of_health_imports_from_a_later_step(path: Path) -> None:
     assert [module for module in found if step(module) > step(name_of(path))] == []
 
 
-def test_of_the_inputs_and_histories_only_the_trends_read_the_cluster_state() -> None:
-    first = (*PACKAGE.glob("health/inputs/*.py"), *PACKAGE.glob("health/history/*.py"))
-    assert [path.stem for path in first if "raft_exporter.cluster.state" in imports(path)] == ["trends"]
+@pytest.mark.parametrize(
+    ("folder", "readers"), [("inputs", []), ("history", ["trends"]), ("voters", ["voter_input"])]
+)
+def test_in_the_first_steps_at_most_one_module_reads_the_cluster_state(folder, readers) -> None:
+    paths = PACKAGE.glob(f"health/{folder}/*.py")
+    assert [path.stem for path in paths if "raft_exporter.cluster.state" in imports(path)] == readers
 
 
 def test_the_tests_of_health_have_its_folders() -> None:

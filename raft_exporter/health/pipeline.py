@@ -8,7 +8,6 @@ from typing import Final
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Assessment, Report, ReportedVoter
-from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
@@ -40,6 +39,7 @@ from raft_exporter.health.voters.standing import (
     not_applying,
     voters_of,
 )
+from raft_exporter.health.voters.voter_input import VoterInput
 
 _NOTHING: Final = SidecarStatus()
 _DISSENT_AFTER: Final = 60.0
@@ -134,11 +134,12 @@ class HealthChecks:
 
     def voters(self, state: ClusterState, now: float) -> dict[str, Voter]:
         """Return the standing of each voter for this sidecar alone."""
-        return voters_of(state, self.log, self._faults(state, now), now)
+        known = VoterInput.of(state, now)
+        return voters_of(known, self.log, self._faults(known))
 
     def signs(self, state: ClusterState, now: float) -> ObservedSigns:
         """Return the signs of causes that any sidecar observes."""
-        return all_signs(state, self.sidecar, self._trends, now)
+        return all_signs(VoterInput.of(state, now), self.sidecar, self._trends)
 
     def verdict(self, state: ClusterState, now: float) -> Verdict:
         """Return what the sidecars together know about the cluster at the observed time ``now``."""
@@ -201,19 +202,21 @@ class HealthChecks:
         ]
 
     def _seen(self, state: ClusterState, now: float) -> CheckInput:
-        faults = self._faults(state, now)
+        known = VoterInput.of(state, now)
+        faults = self._faults(known)
         return CheckInput(
             state,
             now,
+            known,
             self.sidecar,
             self._trends,
-            voters_of(state, self.log, faults, now),
+            voters_of(known, self.log, faults),
             faults,
             commits_nothing=(COMMIT_STALLED.name, "") in self.findings.firing,
             outage_is_named=any(problem.check.affects_writes for problem in self.ledger.fired.values()),
         )
 
-    def _faults(self, state: ClusterState, now: float) -> MemberFaults:
+    def _faults(self, known: VoterInput) -> MemberFaults:
         def members(check: HealthCheck) -> set[str]:
             keys = (*self.findings.firing, *(self.ledger.open if check.needs_one_sidecar else ()))
             return {peer for name, peer in keys if name == check.name}
@@ -223,7 +226,7 @@ class HealthChecks:
             without_entries=members(REPLICATION_STALLED),
             full_disk=members(DISK_FULL),
             partitioned=members(PEER_UNREACHABLE),
-            not_applying=not_applying(state, self._trends, now),
+            not_applying=not_applying(known, self._trends),
             unverified={
                 problem.peer
                 for problem in self.ledger.open.values()
@@ -279,13 +282,13 @@ class HealthChecks:
         )
 
     def _assessment(self, state: ClusterState, voters: Mapping[str, Voter], now: float) -> Assessment:
-        findings, leader, has_just_woken = self.findings, leadership(state, now), state.has_just_woken(now)
+        findings, known, has_just_woken = self.findings, VoterInput.of(state, now), state.has_just_woken(now)
         reasons = (
             dict.fromkeys(BY_NAME, WhyCantTell.WARMING_UP) if has_just_woken else findings.cant_tell.checks
         )
         return Assessment(
-            leader=leader.id or "",
-            leaderless=leader.exists is False,
+            leader=known.leader.id or "",
+            leaderless=known.leader.exists is False,
             voters=tuple(
                 ReportedVoter(peer, voter.standing, voter.absence or "", voter.takes_part)
                 for peer, voter in voters.items()
@@ -304,8 +307,8 @@ class HealthChecks:
             reserved=self.maintenance.reserved,
             restarted=self.maintenance.restarted,
             uptime=now - state.started_at,
-            signs=tuple(own_signs(state, self.sidecar, self._trends, now)),
-            applies_nothing=applies_nothing(state, self._trends, now),
+            signs=tuple(own_signs(known, self.sidecar, self._trends)),
+            applies_nothing=applies_nothing(known, self._trends),
         )
 
 

@@ -21,6 +21,7 @@ from raft_exporter.cluster.leadership import leadership, role_of
 from raft_exporter.cluster.readings import leader_silence
 from raft_exporter.cluster.states import State
 from raft_exporter.health.voters.failure_tolerance import Quorum, quorum_of
+from raft_exporter.health.voters.voter_input import VoterInput
 from raft_exporter.views.cluster_view import node_view
 from tests.cluster.story import N1, N2, N3, Story, examples, leading, probe, status, unanswered
 
@@ -171,7 +172,7 @@ def test_quorum_arithmetic(states, expected, lost):
         member.detected = replace(member.detected, state=state)
         member.add_log(10, story.now)
     voters = story.health.voters(story.table, story.now)
-    assert quorum_of(story.table, voters, story.now) == replace(expected, lost=lost)
+    assert quorum_of(VoterInput.of(story.table, story.now), voters) == replace(expected, lost=lost)
 
 
 def test_a_new_leader_has_no_term_until_it_reports_one(story):

@@ -228,7 +228,7 @@ def _by_probe(seen: CheckInput, peer: str) -> Cause | None:
         return PROXY if is_told or not seen.sidecar.profile.has_seal else None
     if may_lead(seen, peer):
         return MAY_LEAD
-    if participation.runs_but_refuses(state, member, seen.now):
+    if participation.runs_but_refuses(seen.known, member):
         return FIREWALL
     return _BY_REASON.get(member.detected.reason)
 
@@ -245,7 +245,7 @@ def may_lead(seen: CheckInput, peer: str) -> bool:
     if seen.leader.exists is not None or not (member.is_voter and member.hangs):
         return False
     since = max(member.answered_at, member.evidence.armed_at) + seen.state.thresholds.suspect_after
-    return not participation.any_log_changed(seen.state, since)
+    return not participation.any_log_changed(seen.known, since)
 
 
 def _raft_has_expired(seen: CheckInput, peer: str) -> bool:

@@ -11,7 +11,7 @@ from typing import Final, NamedTuple, TypeAlias
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import NodeStatus
-from raft_exporter.cluster.leadership import Leadership, leadership
+from raft_exporter.cluster.leadership import Leadership
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
@@ -22,6 +22,7 @@ from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.voters.cause_signs import ObservedSigns, all_signs
 from raft_exporter.health.voters.failure_tolerance import Quorum, quorum_of
 from raft_exporter.health.voters.standing import Absence, MemberFaults, Voter
+from raft_exporter.health.voters.voter_input import VoterInput
 
 _FULL: Final = 2**20
 """Free bytes below which a disk is full."""
@@ -70,6 +71,7 @@ class CheckInput:
 
     state: ClusterState
     now: float
+    known: VoterInput
     sidecar: SidecarStatus
     trends: Trends
     voters: Mapping[str, Voter]
@@ -88,17 +90,17 @@ class CheckInput:
     @cached_property
     def signs(self) -> ObservedSigns:
         """The signs of causes that any sidecar observes."""
-        return all_signs(self.state, self.sidecar, self.trends, self.now)
+        return all_signs(self.known, self.sidecar, self.trends)
 
-    @cached_property
+    @property
     def leader(self) -> Leadership:
         """The leader, as far as this node knows it."""
-        return leadership(self.state, self.now)
+        return self.known.leader
 
     @cached_property
     def quorum(self) -> Quorum | None:
         """The quorum, or None if the members are unknown."""
-        return quorum_of(self.state, self.voters, self.now)
+        return quorum_of(self.known, self.voters)
 
     @cached_property
     def failing(self) -> dict[str, Member]:

@@ -100,7 +100,7 @@ def _failed_connections(seen: CheckInput) -> Iterator[Finding]:
             yield _one_way(seen, peer)
     if seen.leader.exists is not False:  # otherwise, this node is the one behind the firewall
         for peer, member in seen.failing.items():
-            if seen.is_refuted(peer) or participation.runs_but_refuses(state, member, seen.now):
+            if seen.is_refuted(peer) or participation.runs_but_refuses(seen.known, member):
                 yield _one_way(seen, peer)
 
 
@@ -114,7 +114,7 @@ def _one_way(seen: CheckInput, peer: str) -> Finding:
 def unreachable_leader(seen: CheckInput) -> Iterator[Finding]:
     """Yield the leader if it works, but the sidecars of most voters can't connect to it any more."""
     state, thresholds = seen.state, seen.state.thresholds
-    leader = participation.leader_of_any(state, seen.now) or ""
+    leader = seen.known.any_leader or ""
     if leader not in seen.voters or not seen.voters[leader].takes_part:
         return
     reports = state.reports.credible(thresholds, seen.now)
@@ -125,7 +125,7 @@ def unreachable_leader(seen: CheckInput) -> Iterator[Finding]:
     recent = {state.node.id, *reports}
     failing = [
         seconds
-        for follower, targets in links.failed_connections(state, seen.now).items()
+        for follower, targets in links.failed_connections(seen.known).items()
         if follower in seen.voters
         and (follower in recent or not seen.voters[follower].absence)
         and (seconds := targets.get(leader)) is not None

@@ -23,7 +23,6 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUESTS, has_commits, has_status
-from raft_exporter.health.voters import participation
 
 _STUCK: Final = 30.0
 """Seconds in which a busy state machine always applies an entry."""
@@ -207,9 +206,7 @@ def _leader_unresponsive(seen: CheckInput) -> Iterator[Finding]:
 def _refuses_clients(seen: CheckInput) -> Iterator[Finding]:
     """Yield this node if it leads, and new connections to its API fail for every client."""
     own = seen.state.node.id or ""
-    if (cause := _REFUSES_CLIENTS.get(seen.sidecar.api_sign)) and participation.leader_of_any(
-        seen.state, seen.now
-    ) == own:
+    if (cause := _REFUSES_CLIENTS.get(seen.sidecar.api_sign)) and seen.known.any_leader == own:
         yield Finding(peer=own, cause=cause)
 
 
@@ -337,7 +334,7 @@ _ALL_SEALED: Final = Cause(
 
 
 def _writes_unknown(seen: CheckInput) -> Iterator[Finding]:
-    """True if this sidecar sees no leader, and no other page says so. It catches what the others miss."""
+    """Yield a finding if no sidecar names a leader, and no other check explains that."""
     state, reports = seen.state, seen.state.reports.credible(seen.state.thresholds, seen.now).values()
     if seen.leader.exists or any(received.leader for received in reports) or _sees_enough(seen):
         return

@@ -318,7 +318,7 @@ def _peer_unreachable(seen: CheckInput) -> Iterator[Finding]:
     findings = [finding for finding in asymmetric if finding.peer not in state.identities.at_loopback]
     findings += connections.broken(seen)
     # If this node has lost the leader of a working cluster, it is the broken end of each link.
-    is_cut_off = bool(findings) and following(state, seen.now).get(state.node.id or "") is False
+    is_cut_off = bool(findings) and following(seen.known).get(state.node.id or "") is False
     yield from (finding for finding in findings if not is_cut_off or finding.peer == state.node.id)
 
 

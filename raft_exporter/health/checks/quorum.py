@@ -226,7 +226,7 @@ def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tol
 
 def _separated_voters(seen: CheckInput, voters: set[str], quorum: int) -> Iterator[Finding]:
     """Yield the ends of the broken links, if the next election can depend on them."""
-    broken = links.broken_links(seen.state, voters, seen.now) if seen.faults.partitioned else {}
+    broken = links.broken_links(seen.known, voters) if seen.faults.partitioned else {}
     if broken and not links.survives_any_failure(voters, broken, quorum) and not _may_be_one_way(seen):
         # With more voters, the link can be older than the failure that makes it matter.
         since = seen.now - min(broken.values()) if voters == seen.voters.keys() else None
@@ -240,7 +240,7 @@ def _may_be_one_way(seen: CheckInput) -> bool:
 
     The sidecar at one end may lack the report of the other end. The leader's sidecar has both, so it decides.
     """
-    of_leader = links.recent_reports(seen.state, seen.now).get(seen.leader.id or "")
+    of_leader = links.recent_reports(seen.known).get(seen.leader.id or "")
     if of_leader is None:
         return seen.state.has_just_woken(seen.now)
     return (QUORUM_AT_RISK.name, "") not in (*of_leader.report.checks, *of_leader.assessment.confirming)

@@ -59,7 +59,7 @@ class UnobservedMembers:
 
     def _may_not_follow(self, seen: CheckInput) -> set[str]:
         state, now = seen.state, seen.now
-        unknown = unknown_following(state, self._not_following_at, now)
+        unknown = unknown_following(seen.known, self._not_following_at)
         unproven = {
             peer: at
             for peer, at in self._not_following_at.items()

@@ -20,6 +20,7 @@ from raft_exporter.health.verdict.ledger import Ledger
 from raft_exporter.health.verdict.vote import Vote
 from raft_exporter.health.voters.failure_tolerance import Quorum, quorum_of
 from raft_exporter.health.voters.standing import Standing, Voter
+from raft_exporter.health.voters.voter_input import VoterInput
 
 QUORUM_IS_LOST: Final = "The quorum is lost."
 
@@ -81,12 +82,12 @@ def judge(
     ledger: Ledger,
 ) -> Verdict:
     """Return the verdict at the time of the vote. It changes nothing, so each request can ask for it."""
-    voters, now = vote.voters(own_voters), vote.now
+    voters, now, known = vote.voters(own_voters), vote.now, VoterInput.of(state, vote.now)
     agreed = [*map(ledger.completed, vote.problems(findings.pending | findings.firing, voters))]
-    quorum, alone = quorum_of(state, voters, now), _is_alone(vote, agreed)
+    quorum, alone = quorum_of(known, voters), _is_alone(vote, agreed)
     if quorum is not None and quorum.lost and not vote.proves_no_quorum():
         voters, alone = _without_unproven_losses(vote, voters), True
-        quorum = quorum_of(state, voters, now)
+        quorum = quorum_of(known, voters)
     proven = {problem.key: problem for problem in agreed if _is_proven(problem, vote, quorum, alone=alone)}
     if not alone:
         proven |= {
@@ -108,7 +109,7 @@ def judge(
         pending=pending,
         alone=alone,
         suspected=suspected,
-        suspected_quorum=quorum_of(state, own_voters, now) if alone else quorum,
+        suspected_quorum=quorum_of(known, own_voters) if alone else quorum,
         suspected_writes=_suspected_writes(suspected) if alone else writes,
         vote=vote,
     )

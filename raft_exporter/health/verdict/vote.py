@@ -25,6 +25,7 @@ from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.ballot import Ballot, ballot, missed_removal
 from raft_exporter.health.voters.links import broken_links
 from raft_exporter.health.voters.standing import UNKNOWN_LOG, Absence, Standing, Voter
+from raft_exporter.health.voters.voter_input import VoterInput
 
 _STANDINGS: Final = {str(standing): standing for standing in Standing}
 _ABSENCES: Final = {str(absence): absence for absence in Absence}
@@ -255,7 +256,9 @@ class Vote:
         absent = [peer for peer, voter in voters.items() if voter.absence]
         if check is QUORUM_AT_RISK and len(self._voters.difference(absent)) < majority(len(self._voters)):
             return []  # the report is from before the last failure. The ledger knows what it was about.
-        return absent or sorted(set().union(*broken_links(self._state, self._voters, self.now)))
+        return absent or sorted(
+            set().union(*broken_links(VoterInput.of(self._state, self.now), self._voters))
+        )
 
     def _reporters(self, keys: Callable[[ReceivedReport], Iterable[Key]]) -> dict[Key, set[str]]:
         """Return the sidecars that have each problem. Checks of later versions are ignored."""

@@ -7,39 +7,36 @@ from typing import TypeAlias
 
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.facts import probe_unanswered
-from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.history.trends import Trends
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.voters.voter_input import VoterInput
 
 ObservedSigns: TypeAlias = Mapping[tuple[str, str], Set[str]]
 """The members whose sidecars observe a sign, by the id of the affected member and that sign."""
 
 
-def all_signs(state: ClusterState, sidecar: SidecarStatus, trends: Trends, now: float) -> ObservedSigns:
+def all_signs(known: VoterInput, sidecar: SidecarStatus, trends: Trends) -> ObservedSigns:
     """Return the signs of this sidecar, and those in the recent reports."""
     signs: dict[tuple[str, str], set[str]] = {
-        key: {state.node.id or ""} for key in own_signs(state, sidecar, trends, now)
+        key: {known.own_id or ""} for key in own_signs(known, sidecar, trends)
     }
-    for reporter, received in state.reports.latest().items():
-        if now - received.at < state.thresholds.gone_after:
-            for key in received.assessment.signs:
-                signs.setdefault(key, set()).add(reporter)
+    for reporter, received in known.reports_within(known.thresholds.gone_after).items():
+        for key in received.assessment.signs:
+            signs.setdefault(key, set()).add(reporter)
     return signs
 
 
-def own_signs(
-    state: ClusterState, sidecar: SidecarStatus, trends: Trends, now: float
-) -> Iterator[tuple[str, Sign]]:
+def own_signs(known: VoterInput, sidecar: SidecarStatus, trends: Trends) -> Iterator[tuple[str, Sign]]:
     """Yield each member with a sign that this sidecar observes."""
     of_node = (
         sidecar.api_sign,
         trends.certificate_change,
-        Sign.NO_NEW_CONNECTIONS if _ignores_probes(state, now) else None,
+        Sign.NO_NEW_CONNECTIONS if _ignores_probes(known) else None,
     )
-    yield from ((state.node.id or "", sign) for sign in of_node if sign)
+    yield from ((known.own_id or "", sign) for sign in of_node if sign)
     yield from ((peer, Sign.NEEDS_SNAPSHOT) for peer in trends.log.needing_snapshot)
-    for peer, member in state.members.items():
+    for peer, member in known.members.items():
         if member.probe_sign:
             yield peer, member.probe_sign
         elif member.certificate_end is not None and member.certificate_end <= member.answered_at:
@@ -48,11 +45,11 @@ def own_signs(
             yield peer, Sign.REPLACED
 
 
-def _ignores_probes(state: ClusterState, now: float) -> bool:
+def _ignores_probes(known: VoterInput) -> bool:
     """Return whether the node answers on its old API connection, but not on a new one to its Raft port."""
-    own, limits = state.own, state.thresholds
-    if own is None or own.detected.state is not State.ONLINE or not state.node_up(now):
+    own, limits = known.own, known.thresholds
+    if own is None or own.detected.state is not State.ONLINE or not known.node_up:
         return False
-    known = own.evidence
-    has_waited = now - known.asked_at >= limits.alone_after
-    return has_waited and not known.asks_main_loop and probe_unanswered(known, limits)
+    evidence = own.evidence
+    has_waited = known.now - evidence.asked_at >= limits.alone_after
+    return has_waited and not evidence.asks_main_loop and probe_unanswered(evidence, limits)

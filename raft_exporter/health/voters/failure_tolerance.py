@@ -8,10 +8,10 @@ from msgspec import Struct
 
 from raft_exporter.cluster.override import IGNORE
 from raft_exporter.cluster.quorum import majority
-from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.voters import participation
 from raft_exporter.health.voters.standing import UNKNOWN_LOG, Standing, Voter
+from raft_exporter.health.voters.voter_input import VoterInput
 
 
 class Quorum(Struct, frozen=True):
@@ -31,23 +31,23 @@ class Quorum(Struct, frozen=True):
     """The majority is lost, even if all voters that are unknown or at risk can confirm a write."""
 
 
-def quorum_of(state: ClusterState, voters: Mapping[str, Voter], now: float) -> Quorum | None:
+def quorum_of(known: VoterInput, voters: Mapping[str, Voter]) -> Quorum | None:
     """Return the quorum of these voters, or None if the members are unknown."""
-    if not state.knows_members:
+    if not known.knows_members:
         return None
-    present = {peer: voter for peer, voter in voters.items() if not state.members[peer].removed}
+    present = {peer: voter for peer, voter in voters.items() if not known.members[peer].removed}
     needed = majority(len(present)) if present else 0
     online = unknown = counting = without_log = possible = 0
     for peer, voter in present.items():
-        forced = state.overrides[peer].state if peer in state.overrides else IGNORE
-        is_online = state.members[peer].detected.state is State.ONLINE
+        forced = known.overrides[peer].state if peer in known.overrides else IGNORE
+        is_online = known.members[peer].detected.state is State.ONLINE
         works = voter.takes_part or (is_online and voter.standing is not Standing.LOST)
         online += works if forced == IGNORE else forced == State.ONLINE
         unknown += voter.is_unknown if forced == IGNORE else forced == State.UNKNOWN
         counting += voter.standing is Standing.COUNTS and forced in {IGNORE, State.ONLINE}
         without_log += voter == UNKNOWN_LOG and forced in {IGNORE, State.ONLINE}
         possible += voter.standing is not Standing.LOST
-    lost = possible < needed and not participation.leads_fewer_members(state, now)
+    lost = possible < needed and not participation.leads_fewer_members(known)
     tolerance = counting + without_log - needed if lost else max(counting + without_log - needed, 0)
     is_known = not unknown and not (without_log and tolerance > 0)
     return Quorum(len(present), needed, online, unknown, tolerance if is_known else None, lost)

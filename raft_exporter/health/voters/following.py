@@ -6,10 +6,9 @@ from collections.abc import Collection
 from typing import Final
 
 from raft_exporter.cluster.evidence import Sign
-from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.member import Member
-from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
+from raft_exporter.health.voters.voter_input import VoterInput
 
 _OPINION_AGE: Final = 35.0
 """Seconds after the return of a member in which the leader's autopilot may still describe the time before."""
@@ -18,64 +17,61 @@ _MISSED: Final = ("failed", "not_following")
 """The absences in the report of the leader's sidecar that say that the leader does not reach a voter."""
 
 
-def following(state: ClusterState, now: float) -> dict[str, bool]:
+def following(known: VoterInput) -> dict[str, bool]:
     """Return whether each member follows the leader. A member is left out if no source can tell.
 
     Its own sidecar knows best. Otherwise, the leader's opinion counts, but only against the member: an
     autopilot can call a server healthy that has received nothing for minutes.
     """
-    own, reports = leadership(state, now), state.reports.credible(state.thresholds, now)
-    named = (received.report.leader for received in reports.values() if received.report.leader)
-    leader = own.id or state.reports.leader(state.thresholds, now) or next(named, None)
+    named = (received.report.leader for received in known.credible.values() if received.report.leader)
+    leader = known.any_leader or next(named, None)
     if leader is None:
         return {}
-    found = dict.fromkeys(_missed_by(leader, state, now), False) | _own_claims(leader, state, now)
+    found = dict.fromkeys(_missed_by(leader, known), False) | _own_claims(leader, known)
     return {peer: follows for peer, follows in found.items() if peer != leader}
 
 
-def unknown_following(state: ClusterState, peers: Collection[str], now: float) -> set[str]:
+def unknown_following(known: VoterInput, peers: Collection[str]) -> set[str]:
     """Return those of these members of which neither their own sidecar nor the leader's can tell."""
     if not peers:
         return set()
-    leader = leadership(state, now).id or ""
-    if leader == state.node.id:
+    leader = known.leader.id or ""
+    if leader == known.own_id:
         return set()
-    received = state.reports.credible(state.thresholds, now).get(leader)
+    received = known.credible.get(leader)
     reached = (voter.peer for voter in (received.assessment.voters if received else ()) if voter.takes_part)
-    return set(peers) - {leader, *following(state, now), *reached}
+    return set(peers) - {leader, *following(known), *reached}
 
 
-def _own_claims(leader: str, state: ClusterState, now: float) -> dict[str, bool]:
+def _own_claims(leader: str, known: VoterInput) -> dict[str, bool]:
     """Return what the sidecar of each member says, even if its node is isolated."""
     claims = {
         peer: not received.assessment.leaderless
-        for peer, received in state.reports.latest().items()
-        if now - received.at < state.thresholds.suspect_after
-        and (received.assessment.leaderless or received.report.leader == leader)
+        for peer, received in known.reports_within(known.thresholds.suspect_after).items()
+        if received.assessment.leaderless or received.report.leader == leader
     }
-    is_leaderless = leadership(state, now).exists is False
-    if is_leaderless or (state.node_up(now) and state.node.leader_id == leader):
-        claims[state.node.id or ""] = not is_leaderless
+    is_leaderless = known.leader.exists is False
+    if is_leaderless or (known.node_up and known.node_leader == leader):
+        claims[known.own_id or ""] = not is_leaderless
     return claims
 
 
-def _missed_by(leader: str, state: ClusterState, now: float) -> list[str]:
+def _missed_by(leader: str, known: VoterInput) -> list[str]:
     """Return the members that the leader does not reach, as its sidecar sees it."""
-    if leader == state.node.id:
-        unhealthy = {peer for peer, is_healthy in state.recent_opinion(now).autopilot if not is_healthy}
+    if leader == known.own_id:
         return [
             peer
-            for peer, member in state.members.items()
-            if _is_out_of_reach(state, member, now)
-            or _returned_with_bad_certificate(state, member, now)
-            or (peer in unhealthy and not _has_just_returned(member, now))
+            for peer, member in known.members.items()
+            if _is_out_of_reach(known, member)
+            or _returned_with_bad_certificate(known, member)
+            or (known.autopilot.get(peer) is False and not _has_just_returned(member, known.now))
         ]
-    received = state.reports.credible(state.thresholds, now).get(leader)
+    received = known.credible.get(leader)
     voters = received.assessment.voters if received and received.report.leads else ()
     return [voter.peer for voter in voters if voter.absence in _MISSED and not voter.takes_part]
 
 
-def _returned_with_bad_certificate(state: ClusterState, member: Member, now: float) -> bool:
+def _returned_with_bad_certificate(known: VoterInput, member: Member) -> bool:
     """Return whether a member has been unknown since it stopped, because its sidecar rejects its certificate.
 
     The other servers reject an expired one too. With another fault, the sidecar's settings can be the cause,
@@ -84,9 +80,9 @@ def _returned_with_bad_certificate(state: ClusterState, member: Member, now: flo
     peer, last_seen_at = member.server.id, member.evidence.reported_at
     if member.detected.state is not State.UNKNOWN or not member.failed_since(last_seen_at - _OPINION_AGE):
         return False
-    received = state.reports.own_report(peer, state.thresholds, now)
+    received = known.reports_within(known.thresholds.suspect_after).get(peer)
     signs = {sign for about, sign in (received.assessment.signs if received else ()) if about == peer}
-    is_healthy = (peer, True) in state.recent_opinion(now).autopilot
+    is_healthy = known.autopilot.get(peer, False)
     return Sign.EXPIRED in signs or (not is_healthy and not signs.isdisjoint(_UNTRUSTED))
 
 
@@ -94,9 +90,10 @@ def _has_just_returned(member: Member, now: float) -> bool:
     return member.detected.state is State.ONLINE and now - member.returned_at < _OPINION_AGE
 
 
-def _is_out_of_reach(state: ClusterState, member: Member, now: float) -> bool:
+def _is_out_of_reach(known: VoterInput, member: Member) -> bool:
     """Without probes, a member that answers no heartbeats stays suspect."""
     is_silent = (
-        member.detected.state is State.SUSPECT and member.failed_for(now) >= state.thresholds.alone_after
+        member.detected.state is State.SUSPECT
+        and member.failed_for(known.now) >= known.thresholds.alone_after
     )
     return is_silent or member.detected.state is State.ASYMMETRIC

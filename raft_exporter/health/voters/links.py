@@ -6,34 +6,32 @@ from collections.abc import Collection, Set
 from typing import TypeAlias
 
 from raft_exporter.cluster.reports import ReceivedReport
-from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.voters.participation import leader_of_any
+from raft_exporter.health.voters.voter_input import VoterInput
 
 Ends: TypeAlias = frozenset[str]
 """The ids of the members at both ends of a link."""
 
 
-def broken_links(state: ClusterState, voters: Set[str], now: float) -> dict[Ends, float]:
+def broken_links(known: VoterInput, voters: Set[str]) -> dict[Ends, float]:
     """Return the seconds for which each link between these followers has been broken.
 
     It is broken if the last report of one end says so, and no recent report of the other end contradicts.
     """
-    followers, unconnected = voters - {leader_of_any(state, now)}, failed_connections(state, now)
-    recent = {state.node.id, *recent_reports(state, now)}
+    followers, unconnected = voters - {known.any_leader}, failed_connections(known)
+    recent = {known.own_id, *recent_reports(known)}
     broken: dict[Ends, float] = {}
     for source in followers & unconnected.keys():
         for target, seconds in unconnected[source].items():
             works_back = target in recent and unconnected.get(target, {}).get(source, 0.0) is None
-            if seconds and seconds >= state.thresholds.gone_after and target in followers and not works_back:
+            if seconds and seconds >= known.thresholds.gone_after and target in followers and not works_back:
                 ends = frozenset((source, target))
                 broken[ends] = max(seconds, broken.get(ends, 0.0))
     return broken
 
 
-def recent_reports(state: ClusterState, now: float) -> dict[str, ReceivedReport]:
+def recent_reports(known: VoterInput) -> dict[str, ReceivedReport]:
     """Return the reports that count for a link. One that is late on a busy host must not cause a page."""
-    reports, limit = state.reports.latest(), state.thresholds.alone_after
-    return {peer: received for peer, received in reports.items() if now - received.at < limit}
+    return known.reports_within(known.thresholds.alone_after)
 
 
 def survives_any_failure(voters: Set[str], broken: Collection[Ends], quorum: int) -> bool:
@@ -48,20 +46,20 @@ def survives_any_failure(voters: Set[str], broken: Collection[Ends], quorum: int
     )
 
 
-def failed_connections(state: ClusterState, now: float) -> dict[str, dict[str, float | None]]:
+def failed_connections(known: VoterInput) -> dict[str, dict[str, float | None]]:
     """Return the seconds for which each sidecar can't connect to each other member. None if it can.
 
     The last report counts, even if it is old. A sidecar that has never connected to another member is left
     out: a firewall may stop only the sidecar.
     """
     found = {}
-    for reporter, received in state.reports.latest().items():
+    for reporter, received in known.reports.items():
         contacts = {peer: contact for peer, contact in received.members.items() if peer != reporter}
         if not all(contact.never_connected for contact in contacts.values()):
             found[reporter] = {peer: contact.unconnected for peer, contact in contacts.items()}
-    others = {peer: member for peer, member in state.members.items() if member is not state.own}
+    others = {peer: member for peer, member in known.members.items() if member is not known.own}
     if not all(member.never_connected for member in others.values()):
-        found[state.node.id or ""] = {
-            peer: member.unconnected_for(state.thresholds, now) for peer, member in others.items()
+        found[known.own_id or ""] = {
+            peer: member.unconnected_for(known.thresholds, known.now) for peer, member in others.items()
         }
     return found

@@ -13,12 +13,12 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raft_exporter.cluster.member import Member
-from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.history.log_lag import CAUGHT_UP, LogHistory, has_recent_log
 from raft_exporter.health.history.trends import Trends
 from raft_exporter.health.voters import participation
 from raft_exporter.health.voters.following import following
+from raft_exporter.health.voters.voter_input import VoterInput
 
 REJOIN_TIME: Final = 25.0
 """Seconds that a running voter gets to find the leader, besides those for its restart."""
@@ -87,56 +87,56 @@ _NOT_FOLLOWING: Final = Voter(Standing.AT_RISK, "has no contact with the leader"
 _NOT_CAUGHT_UP: Final = "is back, but has not caught up yet"
 
 
-def voters_of(state: ClusterState, log: LogHistory, faults: MemberFaults, now: float) -> dict[str, Voter]:
+def voters_of(known: VoterInput, log: LogHistory, faults: MemberFaults) -> dict[str, Voter]:
     """Return the standing of each voter, by id. Removed members are lost until they are replaced."""
     voters = {
-        peer: _removed(state, peer) if member.removed else _voter(state, member, log, faults, now)
-        for peer, member in state.members.items()
+        peer: _removed(known, peer) if member.removed else _voter(known, member, log, faults)
+        for peer, member in known.members.items()
         if member.is_voter or member.removed
     }
-    for peer, follows in following(state, now).items():
+    for peer, follows in following(known).items():
         if follows or peer not in voters:
             continue
         absence = voters[peer].absence
         cannot_catch_up = absence is Absence.CATCHING_UP and peer in faults.partitioned
         if (not absence or cannot_catch_up) and not participation.stores_entries(
-            state.members[peer], log, now
+            known.members[peer], log, known.now
         ):
             voters[peer] = _NOT_FOLLOWING
     return voters
 
 
-def applies_nothing(state: ClusterState, trends: Trends, now: float) -> bool:
+def applies_nothing(known: VoterInput, trends: Trends) -> bool:
     """Return whether the state machine of this node hangs. It also pauses while it restores a snapshot."""
     since = trends.state_machine.stuck_since
-    is_stuck = since is not None and now - since >= _NOT_APPLYING
-    return is_stuck and state.node.id not in trends.log.returning
+    is_stuck = since is not None and known.now - since >= _NOT_APPLYING
+    return is_stuck and known.own_id not in trends.log.returning
 
 
-def not_applying(state: ClusterState, trends: Trends, now: float) -> set[str]:
+def not_applying(known: VoterInput, trends: Trends) -> set[str]:
     """Return the members whose state machine hung at the last report, and that have not restarted since."""
     reported = {
         peer
-        for peer, received in state.reports.latest().items()
-        if received.assessment.applies_nothing and not state.members[peer].failed_since(received.at)
+        for peer, received in known.reports.items()
+        if received.assessment.applies_nothing and not known.members[peer].failed_since(received.at)
     }
-    return reported | {state.own.server.id} if state.own and applies_nothing(state, trends, now) else reported
+    return reported | {known.own.server.id} if known.own and applies_nothing(known, trends) else reported
 
 
-def _removed(state: ClusterState, peer: str) -> Voter:
-    if state.members.successor(peer):
+def _removed(known: VoterInput, peer: str) -> Voter:
+    if known.members.successor(peer):
         return Voter(Standing.LOST, "has a replacement that is not a voter yet", Absence.CATCHING_UP)
     return Voter(Standing.LOST, "was removed from the cluster", Absence.FAILED)
 
 
-def _voter(state: ClusterState, member: Member, log: LogHistory, faults: MemberFaults, now: float) -> Voter:
+def _voter(known: VoterInput, member: Member, log: LogHistory, faults: MemberFaults) -> Voter:
     peer = member.server.id
-    failure = _failure(state, member, log, faults, now)
+    failure = _failure(known, member, log, faults)
     if failure is None:
-        voter = _doubt(state, member, log, faults, now)
+        voter = _doubt(known, member, log, faults)
     else:
-        voter = _unless_refuted(failure, state, member, log, now)
-    if _fails_repeatedly(state, member, now):
+        voter = _unless_refuted(failure, known, member, log)
+    if _fails_repeatedly(known, member):
         if voter in {_COUNTS, UNKNOWN_LOG}:
             return Voter(Standing.AT_RISK, "keeps going offline", Absence.REPEATED, takes_part=True)
         return Voter(voter.standing, voter.why, Absence.REPEATED, voter.takes_part)
@@ -146,9 +146,7 @@ def _voter(state: ClusterState, member: Member, log: LogHistory, faults: MemberF
     return voter
 
 
-def _failure(
-    state: ClusterState, member: Member, log: LogHistory, faults: MemberFaults, now: float
-) -> Voter | None:
+def _failure(known: VoterInput, member: Member, log: LogHistory, faults: MemberFaults) -> Voter | None:
     """Return why a voter seems to be missing, or None if it does not."""
     peer, detected = member.server.id, member.detected
     why, absence = f"is {detected.state}", Absence.FAILED
@@ -156,7 +154,7 @@ def _failure(
     # The check stays active for a HeartbeatTimeout after the member has caught up.
     without_entries = peer in faults.without_entries and (behind is None or behind > CAUGHT_UP)
     if detected.state is State.OFFLINE:
-        why = "is sealed" if state.is_sealed(peer, now) else why
+        why = "is sealed" if peer in known.sealed else why
     elif detected.state is State.RECOVERING:
         absence = Absence.RECOVERING
     elif peer in faults.full_disk:
@@ -174,21 +172,19 @@ def _failure(
     return Voter(Standing.LOST, why, absence)
 
 
-def _unless_refuted(
-    failure: Voter, state: ClusterState, member: Member, log: LogHistory, now: float
-) -> Voter:
+def _unless_refuted(failure: Voter, known: VoterInput, member: Member, log: LogHistory) -> Voter:
     """Progress beats inference: a voter that takes part is not lost, whatever refusals or free space say."""
-    if participation.is_behind_firewall(state, member, now):
+    if participation.is_behind_firewall(known, member):
         return _UNREACHABLE
-    if not participation.stores_entries(member, log, now):
-        may_confirm = participation.may_take_part(state, member, now)
+    if not participation.stores_entries(member, log, known.now):
+        may_confirm = participation.may_take_part(known, member)
         return replace(failure, standing=Standing.AT_RISK) if may_confirm else failure
     if member.detected.state in {State.OFFLINE, State.STALLED}:
         return _UNREACHABLE
     return replace(failure, standing=Standing.AT_RISK, takes_part=True)
 
 
-def _doubt(state: ClusterState, member: Member, log: LogHistory, faults: MemberFaults, now: float) -> Voter:
+def _doubt(known: VoterInput, member: Member, log: LogHistory, faults: MemberFaults) -> Voter:
     """Return the standing of a voter that is not lost."""
     peer, detected = member.server.id, member.detected.state
     if detected is State.UNKNOWN:
@@ -200,7 +196,7 @@ def _doubt(state: ClusterState, member: Member, log: LogHistory, faults: MemberF
         return Voter(
             Standing.AT_RISK,
             "is reachable from only some nodes",
-            takes_part=participation.leader_reaches(state, peer, now),
+            takes_part=participation.leader_reaches(known, peer),
         )
     if peer in faults.not_applying:
         return Voter(Standing.AT_RISK, "is not applying log entries", takes_part=True)
@@ -210,7 +206,7 @@ def _doubt(state: ClusterState, member: Member, log: LogHistory, faults: MemberF
         return Voter(Standing.AT_RISK, "has a problem that is unverified", takes_part=True)
     if (behind := log.behind.get(peer) or 0.0) > CAUGHT_UP:
         return Voter(Standing.AT_RISK, f"is {behind:.0f} s behind the leader", takes_part=True)
-    return _COUNTS if has_recent_log(member, now) else UNKNOWN_LOG
+    return _COUNTS if has_recent_log(member, known.now) else UNKNOWN_LOG
 
 
 def _lasting_absence(peer: str, log: LogHistory, faults: MemberFaults) -> Absence | None:
@@ -219,12 +215,12 @@ def _lasting_absence(peer: str, log: LogHistory, faults: MemberFaults) -> Absenc
     return Absence.CATCHING_UP if absence and peer in log.returning else absence
 
 
-def _fails_repeatedly(state: ClusterState, member: Member, now: float) -> bool:
+def _fails_repeatedly(known: VoterInput, member: Member) -> bool:
     """Return whether a member crashes again and again, so that it is never down for long.
 
     If all other voters restarted in the same time, these are rolling restarts, as for new certificates.
     """
-    if not member.is_flapping(now):
+    if not member.is_flapping(known.now):
         return False
-    others = (other for other in state.members.voters if other is not member)
+    others = (other for other in known.members.voters if other is not member)
     return not all(other.failed_since(member.first_failure_at) for other in others)

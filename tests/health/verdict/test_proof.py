@@ -20,6 +20,7 @@ from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import causes
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.voters.links import failed_connections
+from raft_exporter.health.voters.voter_input import VoterInput
 from tests.cluster.story import (
     N1,
     N2,
@@ -356,7 +357,7 @@ def test_a_dead_voter_that_is_removed_stays_missing_if_it_returns_but_does_not_r
 def test_a_sidecar_that_has_never_connected_reports_no_broken_link():
     story = Story()
     story.run(20, status(), unreachable("n2"), unreachable("n3"))
-    assert failed_connections(story.table, story.now) == {}
+    assert failed_connections(VoterInput.of(story.table, story.now)) == {}
 
 
 def elect(sidecars, leader, *, after, lasts):

@@ -1,0 +1,77 @@
+"""What this folder reads of the cluster state."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from msgspec import Struct
+
+from raft_exporter.cluster.leadership import Leadership, leadership
+from raft_exporter.cluster.member import Member
+from raft_exporter.cluster.membership import Members
+from raft_exporter.cluster.override import Override
+from raft_exporter.cluster.reports import ReceivedReport
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.thresholds import Thresholds
+
+
+class VoterInput(Struct, frozen=True, kw_only=True):
+    """The members, the leader and the reports at the observed time ``now``."""
+
+    now: float
+    thresholds: Thresholds
+    members: Members
+    knows_members: bool
+    has_configuration: bool
+    """False if the members are the static or the stored ones."""
+    overrides: Mapping[str, Override]
+    sealed: frozenset[str]
+
+    own_id: str | None
+    node_up: bool
+    node_leader: str
+    """The last leader that a source of this node has named."""
+    autopilot: Mapping[str, bool]
+    """Whether the node's autopilot regards each server as healthy."""
+    leader: Leadership
+
+    reports: Mapping[str, ReceivedReport]
+    """The last report of each other sidecar, of any age."""
+    credible: Mapping[str, ReceivedReport]
+    reported_leader: str | None
+    """The only member whose credible report says that it leads."""
+
+    @classmethod
+    def of(cls, state: ClusterState, now: float) -> VoterInput:
+        """Read the state."""
+        return cls(
+            now=now,
+            thresholds=state.thresholds,
+            members=state.members,
+            knows_members=state.knows_members,
+            has_configuration=state.configuration is not None,
+            overrides=state.overrides,
+            sealed=frozenset(peer for peer in state.members if state.is_sealed(peer, now)),
+            own_id=state.node.id,
+            node_up=state.node_up(now),
+            node_leader=state.node.leader_id,
+            autopilot=dict(state.recent_opinion(now).autopilot),
+            leader=leadership(state, now),
+            reports=state.reports.latest(),
+            credible=state.reports.credible(state.thresholds, now),
+            reported_leader=state.reports.leader(state.thresholds, now),
+        )
+
+    @property
+    def own(self) -> Member | None:
+        """This node as a member."""
+        return None if self.own_id is None else self.members.get(self.own_id)
+
+    @property
+    def any_leader(self) -> str | None:
+        """The leader of this node, or else the member whose sidecar reports that it leads."""
+        return self.leader.id or self.reported_leader
+
+    def reports_within(self, seconds: float) -> dict[str, ReceivedReport]:
+        """Return the reports that are younger than that, even those of isolated nodes."""
+        return {peer: received for peer, received in self.reports.items() if self.now - received.at < seconds}
