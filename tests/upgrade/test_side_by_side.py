@@ -63,6 +63,10 @@ def until_all(versions, *series):
         until(f"{version.package.name} exports {series}", lambda v=version: exported(v), PATIENCE)
 
 
+def all_online(cluster):
+    return [f"{at} raft_peer_state{{peer={peer},state=online}} 1" for at in WATCHED for peer in cluster.nodes]
+
+
 def started(released, home, *, reports):
     """Return the releases, the present version and the cluster, when all members are online."""
     releases = {name: Version(released(name), home.path / name, reports=reports) for name in RELEASES}
@@ -74,17 +78,22 @@ def started(released, home, *, reports):
     for node in WATCHED:
         home.run(Tee(home.path / f"{node}.sock", [version.home / node for version in versions]))
     cluster = home.nodes(Settings())
-
-    until_all(
-        versions,
-        *(f"{at} raft_peer_state{{peer={peer},state=online}} 1" for at in WATCHED for peer in cluster.nodes),
-    )
+    until_all(versions, *all_online(cluster))
     return releases, present, cluster
+
+
+def raise_and_clear_a_check(versions, cluster):
+    """Give each event log these events. Otherwise, only a sidecar that was slow at its start has them."""
+    cluster.nodes["n3"].kill()
+    until_all(versions, "n1 raft_health_check{check=peer_offline,peer=n3} 1")
+    cluster.nodes["n3"].restart()
+    until_all(versions, "n1 raft_health_check{check=peer_offline,peer=n3} 0", *all_online(cluster))
 
 
 def test_a_program_for_a_release_works_with_this_version(released, home):
     releases, present, cluster = started(released, home, reports=True)
     versions = [*releases.values(), present]
+    raise_and_clear_a_check(versions, cluster)
     differences = compare("healthy", releases, present)
 
     cluster.nodes["n3"].kill()
