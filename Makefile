@@ -44,7 +44,7 @@ test: setup build/raftnode ## Run the tests (five minutes on two cores)
 
 .PHONY: test-long
 test-long: setup build/raftnode build/promtool $(call conda,servers kubernetes) ## Run the long tests: faults of real clusters, alerts up to the notification, simulations, data races
-	$(PYTEST) -m slow $(ARGS)
+	$(PYTEST) -m slow --no-loadscope-reorder $(ARGS)
 	cd $(RAFTNODE) && go test -race . $(OBSERVER)
 	cd $(RAFTNODE) && go test -tags hashicorpmetrics $(OBSERVER)
 	cd observer && go test ./...
@@ -64,18 +64,24 @@ exam: setup $(call conda,servers) ## Examine routine work and faults on a secure
 exam-short: setup $(call conda,servers) ## Examine the main faults on Vault, OpenBao and Nomad (root; ten minutes)
 	$(EXAMINE) --part short $(ARGS)
 
-# With exit code 5, ARGS has selected no test of a part.
+# These parts have ordinary tests. The others are steps of the examination.
+TEST_PARTS := other alone
+PARTS = $(TEST_PARTS) $$($(PYTHON_BIN) -m tests.exam.parts)
+
+# With exit code 5, ARGS has selected no test of a part. That is an error only if it is true for all.
 .PHONY: test-full
 test-full: setup build/raftnode build/promtool $(call conda,servers seaweedfs) ## Run all that CI omits (root); PART=vault-1 takes under an hour
-	for part in $(or $(PART),$$($(PYTHON_BIN) -m tests.exam.parts)); do \
-		case $$part in other | alone) run="$(PYTEST)" ;; *) run="$(EXAMINE)" ;; esac; \
-		$$run --part $$part $(ARGS) || [ $$? = 5 ] || failed="$${failed:-} $$part"; \
+	for part in $(or $(PART),$(PARTS)); do \
+		if [[ " $(TEST_PARTS) " = *" $$part "* ]]; then run="$(PYTEST)"; else run="$(EXAMINE)"; fi; \
+		code=0; $$run --part $$part $(ARGS) || code=$$?; \
+		case $$code in 0) passed=1 ;; 5) ;; *) failed="$${failed:-} $$part" ;; esac; \
 	done; \
-	if [ -n "$${failed:-}" ]; then echo "failed parts:$$failed" >&2; exit 1; fi
+	if [ -n "$${failed:-}" ]; then echo "failed parts:$$failed" >&2; exit 1; fi; \
+	if [ -z "$${passed:-}" ]; then echo "ARGS has selected no test" >&2; exit 1; fi
 
 .PHONY: test-parts
 test-parts: setup ## List the parts of test-full
-	@$(PYTHON_BIN) -m tests.exam.parts
+	@printf '%s\n' $(PARTS)
 
 .PHONY: lint
 lint: setup ## Run all linters

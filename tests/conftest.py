@@ -16,6 +16,8 @@ from tests.lab.network import Network
 from tests.lab.programs import MissingError, find
 
 _CORE = ("tests/cluster/", "tests/health/")
+_LONGEST = ("tests/e2e/", "tests/upgrade/", "tests/bench/", "tests/rules/")
+"""These folders run first, so that no worker begins a long file when the others are done."""
 _HOMES = pytest.StashKey[Path]()
 
 # The duration of an example depends on the load of the machine.
@@ -42,6 +44,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         )
     config.hook.pytest_deselected(items=[item for item in items if parts.get(item) != chosen])
     items[:] = [item for item in items if parts.get(item) == chosen]
+    items.sort(key=lambda item: not item.nodeid.startswith(_LONGEST))
 
 
 def pytest_collection_finish() -> None:

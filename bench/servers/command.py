@@ -18,7 +18,7 @@ from tests.lab.faults import frozen, killed
 from tests.lab.servers.cluster import Cluster, on_own_hosts
 from tests.lab.servers.server import Server
 from tests.lab.servers.systems import SYSTEMS
-from tests.lab.servers.variants import VARIANTS, variants_of
+from tests.lab.servers.variants import VARIANTS, chosen_variant
 from tests.lab.timeline import Timeline
 from tests.lab.waiting import require, within
 from tests.lab.writer import Writer
@@ -65,8 +65,8 @@ def reports_about(host: str, view: dict[str, Any]) -> set[str]:
     }
 
 
-def _agreeing(cluster: Any, server: Server, words: tuple[str, ...]) -> int:
-    views = filter(None, (sidecar.view() for sidecar in cluster.sidecars.values()))
+def _agreeing(cluster: Cluster, server: Server, words: tuple[str, ...]) -> int:
+    views = filter(None, cluster.views().values())
     return sum(not reports_about(server.host, view).isdisjoint(words) for view in views)
 
 
@@ -92,12 +92,7 @@ def _delay(cluster: Cluster, fault: Fault) -> float | None:
 @reported
 def main(system: str, variant: str | None) -> None:
     """Run the benchmark."""
-    variants = variants_of(system)
-    variant = variant or variants[0]
-    if variant not in variants:
-        raise click.UsageError(
-            f"--variant: expected one of {', '.join(variants)} for {system}, got {variant}"
-        )
+    variant = chosen_variant(system, variant)
     faults = {
         name: each for name, each in FAULTS.items() if name != _AUDIT_LOG or SYSTEMS[system].has_audit_log
     }

@@ -31,7 +31,7 @@ from tests.exam.recovery import UnrecoveredError
 from tests.lab.programs import MissingError, find
 from tests.lab.servers.cluster import THIS_CHECKOUT, on_own_hosts
 from tests.lab.servers.systems import SYSTEMS
-from tests.lab.servers.variants import VARIANTS, variants_of
+from tests.lab.servers.variants import VARIANTS, chosen_variant, variants_of
 from tests.lab.timeline import Timeline
 from tests.lab.writer import Writer
 
@@ -175,16 +175,13 @@ def _exit_if_impossible(system, against):
     "--against", type=click.Path(path_type=Path), help="Published rules. tests.exam.other_rules sets it."
 )
 def main(*, system, seed, seconds, variant, names, exporter, logs, against):
-    variants = variants_of(system)
-    variant = variant or variants[0]
-    if variant not in variants:
-        raise click.UsageError(
-            f"--variant: expected one of {', '.join(variants)} for {system}, got {variant}"
-        )
+    variant = chosen_variant(system, variant)
     chosen, possible = names.replace(",", " ").split(), steps.possible(SYSTEMS[system], VARIANTS[variant])
     if unknown := [each for each in chosen if each not in possible]:
         raise click.UsageError(f"--steps: expected some of {', '.join(possible)}, got {', '.join(unknown)}")
-    if against and not (system in INCIDENTS and variant == variants[0] and len(chosen) == 1 and logs):
+    if against and not (
+        system in INCIDENTS and variant == variants_of(system)[0] and len(chosen) == 1 and logs
+    ):
         raise click.UsageError(
             "--against: expected vault or consul, the default variant, one step, and --logs"
         )

@@ -1,6 +1,6 @@
-"""Divides the steps among ``make exam-short`` and the parts of ``make test-full``, and prints their names."""
+"""Divides the steps among ``make exam-short`` and the parts of ``make test-full``, and prints those parts."""
 
-from tests.exam.steps import BASIC, possible
+from tests.exam.steps import BASIC, STEPS, possible
 from tests.lab.servers.systems import SYSTEMS
 from tests.lab.servers.variants import VARIANTS, variants_of
 
@@ -12,7 +12,7 @@ SHORT = [
 """Two steps share a cluster, so that all run at the same time."""
 _IN_SHORT = {(system, variant, step) for system, variant, steps in SHORT for step in steps.split(",")}
 PER_PART = 30
-"""A step takes about five minutes, and log-grows up to 45. Six run at the same time."""
+"""A step takes about five minutes. Six run at the same time."""
 
 
 def cases_of(system):
@@ -27,7 +27,7 @@ def cases_of(system):
 
 def parts_of(system):
     """Return the cases of a system by the name of their part."""
-    cases = sorted(cases_of(system), key=lambda case: case[2] != "log-grows")  # the longest one begins first
+    cases = sorted(cases_of(system), key=lambda case: not STEPS[case[2]].is_long)
     starts = range(0, len(cases), PER_PART)
     return {f"{system}-{number}": cases[start : start + PER_PART] for number, start in enumerate(starts, 1)}
 
@@ -35,4 +35,4 @@ def parts_of(system):
 PARTS = {"short": SHORT} | {name: cases for system in SYSTEMS for name, cases in parts_of(system).items()}
 
 if __name__ == "__main__":
-    print("other", "alone", *(name for name in PARTS if name != "short"), sep="\n")  # noqa: T201
+    print(*(name for name in PARTS if name != "short"), sep="\n")  # noqa: T201

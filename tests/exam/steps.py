@@ -35,6 +35,8 @@ class Kind:
     """The cluster has fewer than five voters for a while."""
     splits: bool = False
     """It starts a second cluster."""
+    is_long: bool = False
+    """It takes up to 45 minutes, so it begins first in its part."""
     needs: str = ""
     """An attribute of the system or of the variant that must be true."""
 
@@ -92,7 +94,7 @@ STEPS = {
     "follower-disk-full": Kind(_follower(faults.fill_disk)),
     "leader-disk-full": Kind(_leader(faults.fill_disk)),
     "disk-nearly-full": Kind(degraded.disk_nearly_full, stops=0, needs="reads_api"),
-    "log-grows": Kind(degraded.log_grows, stops=0, needs="one_line reports_raft_stats"),
+    "log-grows": Kind(degraded.log_grows, stops=0, is_long=True, needs="one_line reports_raft_stats"),
     "endless-statement": Kind(degraded.endless_statement, needs="one_line runs_sql"),
     "snapshots-fail": Kind(_any(faults.fail_snapshots)),
     "audit-log-hangs": Kind(_leader(faults.hang_audit_log), needs="has_audit_log"),

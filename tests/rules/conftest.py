@@ -10,10 +10,15 @@ SITES = {
 }
 
 
+def find_promtool(version):
+    """Return the installed promtool, or the one that ``make build/promtool`` builds."""
+    return find("promtool" if version == "installed" else str(BUILD / "promtool"))
+
+
 @pytest.fixture(scope="session", params=["installed", pytest.param("Prometheus 3", marks=pytest.mark.slow)])
 def promtool(request):
-    """Return promtool: the installed version, and the one that ``make build/promtool`` builds."""
-    return find("promtool" if request.param == "installed" else str(BUILD / "promtool"))
+    """Return each version of promtool."""
+    return find_promtool(request.param)
 
 
 @pytest.fixture

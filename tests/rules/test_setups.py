@@ -4,7 +4,7 @@ import pytest
 
 from raft_exporter.views.metrics import METRICS
 from tests.cli.commands import printed
-from tests.rules.conftest import SITES
+from tests.rules.conftest import SITES, find_promtool
 from tests.rules.scenario import WITHOUT_DETAILS, Scenario, other, sidecar_down
 
 pytestmark = pytest.mark.slow
@@ -23,6 +23,12 @@ ALL_SITES = SITES | {"60 s, added label": {"step": 60, "adds_label": True}}
 def scenario(request):
     """Return the scenarios of all tests, and one with current sidecars and an added label."""
     return Scenario(**ALL_SITES[request.param])
+
+
+@pytest.fixture(params=["installed", pytest.param("Prometheus 3", marks=pytest.mark.part("other"))])
+def promtool(request):
+    """Return promtool. CI has the second version in all other files."""
+    return find_promtool(request.param)
 
 
 @pytest.fixture

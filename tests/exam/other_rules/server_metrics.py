@@ -10,7 +10,7 @@ from raft_exporter.runtime.errors import DemoError
 from tests.exam.other_rules.rule_sets import LABEL, rule_file
 from tests.exam.other_rules.score import Page
 from tests.lab.monitoring import Monitoring
-from tests.lab.programs import ENDS_WITH_PARENT
+from tests.lab.programs import ENDS_WITH_PARENT, find
 from tests.lab.servers.agent import MANAGEMENT_TOKEN
 from tests.lab.waiting import require
 
@@ -103,7 +103,12 @@ def _consul_exporter(server, address):
     files = [
         f"--consul.{key.replace('_', '-')}={path}" for key, path in asdict(server.certificates.client).items()
     ]
-    command = [CONSUL_EXPORTER, f"--web.listen-address={address}", f"--consul.server={server.url}", *files]
+    command = [
+        find(CONSUL_EXPORTER),
+        f"--web.listen-address={address}",
+        f"--consul.server={server.url}",
+        *files,
+    ]
     log = server.home / f"{server.name}.{CONSUL_EXPORTER}.log"
     process = Process(CONSUL_EXPORTER, [*ENDS_WITH_PARENT, *command], log)
     process.env["CONSUL_HTTP_TOKEN"] = MANAGEMENT_TOKEN

@@ -109,6 +109,10 @@ class Cluster(RaftCluster):
         script = f'mount --bind "$0" {_RUN} && exec "$@"'
         return self.network.command(number, [*ENDS_WITH_PARENT, "sh", "-c", script, str(sockets)])
 
+    def views(self):
+        """Return the cluster state that each sidecar reports, as JSON. None if it does not answer."""
+        return {each: sidecar.view() for each, sidecar in self.sidecars.items()}
+
     def leader(self, within=PATIENCE):
         return super().leader(within)
 

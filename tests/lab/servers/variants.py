@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+import click
 from msgspec import Struct
 from msgspec.structs import replace
 
@@ -76,3 +77,11 @@ _UNSUPPORTED = {
 def variants_of(system):
     """Return the names of the variants that a system supports. The first one is its default."""
     return [name for name in VARIANTS if name not in _UNSUPPORTED[system]]
+
+
+def chosen_variant(system, name):
+    """Return the value of --variant, or the default of the system. UsageError if the system lacks it."""
+    variants = variants_of(system)
+    if name not in {None, *variants}:
+        raise click.UsageError(f"--variant: expected one of {', '.join(variants)} for {system}, got {name}")
+    return name or variants[0]
