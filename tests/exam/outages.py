@@ -31,21 +31,23 @@ while True:
 """
 
 
-def _expect_cause(exam, words, since, alerts):
-    """Wait until one of the ``alerts`` has these words, a regular expression. Return whether it has."""
+def _expect_cause(exam, words, since, alerts, *, may_change=False):
+    """Wait until one of the ``alerts`` has these words, a regular expression. Return whether it has.
+
+    With ``may_change``, the words need not be in its first notification.
+    """
+
+    def text(alert):
+        return alert.latest_text if may_change else f"{alert.summary} {alert.description}"
 
     def named():
-        return next(
-            (each for each in alerts() if re.search(words, f"{each.summary} {each.description}")), None
-        )
+        return next((each for each in alerts() if re.search(words, text(each))), None)
 
     alert = within(_NAMED_WITHIN, named)
     if alert is None:
         exam.history.bad_advice.append(Span(f"no notification names the cause ({words})", since))
     else:
-        exam.say(
-            f"named after {time.time() - since:.0f} s by {alert.name}: {alert.summary} {alert.description}"
-        )
+        exam.say(f"named after {time.time() - since:.0f} s by {alert.name}: {text(alert)}")
     return alert is not None
 
 
@@ -56,8 +58,8 @@ def outage(exam, what, words, *impaired):
     with exam.away(*impaired):
         began = time.time()
 
-        def named():
-            _expect_cause(exam, words, began, lambda: judge.new_notifications(exam.history, began))
+        def named(**options):
+            _expect_cause(exam, words, began, lambda: judge.new_notifications(exam.history, began), **options)
             exam.prolong_emergency()
 
         yield named
@@ -183,7 +185,7 @@ def snapshot_loop(exam):
             server.kill()
             exam.start(server)
             with importing(leader, clients=6, size=10):
-                named()
+                named(may_change=True)  # the page can come before the second transfer shows the loop
                 exam.say(f"raise {leader.trailing_logs_setting} on {leader.name}")
                 leader.keep_log(100_000)
                 if not within(_NAMED_WITHIN, lambda: leader.applied_index() - server.applied_index() < 100):
