@@ -14,6 +14,7 @@ from typing import Any, Final
 from raft_exporter.cluster.addresses import host_of
 from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Server, SidecarPaused, Suffrage
 from raft_exporter.cluster.override import Override
+from raft_exporter.cluster.roster import Roster
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.cluster.thresholds import Thresholds
@@ -310,7 +311,6 @@ class Sidecar:
         return SidecarStatus(
             reload_failed=not self._reloader.reloads.successful,
             store_errors=self._store.errors,
-            expected_voters=self._config.cluster.expected_voters,
             free_disk=self._data.free,
             data_bytes=self._data.sizes,
             api_certificate=self._node.certificate,
@@ -343,6 +343,8 @@ class Sidecar:
             event(_log, logging.WARNING, _FOREIGN, stored=stored_node, node=self.state.node.id)
             return
         self.overrides.restore(stored.overrides)
+        if stored.roster is not None:
+            self.state.roster.restore(stored.roster, self._now())
         if stored.memory is None:
             return
         self._stored_node = stored_node
@@ -355,14 +357,23 @@ class Sidecar:
     def _to_store(self) -> Stored:
         """Return the state to save. Without members, the stored ones are kept."""
         memory = self.state.remember(self._now()) if self.state.members else None
-        return Stored(memory, self._wall(), self.overrides.entries(), writes=tuple(self._writes.periods))
+        # Without the secret, any program at a member's address could have sent a roster.
+        is_trusted = not self.state.roster.is_adopted or self._config.reports.token_file is not None
+        return Stored(
+            memory,
+            self._wall(),
+            self.overrides.entries(),
+            writes=tuple(self._writes.periods),
+            roster=self.state.roster.remember() if is_trusted else None,
+        )
 
     def _check_stored_node(self, node: str) -> None:
-        """Remove the stored overrides if they belong to another node. The state removes stored members."""
+        """Remove the stored overrides and roster if they are another node's. The state removes members."""
         stored, self._stored_node = self._stored_node, None
         if stored is not None and stored != node:
             event(_log, logging.WARNING, _FOREIGN, stored=stored, node=node)
             self.overrides.forget()
+            self.state.roster = Roster(self.state.roster.configured)
 
     def _make_server(self) -> WebServer:
         exposition = Exposition(
@@ -420,6 +431,7 @@ class Sidecar:
         await self._apply_web(config)
         # Nothing below can fail.
         before, self._config = self._config, config
+        self.state.roster.configured = config.cluster.expected_voters
         thresholds = config.node.heartbeat_timeout, config.policy
         if thresholds != (before.node.heartbeat_timeout, before.policy) or config.peers != before.peers:
             static, now = _static_members(config), self._now()

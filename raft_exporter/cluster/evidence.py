@@ -407,6 +407,22 @@ class UnverifiedProblem(Struct, frozen=True):
     leader: str = ""
 
 
+class Seat(Struct, frozen=True):
+    """A voter in the roster, with its short name. ``abandoned``: the cluster was recovered without it."""
+
+    id: str
+    name: str
+    address: str = ""
+    abandoned: bool = False
+
+
+class ReportedRoster(Struct, frozen=True):
+    """How many voters the cluster should have for another sidecar, and which of them have left."""
+
+    size: int
+    vacancies: tuple[Seat, ...] = ()
+
+
 ASSESSMENT_KEYS: Final = {"abstains": "blind", "cant_tell": "unsure", "cant_tell_members": "unseen"}
 """The released names of fields, in reports and in evidence files."""
 
@@ -482,6 +498,7 @@ class Report(Struct, frozen=True, tag=True):
     server_version: str = ""
     host_names: tuple[tuple[str, str], ...] = ()
     """The id and the host name of each member for which that sidecar knows one."""
+    roster: ReportedRoster | None = None
 
 
 class OtherReport(Struct, frozen=True, tag=True):

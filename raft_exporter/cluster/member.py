@@ -96,11 +96,10 @@ class Member:
         self.heartbeat_failures_total = 0
         self.probes: dict[ProbeKind, ProbeRecord] = {kind: ProbeRecord() for kind in ProbeKind}
         self.transitions: Counter[State] = Counter()
-        self.voters_before_removal: int | None = None
-        """The number of voters when it was removed while offline. None: it is in the configuration."""
+        self.removed = False
+        """Whether the cluster removed it while it was offline."""
         self.abandoned = False
         """Whether a recovery with ``peers.json`` removed it. Its old data can form a second cluster."""
-        self.removed_at = NEVER
         self.is_replaced = False
         """Whether a voter has joined since it failed."""
         self.detected = Detected.unknown(now)
@@ -445,11 +444,6 @@ class Member:
     def is_voter(self) -> bool:
         """Whether it counts for the majority."""
         return self.server.suffrage is Suffrage.VOTER and not self.removed
-
-    @property
-    def removed(self) -> bool:
-        """Whether the cluster removed it while it was offline."""
-        return self.voters_before_removal is not None
 
     def contact_age(self, now: float) -> float | None:
         """Return the seconds since the last contact, also before a restart of this sidecar. None: never."""

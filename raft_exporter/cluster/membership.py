@@ -3,28 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from typing import Final
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Server, Sign
+from raft_exporter.cluster.evidence import Seat, Server, Sign
 from raft_exporter.cluster.member import Member, Transition
 from raft_exporter.cluster.names import short_names
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.reports import Reports
+from raft_exporter.cluster.roster import Roster
 from raft_exporter.cluster.saved_state import MAX_AGE, Memory, RememberedMember
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
-
-_REMOVED_FOR: Final = 3600.0
-"""Seconds for which a member that was removed while offline is still shown."""
 
 
 class Members(dict[str, Member]):
     """The members by id.
 
-    A member that was offline when the cluster removed it stays for up to an hour: Consul's autopilot removes
-    a dead server within seconds. When a member leaves or moves, the ``reports`` about it are removed too.
+    A member that was offline when the cluster removed it stays while its seat is vacant: Consul's autopilot
+    removes a dead server within seconds. When a member leaves or moves, the ``reports`` about it go too.
     """
 
     def __init__(self, reports: Reports) -> None:
@@ -150,8 +147,8 @@ class Members(dict[str, Member]):
                     if recovered
                     else (failed and peer not in left and not member.is_replaced)
                 )
-                if stays and peer != own:
-                    member.voters_before_removal, member.abandoned, member.removed_at = voters, recovered, now
+                if stays and member.is_voter and peer != own:
+                    member.removed, member.abandoned = True, recovered
                 else:
                     self._forget(peer)
 
@@ -170,18 +167,18 @@ class Members(dict[str, Member]):
         same = (member for member in self.values() if member.server.address == old.server.address)
         return next((member for member in same if not member.removed), None) if old.removed else None
 
-    def drop_removed(self, now: float) -> None:
-        """Drop each removed member that is online again, was replaced, or has been offline for an hour.
+    def seats(self) -> tuple[list[Seat], list[Seat]]:
+        """Return the seats of the voters, and those of the removed members."""
+        seats = {
+            member: Seat(peer, self.names[peer], member.server.address, member.abandoned)
+            for peer, member in self.items()
+        }
+        return [seats[each] for each in self.voters], [seat for each, seat in seats.items() if each.removed]
 
-        After a recovery, the hour begins with the recovery, because the outage itself can take longer.
-        """
-        voters = len(self.voters)
+    def drop_removed(self, roster: Roster) -> None:
+        """Drop each removed member that is online again, or whose seat is filled or no longer wanted."""
         for peer, member in list(self.items()):
-            before = member.voters_before_removal
-            if before is None:
-                continue
-            missing_for = now - member.removed_at if member.abandoned else member.failed_for(now)
-            if member.detected.state is State.ONLINE or voters >= before or missing_for > _REMOVED_FOR:
+            if member.removed and (member.detected.state is State.ONLINE or not roster.has_seat(peer)):
                 self._forget(peer)
                 self._update_names()
 

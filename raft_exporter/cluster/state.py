@@ -56,6 +56,7 @@ from raft_exporter.cluster.reports import (
     own_contact_at,
     summarize,
 )
+from raft_exporter.cluster.roster import Roster
 from raft_exporter.cluster.saved_state import MAX_AGE, Memory
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.cluster.thresholds import Thresholds
@@ -86,6 +87,7 @@ class ClusterState:
         """The members of the cluster if it has a leader, and has removed this node without its knowledge."""
         self.reports = Reports()
         self.members = Members(self.reports)
+        self.roster = Roster()
         self.overrides: dict[str, Override] = {}
         """The active overrides, by member. They change the shown state, never the detected one."""
         self.mutes = Mutes()
@@ -163,9 +165,15 @@ class ClusterState:
             )
             if transition is not None and not member.removed:
                 transitions.append(replace(transition, name=self.name_of(peer)))
-        self.members.drop_removed(now)
+        self._update_roster(credible, now)
         self.node.set_all_follow(self._all_follow(credible, now), now)
         return transitions
+
+    def _update_roster(self, reports: Mapping[str, ReceivedReport], now: float) -> None:
+        if self.configuration is not None and not self._lacks_leader(now):
+            self.roster.update(*self.members.seats(), self.node.opinion, now)
+            self.roster.adopt([each.report.roster for each in reports.values() if each.report.roster])
+            self.members.drop_removed(self.roster)
 
     def detection_interval(self, now: float) -> float:
         """Return the seconds until :meth:`detect` has to be called again."""
@@ -214,6 +222,7 @@ class ClusterState:
             leader=self.node.leader_id if self._has_leader(now) else "",
             host_names=tuple(self.members.host_names.items()),
             server_version=self.recent_opinion(now).version,
+            roster=self.roster.report(),
         )
 
     def _main_loop_stopped(self, now: float) -> bool:
@@ -292,8 +301,10 @@ class ClusterState:
         return self.members.names
 
     def name_of(self, peer: str) -> str:
-        """Return the short name of a member, or of this node even if its id is unknown (empty)."""
+        """Return the short name of a member or a vacant seat, or of this node even if its id is empty."""
         node = self.node
+        if peer not in self.members and peer in self.roster.vacancies:
+            return self.roster.vacancies[peer].name
         if peer in self.members or peer != (node.id or ""):
             return self.members.names.get(peer, peer)
         server = Server(peer, node.opinion.address or node.address, name=node.opinion.name)
@@ -307,6 +318,11 @@ class ClusterState:
     def names_of(self, peers: Iterable[str]) -> str:
         """Return the names of some members, as a list for a sentence."""
         return listed(sorted(map(self.name_of, peers)))
+
+    @property
+    def expected(self) -> set[str]:
+        """The members, and the voters that have left a vacant seat. Only these can have an override."""
+        return {*self.members, *self.roster.vacancies}
 
     @property
     def knows_members(self) -> bool:
@@ -377,6 +393,11 @@ class ClusterState:
     def _has_leader(self, now: float) -> bool:
         return self.node_up(now) and self.node.has_leader
 
+    def _lacks_leader(self, now: float) -> bool:
+        """Return whether the node has no leader, although its source would name one."""
+        status = self.node.status
+        return status is not None and status.leader_id is not None and not self._has_leader(now)
+
     def _own_log(self, now: float) -> ReportedLog | None:
         status = self.recent_status(now)
         if status is None or status.log_index is None:
@@ -443,12 +464,12 @@ class ClusterState:
             return
         self._take_other_report(OtherReport(report.reporter, report), now)
         if reporter.removed:
-            self.mutes.take(report, self.members, now)  # the rest of its report is about an old configuration
+            self.mutes.take(report, self.expected, now)  # the rest is about an old configuration
         elif report.reporter in self.identities.strangers or self.is_foreign(report):
             self.inputs.rejected["report", "another_cluster"] += 1
         else:
             self.reports.take(report, self.thresholds, now)
-            self.mutes.take(report, self.members, now)
+            self.mutes.take(report, self.expected, now)
             if row := next((entry for entry in report.members if entry.peer == report.reporter), None):
                 reporter.add_own_report(row, now - report.age)
             if log := report.log:
@@ -611,7 +632,7 @@ class ClusterState:
         if identity.id != node.id:
             if node.id is not None:
                 self.members.forget_restored(now)
-                self.mutes = Mutes()
+                self.mutes, self.roster = Mutes(), Roster(self.roster.configured)
             elif self.configuration is None and node.address != identity.id:
                 # Until now, the node was listed by its address. Dropping that entry is not a removal.
                 self.members.pop(node.address, None)
@@ -629,10 +650,8 @@ class ClusterState:
         if not configuration.servers:
             return  # the node is not bootstrapped yet
         node = self.node
-        names_leaders = node.status is not None and node.status.leader_id is not None
-        no_leader = names_leaders and not self._has_leader(now)
         # The log of a restarted node can be older than what this sidecar knows.
-        self._held_configuration = configuration if self.configuration and no_leader else None
+        self._held_configuration = configuration if self.configuration and self._lacks_leader(now) else None
         if self._held_configuration is not None:
             return
         known, self.configuration = self.configuration, configuration

@@ -12,6 +12,7 @@ from typing import Annotated, Final, Literal, TypeAlias, get_args
 
 from msgspec import Meta, Struct
 
+from raft_exporter.cluster.roster import MAX_VOTERS
 from raft_exporter.cluster.thresholds import Policy
 from raft_exporter.config import addresses, alert_labels, durations, names, urls
 from raft_exporter.config.strict_yaml import Notation
@@ -510,10 +511,10 @@ class ClusterConfig(Struct, frozen=True):
         Name | None, Meta(description="The name of the cluster in the alerts for 'alertmanager.urls'.")
     ] = None
     expected_voters: Annotated[
-        Annotated[int, Meta(ge=1, le=99)] | None,
+        Annotated[int, Meta(ge=1, le=MAX_VOTERS)] | None,
         Meta(
-            description="Number of voters. If the cluster has fewer, the check voters_missing is active. By "
-            "default, the sidecar uses bootstrap_expect, and the voters that the cluster had."
+            description="Number of voters that the cluster should have. Set it to accept a smaller cluster. "
+            "Default: the voters that the cluster had, or bootstrap_expect if that is more."
         ),
     ] = None
 

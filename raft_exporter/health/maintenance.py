@@ -45,7 +45,7 @@ def own_overrides(state: ClusterState) -> tuple[ReportedOverride, ...]:
 def all_overrides(state: ClusterState, now: float) -> list[ReportedOverride]:
     """Return the overrides of this sidecar, and those that only others have, even if they do not answer."""
     overrides = (*own_overrides(state), *(mute.override for mute in state.mutes.active(now)))
-    return [override for override in overrides if override.peer in state.members]
+    return [override for override in overrides if override.peer in state.expected]
 
 
 def muted_members(problem: Problem, overrides: Iterable[ReportedOverride]) -> set[str]:
@@ -138,7 +138,7 @@ def _requests(state: ClusterState, now: float) -> list[ReportedOverride]:
         if not received.report.muted
     )
     shared = (override for received in sharing for override in received.assessment.overrides)
-    return [*all_overrides(state, now), *(override for override in shared if override.peer in state.members)]
+    return [override for override in (*all_overrides(state, now), *shared) if override.peer in state.members]
 
 
 def _has_restarted(seen: CheckInput, override: ReportedOverride, start: _Start) -> bool:

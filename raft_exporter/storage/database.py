@@ -1,4 +1,4 @@
-"""The database: one SQLite file with the members, the overrides and the events.
+"""The database: one SQLite file with the members, the roster, the overrides and the events.
 
 Each function opens the file and closes it again, so that the file can be moved or deleted at any time. The
 column ``value`` has the complete value as JSON. The other columns are for people who use ``sqlite3 FILE``.
@@ -20,6 +20,7 @@ from msgspec import Struct
 from msgspec.json import Decoder
 
 from raft_exporter.cluster.override import FORCED, Override
+from raft_exporter.cluster.roster import StoredRoster
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.config.schema import StoreConfig
 from raft_exporter.health.verdict.write_history import WritePeriod
@@ -49,7 +50,8 @@ COMMIT;
 """
 
 _WRITES: Final = "CREATE TABLE IF NOT EXISTS writes (value TEXT NOT NULL)"
-"""This table is optional, and needs no new version: earlier releases ignore it."""
+_ROSTER: Final = "CREATE TABLE IF NOT EXISTS roster (value TEXT NOT NULL)"
+"""These tables are optional, and need no new version: earlier releases ignore them."""
 
 _BUSY_SECONDS: Final = 1.0
 """How long to wait for another process that has locked the database."""
@@ -76,6 +78,7 @@ _MEMBER: Final = Decoder(RememberedMember)
 _OVERRIDE: Final = Decoder(Override)
 _ENTRY: Final = Decoder(Entry)
 _PERIOD: Final = Decoder(WritePeriod)
+_SEATS: Final = Decoder(StoredRoster)
 
 
 class Stored(Struct, frozen=True):
@@ -86,6 +89,7 @@ class Stored(Struct, frozen=True):
     overrides: tuple[Override, ...] = ()
     events: tuple[Entry, ...] = ()
     writes: tuple[WritePeriod, ...] = ()
+    roster: StoredRoster | None = None
 
 
 def load(path: Path, events: int) -> tuple[Stored, int]:
@@ -109,13 +113,22 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
     members, bad_members = _values(connection, _MEMBER, "members ORDER BY rowid")
     overrides, bad_overrides = _values(connection, _OVERRIDE, "overrides")
     entries, bad_entries = _values(connection, _ENTRY, f"journal ORDER BY row DESC LIMIT {events}")
-    has_writes = connection.execute("SELECT 1 FROM sqlite_master WHERE name = 'writes'").fetchone()
-    writes, bad_writes = _values(connection, _PERIOD, "writes ORDER BY rowid") if has_writes else ([], 0)
+    tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master")}
+    writes, bad_writes = (
+        _values(connection, _PERIOD, "writes ORDER BY rowid") if "writes" in tables else ([], 0)
+    )
+    rosters, bad_rosters = _values(connection, _SEATS, "roster") if "roster" in tables else ([], 0)
     known = tuple(each for each in overrides if each.cleared or each.state in FORCED)
     stored = Stored(
-        Memory(node, tuple(members)) if members else None, at, known, tuple(reversed(entries)), tuple(writes)
+        memory=Memory(node, tuple(members)) if members else None,
+        memory_at=at,
+        overrides=known,
+        events=tuple(reversed(entries)),
+        writes=tuple(writes),
+        roster=next(iter(rosters), None),
     )
-    return stored, bad_members + bad_overrides + bad_entries + bad_writes + len(overrides) - len(known)
+    bad = bad_members + bad_overrides + bad_entries + bad_writes + bad_rosters
+    return stored, bad + len(overrides) - len(known)
 
 
 def events(path: Path, after: int, before: int, limit: int, peer: str | None) -> list[Entry]:
@@ -126,7 +139,7 @@ def events(path: Path, after: int, before: int, limit: int, peer: str | None) ->
 
 
 def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf) -> int:
-    """Replace members, overrides and writes, add the events, and remove events that exceed ``limits``.
+    """Replace all but the events, add the new events, and remove those that exceed ``limits``.
 
     Ages count up to the latest event, but not beyond the Unix time ``now``. Return how many were too old.
     """
@@ -152,6 +165,10 @@ def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf
             connection.executemany(
                 "INSERT INTO writes VALUES (?)", [(_json(period),) for period in stored.writes]
             )
+        connection.execute(_ROSTER)
+        connection.execute("DELETE FROM roster")
+        if stored.roster is not None:
+            connection.execute("INSERT INTO roster VALUES (?)", (_json(stored.roster),))
         if not stored.events:
             return 0
         connection.executemany(

@@ -89,25 +89,25 @@ class OverrideService:
         cleared. So each one must have ended, or be so new that this sidecar would know if it was cleared.
         """
         self._end_expired()
-        wall = self._wall()
+        wall, expected = self._wall(), self._state.expected
         accepted = (
             override.shared
             for override in entries
-            if override.peer in self._state.members
+            if override.peer in expected
             and (fresh or override.set_at > self._complete_since or not override.shared.is_active(wall))
         )
         changed = self._overrides.merge(accepted, wall)
-        before, names = self._state.overrides, self._state.names()
+        before, name_of = self._state.overrides, self._state.name_of
         self._state.overrides = self._active()
         for override in map(as_it_applies, changed):
             if override.peer in self._state.overrides:
-                self._events.record_override(EntryKind.OVERRIDE_SET, override, names[override.peer])
+                self._events.record_override(EntryKind.OVERRIDE_SET, override, name_of(override.peer))
             elif override.peer in before:
                 ended = EntryKind.OVERRIDE_CLEARED if override.cleared else EntryKind.OVERRIDE_EXPIRED
-                self._events.record_override(ended, override, names[override.peer])
+                self._events.record_override(ended, override, name_of(override.peer))
 
     def update(self, *, members_known: bool, finished: Collection[tuple[str, float]] = ()) -> None:
-        """End expired overrides. If the members are known, remove the overrides of members that have left.
+        """End expired overrides. If the members are known, remove those of servers without a seat.
 
         ``finished`` has the member and the ``set_at`` of each maintenance that is over.
         """
@@ -116,7 +116,7 @@ class OverrideService:
         for override in self.active():
             if (override.peer, override.set_at) in finished:
                 self.clear(override.peer, _AUTHOR, "online again")
-        if self._overrides.drop(self._wall(), self._state.members if members_known else None):
+        if self._overrides.drop(self._wall(), self._state.expected if members_known else None):
             self._complete_since = self._wall()
 
     def _active(self) -> dict[str, Override]:
@@ -128,5 +128,5 @@ class OverrideService:
         before = self._state.overrides
         active = self._state.overrides = self._active()
         for peer, override in before.items():
-            if peer not in active and peer in self._state.members:
-                self._events.record_override(EntryKind.OVERRIDE_EXPIRED, override, self._state.names()[peer])
+            if peer not in active and peer in self._state.expected:
+                self._events.record_override(EntryKind.OVERRIDE_EXPIRED, override, self._state.name_of(peer))

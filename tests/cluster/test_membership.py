@@ -289,10 +289,11 @@ def test_a_removed_member_is_shown_until(evidence):
     assert "n3" not in story.table.members
 
 
-def test_a_removed_member_is_shown_for_an_hour():
+def test_a_removed_member_is_shown_until_the_smaller_size_is_accepted():
     story = lost()
-    assert "n3" in story.detect(at=3600.0)
-    story.detect(at=3600.1)
+    assert "n3" in story.detect(leading(), at=100_000.0)
+    story.table.roster.configured = 2
+    story.detect(at=100_001.0)
     assert "n3" not in story.table.members
 
 

@@ -79,7 +79,9 @@ class Sidecars:
     def restart(self, node, *, store=False):
         """Replace a sidecar with a new process. With a ``store``, it keeps its members and overrides."""
         old, new = self[node], Story(*FIVE[: len(self.stories)], node=FIVE[int(node[1:]) - 1], now=self.now)
-        new.sidecar = old.sidecar
+        new.sidecar, new.table.roster.configured = old.sidecar, old.table.roster.configured
+        if store and (roster := old.table.roster.remember()):
+            new.table.roster.restore(roster, self.now)
         if store:
             new.table.restore(old.table.remember(old.now), self.now - old.now, self.now)
             new.table.overrides = old.table.overrides

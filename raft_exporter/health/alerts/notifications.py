@@ -16,6 +16,7 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks.causes import HOST_SILENT
 from raft_exporter.health.checks.check import NO_WRITES, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
+from raft_exporter.health.checks.members import VOTERS_MISSING
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
@@ -163,7 +164,9 @@ def _is_overridden(problem: Problem, overridden: set[str], verdict: Verdict) -> 
         return True
     if problem.check is QUORUM_AT_RISK:
         missing = [peer for peer, voter in verdict.voters.items() if voter.absence] or problem.members
-        return not overridden.isdisjoint(verdict.voters) and overridden.issuperset(missing)
+        return overridden.issuperset(missing) and not overridden.isdisjoint(missing or verdict.voters)
+    if problem.check is VOTERS_MISSING:
+        return bool(problem.members) and overridden.issuperset(problem.members)
     return problem.peer in overridden
 
 

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Sequence
 from typing import Final, NamedTuple, Protocol
 
 from raft_exporter.cluster.evidence import Role
+from raft_exporter.cluster.roster import FAULT_TOLERANT
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.alerts.notifications import Notices
@@ -13,7 +14,6 @@ from raft_exporter.health.checks.causes import MAY_LEAD
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.members import VOTERS_MISSING
 from raft_exporter.health.checks.node import NODE_ISOLATED, STATE_UNKNOWN, TEST_ALERT
-from raft_exporter.health.history.voter_counts import FAULT_TOLERANT_VOTERS
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict
@@ -187,10 +187,9 @@ def _unexplained_risks(state: ClusterState, verdict: Verdict, now: float) -> Ite
 
 
 def _too_few_voters(state: ClusterState, sidecar: SidecarStatus) -> Iterator[Doubt]:
-    """Yield a doubt if voters are missing. A new sidecar does not know those that an autopilot removed."""
-    voters = len(state.members.voters)
-    expected = sidecar.expected_voters or state.node.opinion.expected_voters or 0
-    if voters < FAULT_TOLERANT_VOTERS <= expected and VOTERS_MISSING.name not in sidecar.disabled:
+    """Yield a doubt if voters are missing, and no check says so yet."""
+    voters, expected = len(state.members.voters), state.roster.size
+    if voters < FAULT_TOLERANT <= expected and VOTERS_MISSING.name not in sidecar.disabled:
         yield Doubt(
             f"The cluster has {voters} of {expected} expected voters, so one more failure stops writes."
         )

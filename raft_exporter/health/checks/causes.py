@@ -16,6 +16,7 @@ from raft_exporter.health.voters.standing import REJOIN_TIME, Absence
 IF_SAFE: Final = "if raft-exporter safe-to-restart allows it"
 """A first step restarts a voter that still runs only with this condition."""
 KEEP_DATA: Final = "Do not remove members or delete data."
+ACCEPT_SIZE: Final = "If the cluster is meant to be smaller, set cluster.expected_voters on all hosts."
 _HANG: Final = "for a paused process, memory pressure or a hung disk"
 
 REFUSED: Final = Cause("refused", "{start}", "{member} {is} down.")

@@ -81,9 +81,11 @@ def _detail(seen: CheckInput, peer: str, cause: Cause | None) -> str:
         return f"That node has the id {seen.state.identities.other_id(peer)}."
     if addresses := causes.details(seen, [peer]):
         return addresses
-    detected = seen.state.members[peer].detected
+    member = seen.state.members[peer]
+    detected = member.detected
     why = f"Reason: {REASONS[detected.reason]}." if cause is None and detected.state is State.OFFLINE else ""
-    return f"{why} {_higher_term(seen, peer)}".strip()
+    removed = f"The cluster has removed it. {causes.ACCEPT_SIZE}" if member.removed else ""
+    return " ".join(filter(None, (why, _higher_term(seen, peer), removed)))
 
 
 def _higher_term(seen: CheckInput, peer: str) -> str:
@@ -281,6 +283,7 @@ VOTERS_MISSING: Final = HealthCheck(
     condition=size.too_small,
     needs=(EXPECTED_VOTERS,),
     causes=size.CAUSES,
+    caused_by_restart=True,
 )
 
 

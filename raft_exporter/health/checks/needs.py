@@ -183,7 +183,7 @@ EXPECTED_VOTERS: Final = Need(
     "expected_voters",
     "how many voters the cluster should have",
     "set cluster.expected_voters",
-    lambda seen: bool(seen.sidecar.expected_voters or seen.state.node.opinion.expected_voters),
+    lambda seen: seen.state.roster.is_stated,
 )
 
 _OF_API: Final = (MAIN_LOOPS, LOGS, LEADER, COMMITS, REQUESTS, TERMS, SNAPSHOTS)

@@ -7,7 +7,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.names import listed
+from raft_exporter.cluster.evidence import Seat
+from raft_exporter.cluster.roster import FAULT_TOLERANT
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import (
@@ -165,7 +166,7 @@ TWO_CLUSTERS: Final = HealthCheck(
 DEPARTED: Final = Cause(
     "departed",
     "Add a voter. If the server did not leave on purpose, read its log for why it can't rejoin. Do not "
-    "restart any voter until then. If the cluster is meant to be smaller, set cluster.expected_voters.",
+    f"restart any voter until then. {causes.ACCEPT_SIZE}",
     "A voter left the cluster. One more failure stops writes.",
 )
 _BROKEN_LINK: Final = Cause(
@@ -189,18 +190,27 @@ def _quorum_at_risk(seen: CheckInput) -> Iterator[Finding]:
     missing = {peer: absence for peer, absence in seen.absent.items() if peer not in state.overrides}
     planned = {peer for peer, override in state.overrides.items() if override.state != State.ONLINE}
     remaining = seen.voters.keys() - seen.absent - planned
-    if missing and len(remaining) <= quorum.quorum < len(seen.voters):
+    vacant = [seat for peer, seat in state.roster.vacancies.items() if peer not in state.overrides]
+    if missing and len(remaining) <= quorum.quorum and len(seen.voters) >= FAULT_TOLERANT:
         yield _missing_voters(seen, missing, beyond_tolerance=quorum.quorum - len(remaining))
-    elif names := _departed(seen, quorum.voters):
-        yield Finding(missing=f"{names} left the cluster.", hold=_PROMOTION, cause=DEPARTED)
+    elif vacant and quorum.voters < FAULT_TOLERANT <= state.roster.size:
+        yield _departed(seen, vacant)
     else:
         yield from _separated_voters(seen, remaining, quorum.quorum)
 
 
-def _departed(seen: CheckInput, voters: int) -> str:
-    """Return the names of the voters that have left, unless the cluster is meant to be this small."""
-    expected = seen.sidecar.expected_voters
-    return "" if expected is not None and expected <= voters else listed(seen.trends.departures.names)
+def _departed(seen: CheckInput, vacant: Sequence[Seat]) -> Finding:
+    """A server that has joined again fills its seat only when it votes."""
+    peers = tuple(seat.id for seat in vacant)
+    are_members = all(peer in seen.state.members for peer in peers)
+    what = "{member} {is} not voting." if are_members else "{member} left the cluster."
+    return Finding(
+        missing=seen.about(*peers).text(what),
+        hold=_PROMOTION,
+        cause=DEPARTED,
+        members=peers,
+        abandoned=any(seat.abandoned for seat in vacant),
+    )
 
 
 def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tolerance: int) -> Finding:
@@ -212,6 +222,7 @@ def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tol
         Absence.CATCHING_UP: CATCH_UP_TIME,
     }
     waits = sorted((holds.get(absence, 0.0) for absence in missing.values()), reverse=True)
+    is_removed = any(seen.state.members[peer].removed for peer in missing)
     repeats = Absence.REPEATED in missing.values()
     return Finding(
         missing=_missing(seen, by_cause),
@@ -220,7 +231,7 @@ def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tol
         hold=0.0 if repeats else waits[min(beyond_tolerance, len(waits) - 1)],
         cause=_AT_RISK.get(_common(by_cause)),
         members=tuple(missing),
-        detail=causes.details(seen, missing),
+        detail=f"{causes.details(seen, missing)} {causes.ACCEPT_SIZE if is_removed else ''}".strip(),
     )
 
 

@@ -6,8 +6,9 @@ from collections.abc import Iterator, Sequence
 from math import inf
 from typing import Final
 
+from raft_exporter.cluster.roster import FAULT_TOLERANT, Roster
+from raft_exporter.health.checks.causes import ACCEPT_SIZE
 from raft_exporter.health.checks.check import Cause, CheckInput, Finding
-from raft_exporter.health.history.voter_counts import FAULT_TOLERANT_VOTERS
 
 _PROMOTION: Final = 60.0
 """Seconds within which an autopilot promotes a new server."""
@@ -21,7 +22,7 @@ _NOT_PROMOTED: Final = Cause(
 )
 _SHRUNK: Final = Cause(
     "shrunk",
-    "Add the missing voters. If the cluster is meant to be smaller, set cluster.expected_voters.",
+    f"Add the missing voters. {ACCEPT_SIZE}",
 )
 CAUSES: Final = (_NOT_PROMOTED, _SHRUNK)
 
@@ -30,8 +31,14 @@ _SHRINKING: Final = 600.0
 
 
 def too_small(seen: CheckInput) -> Iterator[Finding]:
-    """Compare the voters with the setting. Without one, use what the servers expect, and the usual size."""
-    state, configured = seen.state, seen.sidecar.expected_voters
+    """Compare the voters with the roster. Each finding is about the vacant seats, if they explain it."""
+    roster, voters = seen.state.roster, len(seen.state.members.voters)
+    vacant = tuple(roster.vacancies) if voters + len(roster.vacancies) >= roster.size else ()
+    return (finding._replace(members=vacant) for finding in _too_small(seen))
+
+
+def _too_small(seen: CheckInput) -> Iterator[Finding]:
+    state, configured = seen.state, seen.state.roster.configured
     opinion, voters = state.node.opinion, len(state.members.voters)
     non_voters = [peer for peer, member in state.members.items() if not member.is_voter]
     # These members are on their way in or out, or have an alert of their own.
@@ -43,8 +50,8 @@ def too_small(seen: CheckInput) -> Iterator[Finding]:
     elif waiting:
         yield _after_promotion(seen, waiting, seen.about(*waiting).text("{member} {is} still waiting."))
     elif state.is_member and seen.leader.exists and arriving.isdisjoint(non_voters):
-        wait = _SHRINKING if voters >= FAULT_TOLERANT_VOTERS else None
-        if reason := _why_more(voters, opinion.expected_voters or 0, seen.trends.voters.usual):
+        wait = _SHRINKING if voters >= FAULT_TOLERANT else None
+        if reason := _why_more(voters, state.roster):
             yield Finding(raise_after=wait, cause=_SHRUNK, detail=_count(seen, f", but {reason}", non_voters))
 
 
@@ -61,10 +68,11 @@ def _count(seen: CheckInput, expectation: str, non_voters: Sequence[str]) -> str
     return f"{count}{expectation}.{names}"
 
 
-def _why_more(voters: int, bootstrap_expect: int, usual: int) -> str:
+def _why_more(voters: int, roster: Roster) -> str:
     """Return why the cluster should have more voters, or an empty text."""
-    if voters < max(bootstrap_expect, usual):
-        return f"bootstrap_expect is {bootstrap_expect}" if bootstrap_expect >= usual else f"usually {usual}"
-    if voters == 2 and bootstrap_expect != 2:
-        return f"it takes {FAULT_TOLERANT_VOTERS} to tolerate a failure"
+    if voters < roster.size:
+        is_of_servers = roster.size == roster.bootstrap_expect
+        return f"bootstrap_expect is {roster.size}" if is_of_servers else f"usually {roster.size}"
+    if voters == 2 and roster.bootstrap_expect != 2:
+        return f"it takes {FAULT_TOLERANT} to tolerate a failure"
     return ""

@@ -9,7 +9,6 @@ from raft_exporter.cluster.evidence import Sign, Timer
 from raft_exporter.cluster.leadership import leadership, may_have_restarted
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.history.commit_times import CommitTimes
-from raft_exporter.health.history.departures import Departures
 from raft_exporter.health.history.disk_space import DiskHistory
 from raft_exporter.health.history.elections import Elections
 from raft_exporter.health.history.log_lag import TRAILING_LOGS, LogHistory, LogPositions
@@ -54,7 +53,6 @@ class Trends:
         """How often the leader changed in the last 15 minutes."""
         self.elections = Elections()
         self.voters = VoterCounts()
-        self.departures = Departures()
         self.dropped = 0
         """How often the observer lately dropped observations."""
         self.store_errors = 0
@@ -79,8 +77,7 @@ class Trends:
         """Add the figures at the observed time ``now``."""
         if not state.isolated:  # all changes that an isolated node missed count as one
             self.leader_changes = self._leader_changes.within(CHURN, state.node.leader_changes_total, now)
-        expected_voters = sidecar.expected_voters or state.node.opinion.expected_voters
-        self.voters.update(len(state.members.voters), now, expected_voters)
+        self.voters.update(len(state.members.voters), now)
         self.dropped = self._dropped.within(_DROPPING, state.inputs.dropped, now)
         self.store_errors = self._store_errors.within(_RECENT, sidecar.store_errors, now)
         reported = (received.report.commit_seconds for received in state.reports.latest().values())
@@ -101,9 +98,6 @@ class Trends:
         node, leader = state.node, leadership(state, now)
         restarted = bool(leader.exists) and may_have_restarted(state, leader.id, now)
         self.elections.update(leader, node.leader_since, now, may_have_restarted=restarted)
-        voters = state.members.voters if state.configuration is not None else ()
-        names = {voter.server.id: state.name_of(voter.server.id) for voter in voters}
-        self.departures.update(names, state.members, state.muted(now), now)
         logs = LogPositions(
             members=state.members,
             leader=leader.id,

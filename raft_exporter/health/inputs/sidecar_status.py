@@ -23,8 +23,6 @@ class SidecarStatus(Struct, frozen=True):
 
     reload_failed: bool = False
     store_errors: int = 0
-    expected_voters: int | None = None
-    """The configured number of voters."""
     free_disk: int | None = None
     """The free bytes of the node's data directory."""
     data_bytes: Mapping[str, int] = {}

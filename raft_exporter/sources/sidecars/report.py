@@ -21,7 +21,9 @@ from raft_exporter.cluster.evidence import (
     Report,
     ReportedLog,
     ReportedMember,
+    ReportedRoster,
     Role,
+    Seat,
     Server,
     Sign,
     Suffrage,
@@ -29,6 +31,7 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.names import HOST_NAME
 from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS, MAX_TEXT, Override
+from raft_exporter.cluster.roster import MAX_VOTERS
 from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.text import is_text, version_or_empty
@@ -187,6 +190,17 @@ class _Assessment(Struct, rename=ASSESSMENT_KEYS | {"uptime": "uptime_seconds"})
     uptime: _Age | None = None
 
 
+class _Seat(Struct):
+    id: _Id
+    name: _Name = ""
+    abandoned: bool = False
+
+
+class _Roster(Struct):
+    size: Annotated[int, Meta(ge=1, le=MAX_VOTERS)]
+    vacancies: Annotated[list[_Seat], Meta(max_length=MAX_VOTERS)] = []
+
+
 _NO_OVERRIDES: Final = msgspec.Raw(b"[]")
 _Overrides = Annotated[list[msgspec.Raw], Meta(max_length=MAX_ENTRIES)]
 
@@ -211,6 +225,7 @@ class ReportDocument(Struct):
     overrides_proof: str = ""
     host_names: Annotated[dict[str, str], Meta(max_length=MAX_ENTRIES)] = {}
     """The name of each member's host or pod, by member id."""
+    roster: _Roster | None = None
     sidecars: dict[str, msgspec.Raw] = {}
     """Other programs expect this field. Sidecars exchange no addresses."""
 
@@ -275,6 +290,7 @@ def encode(
         muted=[_Muted(*mute) for mute in report.muted[:MAX_ENTRIES]],
         muted_if_refused=[_Muted(*mute) for mute in muted_if_refused[:MAX_ENTRIES]],
         host_names={peer: name for peer, name in report.host_names[:MAX_ENTRIES] if is_text(peer, _MAX_ID)},
+        roster=_encode_roster(report.roster),
         overrides=encoded,
         overrides_proof="" if token is None else prove_overrides(bytes(encoded), token),
     )
@@ -329,6 +345,7 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
             for peer, name in document.host_names.items()
             if HOST_NAME.fullmatch(name) and is_text(peer, _MAX_ID)
         ),
+        roster=_decode_roster(document.roster),
     )
     return Message(
         report=_with_assessment(report, document.assessment),
@@ -395,6 +412,26 @@ def _encode_configuration(known: Configuration | None) -> _Configuration | None:
     if not all(is_text(server.id, _MAX_ID) and _is_address(server.address) for server in known.servers):
         return None
     return _Configuration([_Server(**asdict(server)) for server in known.servers], known.index)
+
+
+def _decode_roster(received: _Roster | None) -> ReportedRoster | None:
+    if received is None:
+        return None
+    _check_ids(*(seat.id for seat in received.vacancies))
+    seats = (Seat(seat.id, _seat_name(seat.name), abandoned=seat.abandoned) for seat in received.vacancies)
+    return ReportedRoster(received.size, tuple(seats))
+
+
+def _seat_name(name: str) -> str:
+    """It reaches notifications, so it must look like a host name."""
+    return name if all(map(HOST_NAME.fullmatch, name.split("."))) else "A voter"
+
+
+def _encode_roster(known: ReportedRoster | None) -> _Roster | None:
+    if known is None or known.size > MAX_VOTERS:
+        return None
+    seats = (seat for seat in known.vacancies[:MAX_VOTERS] if is_text(seat.id, _MAX_ID))
+    return _Roster(known.size, [_Seat(seat.id, seat.name[:_MAX_ID], seat.abandoned) for seat in seats])
 
 
 def _is_address(text: str) -> bool:

@@ -148,13 +148,13 @@ def test_a_proxy_does_not_hide_that_the_own_node_has_ended():
     assert causes(story)["peer_offline n1"] == "proxy"
 
 
-@pytest.mark.parametrize(("late", "found"), [(6.0, {}), (20.0, {"quorum_at_risk", "peer_offline n3"})])
+@pytest.mark.parametrize(("late", "found"), [(6.0, "departed"), (20.0, "refused")])
 def test_a_busy_vault_reports_a_removal_after_the_server_has_stopped(late, found):
     story = healthy()
-    story.sidecar = SidecarStatus(expected_voters=2)
     story.run(10.0 + late, leading(), *TWO, refused("n3"))
     story.run(90.0, Members((N1, N2), needs_leader=True), leading(), *TWO, refused("n3"))
-    assert causes(story).keys() == set(found)
+    assert causes(story)["quorum_at_risk"] == found
+    assert ("peer_offline n3" in causes(story)) is (found == "refused")
 
 
 def test_no_member_may_restart_while_a_certificate_has_expired():
@@ -281,10 +281,10 @@ def test_missing_voters_need_no_setting(opinion, members, facts):
     story = healthy()
     assert story.run(69.0, opinion, members, leading(), *ALL) == []
     story.run(71.0, leading(), *ALL)
-    *pages, summary = story.summaries()
-    assert ["left the cluster" in page for page in pages] == [True] * (len(members.servers) < 3)
+    page, summary = story.summaries()
+    assert ("left the cluster" if len(members.servers) < 3 else "n3 is not voting") in page
     assert names_all(summary, *facts)
-    story.sidecar = SidecarStatus(expected_voters=1)
+    story.table.roster.configured = 1
     story.run(75.0, leading(), *ALL)
     assert story.summaries() == []
 
@@ -295,10 +295,12 @@ def test_a_read_replica_is_not_missing():
     assert causes(story) == {}
 
 
-@pytest.mark.parametrize(("had_five_for", "found"), [(3000.0, {}), (3700.0, {"voters_missing": "shrunk"})])
+@pytest.mark.parametrize(
+    ("had_five_for", "found"), [(80_000.0, {}), (90_000.0, {"voters_missing": "shrunk"})]
+)
 def test_more_voters_for_a_while_are_a_replacement_of_hosts(had_five_for, found):
-    story, five = healthy(servers=FIVE), [probe(each.id) for each in FIVE]
-    story.run(had_five_for, leading(), *five, every=10.0)
+    story, five = healthy(), [probe(each.id) for each in FIVE]
+    story.run(had_five_for, Members(FIVE), leading(), *five, every=500.0)
     story.take(Members((N1, N2, N3)))
     assert story.run(had_five_for + 590.0, leading(), *ALL, every=10.0) == []
     story.run(had_five_for + 620.0, leading(), *ALL, every=10.0)

@@ -288,7 +288,6 @@ def test_more_leader_changes_than_voters_are_a_problem(story):
 @examples(
     "check, sidecar, facts",
     {
-        "voters": ("voters_missing", {"expected_voters": 5}, ("3 voters", "5")),
         "reload": ("reload_failed n1", {"reload_failed": True}, ("n1", "configuration")),
         "disk": ("disk_full_soon n1", {"free_disk": 2**27}, ("n1", "128 MiB")),
     },
@@ -298,6 +297,12 @@ def test_the_sidecar_reports_problems_of_its_own_node(story, check, sidecar, fac
     assert checks(story.run(620.0, IDLE, *ANSWERS, every=1.0)) == [check]
     (summary,) = story.summaries()
     assert names_all(summary, *facts)
+
+
+def test_fewer_voters_than_configured_are_a_problem(story):
+    story.table.roster.configured = 5
+    assert checks(story.run(70.0, IDLE, *ANSWERS, every=1.0)) == ["voters_missing"]
+    assert names_all(story.summaries()[0], "3 voters", "5")
 
 
 def test_an_error_of_the_store_is_a_problem_for_ten_minutes(story):
@@ -354,7 +359,7 @@ def test_a_node_with_a_new_address_that_the_others_do_not_reach_is_a_problem(sto
 
 
 def test_without_the_indexes_of_the_log_it_has_no_problem(story):
-    story.sidecar = SidecarStatus(expected_voters=3)
+    story.table.roster.configured = 3
     unknown = leading(last_log_index=None, commit_index=None)
     assert story.run(700.0, unknown, *ANSWERS, every=1.0) == []
 
@@ -362,9 +367,9 @@ def test_without_the_indexes_of_the_log_it_has_no_problem(story):
 def test_a_member_that_is_no_voter_is_named_while_voters_are_missing(story):
     others = [replace(each, suffrage=Suffrage.NONVOTER) for each in (N4, N3)]
     story.take(Configuration(servers=(N1, N2, *others), index=2))
-    story.sidecar = SidecarStatus(expected_voters=3)
-    assert checks(story.run(80.0, IDLE, *ANSWERS)) == ["voters_missing"]
-    assert names_all(story.summaries()[0], "2 voters", "of 3", "n3 and n4")
+    story.table.roster.configured = 3
+    assert checks(story.run(80.0, IDLE, *ANSWERS)) == ["quorum_at_risk", "voters_missing"]
+    assert names_all(story.summaries()[1], "2 voters", "of 3", "n3 and n4")
 
 
 @pytest.mark.parametrize(("override", "raised"), [(IGNORE, True), ("offline", True), ("online", False)])
@@ -576,9 +581,10 @@ def test_every_text_can_name_the_member():
 
 def test_a_sidecar_without_members_only_says_that_it_sees_nothing():
     state, health = ClusterState(POLICY, (), 0.0), HealthChecks()
+    state.roster.configured = 3
     for now, leader in ((0.0, "n1"), (15.0, "n2"), (30.0, "n1")):
         state.take(LeaderChanged(leader, ""), now)
-        assert health.update(state, now, SidecarStatus(expected_voters=3)) == ([], [])
+        assert health.update(state, now) == ([], [])
     health.update(state, 60.0)
     assert list(map(name_of, health.active)) == ["writes_unknown", "state_unknown"]
     assert (
@@ -809,7 +815,7 @@ def test_a_sidecar_says_what_it_cannot_see(story):
     }
     view = cluster_view(story.table, story.now, 0.0, story.health).health
     assert view.blind[0].summary == "whether the main loop of each member works"
-    story.sidecar = SidecarStatus(free_disk=2**40, expected_voters=3)
+    story.sidecar, story.table.roster.configured = SidecarStatus(free_disk=2**40), 3
     story.run(110.0, leading(commit_index=10), *ANSWERS, TelemetryHeard())
     assert {need.name for need in story.health.missing_sources} == {"requests"}
 

@@ -3,7 +3,6 @@
 import pytest
 
 from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Role, Server, ServerOpinion
-from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import (
     FIVE,
     N1,
@@ -21,6 +20,7 @@ from tests.cluster.story import (
 )
 
 NO_LEADER = status(Role.CANDIDATE, "", None)
+TICKET, PAGE = {"voters_missing"}, {"voters_missing", "quorum_at_risk"}
 HOSTS_DOWN = probe("n1"), unreachable("n2"), unreachable("n3")
 
 
@@ -40,26 +40,28 @@ def without_quorum(probes=HOSTS_DOWN, until=120.0):
 
 
 @examples(
-    "sizes, configured, bootstrap_expect, warns",
+    "sizes, configured, bootstrap_expect, found",
     {
-        "three became two": ((3, 2), None, None, True),
-        "two since the sidecar started": ((2, 2), None, None, True),
-        "one grew to two": ((1, 2), None, 1, True),
-        "three became one": ((3, 1), None, None, True),
-        "the setting says two": ((3, 2), 2, None, False),
-        "the servers say two": ((2, 2), None, 2, False),
-        "it shrank to what the servers say": ((3, 2), None, 2, False),
-        "always one": ((1, 1), None, None, False),
+        "three became two": ((3, 2), None, None, PAGE),
+        "two since the sidecar started": ((2, 2), None, None, TICKET),
+        "one grew to two": ((1, 2), None, 1, TICKET),
+        "three became one": ((3, 1), None, None, PAGE),
+        "the setting says two": ((3, 2), 2, None, set()),
+        "the servers say two": ((2, 2), None, 2, set()),
+        "it shrank to what the servers say": ((3, 2), None, 2, PAGE),
+        "two became one": ((2, 1), None, None, TICKET),
+        "five became three": ((5, 3), None, None, TICKET),
+        "always one": ((1, 1), None, None, set()),
     },
 )
-def test_too_few_voters_are_still_a_warning_after_a_day(sizes, configured, bootstrap_expect, warns):
+def test_too_few_voters_still_notify_after_a_day(sizes, configured, bootstrap_expect, found):
     before, after = (FIVE[:size] for size in sizes)
     story = Story(*before)
-    story.sidecar = SidecarStatus(expected_voters=configured)
+    story.table.roster.configured = configured
     story.run(10.0, ServerOpinion(expected_voters=bootstrap_expect), *answers(*before))
     story.take(Configuration(after))
     story.run(100_000.0, *answers(*after), every=600.0)
-    assert story.names() == ({"voters_missing"} if warns else set())
+    assert story.names() == found
 
 
 @pytest.mark.slow

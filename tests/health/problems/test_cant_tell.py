@@ -336,10 +336,10 @@ def test_a_source_that_never_worked_keeps_no_problem_from_ending():
 
 def test_missing_voters_end_without_an_expected_size():
     sidecars = Sidecars()
-    during(sidecars, sidecar("n1", expected_voters=5), 62)
-    assert sidecars.answers() == {("n1", True, "voters_missing")}
-    during(sidecars, sidecar("n1", expected_voters=None), 3)
-    assert sidecars.answers() == {("n1", True)}
+    sidecars["n1"].table.roster.configured = 5
+    assert sidecars.run(62).answers() == {("n1", True, "voters_missing")}
+    sidecars["n1"].table.roster.configured = None
+    assert sidecars.run(3).answers() == {("n1", True)}
 
 
 def test_a_missing_leader_becomes_unknown_writes_without_its_source():

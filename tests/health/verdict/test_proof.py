@@ -331,7 +331,7 @@ def test_doctor_and_health_forget_an_error_of_the_database_together(story):
     {
         "without notice": (lambda _: None, True),
         "in maintenance": (lambda story: story.override("n3", "ignore"), False),
-        "as configured": (lambda story: vars(story).update(sidecar=SidecarStatus(expected_voters=2)), False),
+        "as configured": (lambda story: vars(story.table.roster).update(configured=2), False),
     },
 )
 def test_a_running_voter_that_leaves_two_others_is_missing_until_it_rejoins(before, pages):
@@ -403,7 +403,7 @@ def test_one_more_election_after_an_outage_is_no_new_problem():
 def test_new_sidecars_are_not_ok_with_two_of_three_expected_voters(configured, statuses):
     sidecars = Sidecars(2)
     for node, story in sidecars.stories.items():
-        story.sidecar = SidecarStatus(expected_voters=configured)
+        story.table.roster.configured = configured
         sidecars.evidence[node] = [ServerOpinion(expected_voters=3)]
     assert [sidecars.run(35).statuses() for _ in statuses] == [{word} for word in statuses]
 
@@ -411,7 +411,8 @@ def test_new_sidecars_are_not_ok_with_two_of_three_expected_voters(configured, s
 def test_missing_voters_are_no_doubt_if_their_check_is_turned_off():
     sidecars = Sidecars(2)
     for story in sidecars.stories.values():
-        story.sidecar = SidecarStatus(expected_voters=3, disabled=frozenset({"voters_missing"}))
+        story.table.roster.configured = 3
+        story.sidecar = SidecarStatus(disabled=frozenset({"voters_missing"}))
     assert [sidecars.run(35).statuses() for _ in range(2)] == [{"ok"}, {"ok"}]
 
 

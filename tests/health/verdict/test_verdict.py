@@ -80,7 +80,7 @@ def test_a_follower_behind_a_firewall_that_rejects_knows_that_the_cluster_works(
 @examples(
     "check, sidecar, evidence",
     {
-        "too few voters": ("voters_missing", SidecarStatus(expected_voters=5), []),
+        "too few voters": ("voters_missing", SidecarStatus(), [ServerOpinion(expected_voters=5)]),
         "an expired token": ("token_expiring", SidecarStatus(token_ends_in=0.0), []),
         "a wrong clock": ("clock_differs", SidecarStatus(clocks=dict.fromkeys(ALL, 60.0)), []),
         "a certificate": ("certificate_expiring", SidecarStatus(), [probe("n2", certificate_left=9000.0)]),
@@ -347,9 +347,9 @@ def test_a_check_that_is_turned_off_is_not_shown(node):
 
 def test_a_sidecar_that_lacks_the_source_of_a_check_does_not_vote_against_it():
     sidecars = Sidecars()
-    sidecars["n1"].sidecar = SidecarStatus(expected_voters=5)
+    sidecars["n1"].table.roster.configured = 5
     assert sidecars.run(65).answers() == {("n1", True, "voters_missing")}
-    sidecars["n2"].sidecar = SidecarStatus(expected_voters=3)
+    sidecars["n2"].table.roster.configured = 3
     assert sidecars.run(2).answers() == {("n1", True)}
 
 

@@ -1,0 +1,138 @@
+"""Who should be a voter: the size of the cluster, and its vacant seats. Time never removes a seat.
+
+The roster only decides what is missing. The quorum always follows from the Raft configuration.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from typing import Final
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import ReportedRoster, Seat, ServerOpinion
+
+FAULT_TOLERANT: Final = 3
+"""The smallest number of voters that tolerates a failure."""
+
+MAX_VOTERS: Final = 99
+"""The largest size in a setting or a report."""
+
+_LASTING: Final = 86_400.0
+"""Seconds after which more than three voters are meant to stay. Replacing hosts adds voters for a while."""
+_NEW: Final = 15.0
+"""Seconds in which a sidecar without a stored roster takes that of the others."""
+
+
+class StoredRoster(Struct, frozen=True):
+    """The roster in the database. The number of voters has been the same for ``unchanged_for`` seconds."""
+
+    size: int
+    voters: tuple[Seat, ...] = ()
+    vacancies: tuple[Seat, ...] = ()
+    unchanged_for: float = 0.0
+    cluster_id: str = ""
+
+
+class Roster:
+    """The seats of one cluster, as this sidecar knows them."""
+
+    def __init__(self, configured: int | None = None) -> None:
+        self.configured = configured
+        """``cluster.expected_voters``. It overrules all else."""
+        self.bootstrap_expect = 0
+        """The setting of the servers. It is never stored, so that a correction takes effect."""
+        self.vacancies: dict[str, Seat] = {}
+        """The seats of the voters that have left and are not replaced, the oldest first."""
+        self.is_adopted = False
+        """Whether it comes from the reports of other sidecars."""
+        self._size = 0
+        self._voters: dict[str, Seat] = {}
+        self._cluster_id = ""
+        self._changed_at = self._new_until = self._now = 0.0
+
+    @property
+    def size(self) -> int:
+        """How many voters the cluster should have. 0 if that is unknown."""
+        return self.configured or max(self._size, self.bootstrap_expect)
+
+    @property
+    def is_stated(self) -> bool:
+        """Whether a setting states the size."""
+        return bool(self.configured or self.bootstrap_expect)
+
+    def has_seat(self, peer: str) -> bool:
+        """Return whether a server is a voter, or has left a seat that is still vacant."""
+        return peer in self._voters or peer in self.vacancies
+
+    def update(
+        self, voters: Sequence[Seat], removed: Sequence[Seat], opinion: ServerOpinion, now: float
+    ) -> None:
+        """Take the voters of a configuration with a leader, and the members that it has ``removed``."""
+        self.bootstrap_expect, self._now = opinion.expected_voters or 0, now
+        is_other_cluster = opinion.cluster_id and self._cluster_id not in {"", opinion.cluster_id}
+        if not self._size or is_other_cluster:
+            self._begin([*voters, *removed], now)
+        self._cluster_id = opinion.cluster_id or self._cluster_id
+        before, self._voters = self._voters, {seat.id: seat for seat in voters}
+        if len(before) != len(voters):
+            self._changed_at = now
+        self.vacancies |= {peer: seat for peer, seat in before.items() if peer not in self._voters}
+        self.vacancies |= {seat.id: seat for seat in removed if seat.id in self.vacancies and seat.abandoned}
+        self._resize(len(voters), now)
+        self._fill([seat for seat in voters if seat.id not in before])
+
+    def adopt(self, reported: Sequence[ReportedRoster]) -> None:
+        """Take the roster that most of the other sidecars report, if this one is new."""
+        if reported and self._now < self._new_until:
+            ((common, _),) = Counter(reported).most_common(1)
+            self.is_adopted |= common.size != self._size or bool(common.vacancies)
+            self._size = common.size
+            self.vacancies = {seat.id: seat for seat in common.vacancies} | self.vacancies
+            self._fill(())
+
+    def report(self) -> ReportedRoster | None:
+        """Return the roster for the other sidecars, without addresses. None while it is new."""
+        if not self._size or self._now < self._new_until:
+            return None
+        vacancies = (replace(self.vacancies[peer], address="") for peer in sorted(self.vacancies))
+        return ReportedRoster(self._size, tuple(vacancies))
+
+    def remember(self) -> StoredRoster | None:
+        """Return what is stored for the next start of the sidecar. None while it is new."""
+        if self.report() is None:
+            return None
+        seats = tuple(self._voters.values()), tuple(self.vacancies.values())
+        return StoredRoster(self._size, *seats, self._now - self._changed_at, self._cluster_id)
+
+    def restore(self, stored: StoredRoster, now: float) -> None:
+        """Use a stored roster, however old it is."""
+        self._size, self._cluster_id, self.is_adopted = stored.size, stored.cluster_id, False
+        self._voters = {seat.id: seat for seat in stored.voters}
+        self.vacancies = {seat.id: seat for seat in stored.vacancies}
+        self._changed_at, self._new_until, self._now = now - stored.unchanged_for, now, now
+
+    def _begin(self, seats: Sequence[Seat], now: float) -> None:
+        """An even number of voters is probably a change that is under way."""
+        self._size = len(seats) if len(seats) % 2 else min(len(seats), FAULT_TOLERANT)
+        self._voters, self.vacancies = {seat.id: seat for seat in seats}, {}
+        self._changed_at, self._new_until = now, now + _NEW
+
+    def _resize(self, voters: int, now: float) -> None:
+        is_lasting = voters % 2 and now - self._changed_at >= _LASTING
+        self._size = max(self._size, voters if is_lasting else min(voters, FAULT_TOLERANT))
+        if self.configured:
+            self._size = min(self._size, self.configured)
+
+    def _fill(self, new_voters: Sequence[Seat]) -> None:
+        """Give each new voter its own seat, else that with its address or name, else the oldest one."""
+        vacant = [
+            seat
+            for seat in self.vacancies.values()
+            if seat.id not in self._voters
+            and not any(seat.address == new.address or seat.name == new.name for new in new_voters)
+        ]
+        missing = max(self.size - len(self._voters), 0)
+        self.vacancies = {seat.id: seat for seat in vacant[max(len(vacant) - missing, 0) :]}
