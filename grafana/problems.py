@@ -112,10 +112,18 @@ def _unknown() -> str:
     )
 
 
+def _away() -> str:
+    """Return the members that are within the restart time. Their problems are not in the verdict's series."""
+    rows = _row(of("raft_cluster_wait_seconds"), "warning", "restarts", "")
+    text = "$1 is away, or has just returned. It notifies if it is not back within the restart time."
+    return f'label_replace({rows}, "problem", "{text}", "raft_member", "(.+)")'
+
+
 def _fine() -> str:
     """Return one row for all clusters, if each one confirms its writes and has no problem."""
     worst = f"bottomk(1, {promql.CONFIRMED_WRITES} or 0 * {KNOWN})"
-    fine = label(f"{worst} == 1 unless on () ({promql.problems()} or {_WITHOUT_CHECK})", "cluster", ".*")
+    others = f"{promql.problems()} or {_WITHOUT_CHECK} or {of('raft_cluster_wait_seconds')}"
+    fine = label(f"{worst} == 1 unless on () ({others})", "cluster", ".*")
     # It has a label wherever the clusters have one, so that the columns stay.
     fine = f'label_replace({fine}, "namespace", ".*", "namespace", ".+")'
     return _row(fine, "ok", _NO_SECTION, "No problems.")
@@ -133,7 +141,15 @@ def problems(size: Size, *, one_cluster: bool = False) -> table.Panel:
         size,
         *(
             Column(f"group by (cluster, severity, problem, runbook) ({promql.named(rows)})", "")
-            for rows in (_of_verdict(), _of_prometheus(), _silent(), _unknown(), _fine(), _sidecars_down())
+            for rows in (
+                _of_verdict(),
+                _of_prometheus(),
+                _silent(),
+                _unknown(),
+                _fine(),
+                _sidecars_down(),
+                _away(),
+            )
         ),
         labels={
             "severity": "Severity",

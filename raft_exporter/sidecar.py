@@ -311,6 +311,7 @@ class Sidecar:
         return SidecarStatus(
             reload_failed=not self._reloader.reloads.successful,
             store_errors=self._store.errors,
+            restart_time=self._config.cluster.restart_time or 0.0,
             free_disk=self._data.free,
             data_bytes=self._data.sizes,
             api_certificate=self._node.certificate,

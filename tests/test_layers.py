@@ -21,8 +21,8 @@ LAYERS: Final = (
 """The layers from top to bottom. A module imports only from its own layer and from lower ones."""
 
 HEALTH: Final = (
-    *("__init__", "inputs", "history", "voters", "checks", "problems", "verdict", "maintenance", "alerts"),
-    *("pipeline", "advice"),
+    *("__init__", "inputs", "history", "voters", "checks", "problems", "verdict", "maintenance", "absences"),
+    *("alerts", "pipeline", "advice"),
 )
 """The steps of health/ in the order of its data flow. A module imports from no later step."""
 

@@ -69,6 +69,7 @@ FLAGS: Final[Mapping[str, tuple[str, Callable[[str], object]]]] = {
     "telemetry_url": ("telemetry.prometheus.url", parse_node_url),
     "probe_port": ("probe.port", str),
     "heartbeat_timeout": ("node.heartbeat_timeout", parse_duration),
+    "restart_time": ("cluster.restart_time", parse_duration),
     "sidecars": ("reports.sidecars", parse_sidecar),
     "web_config": ("web.config_file", parse_file_path),
     "store": ("store.path", parse_file_path),

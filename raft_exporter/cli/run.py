@@ -99,6 +99,11 @@ _M_ARENA_MAX: Final = -8
     help="HeartbeatTimeout of the node. Default: as reported by the node, else the default of its system.",
 )
 @click.option(
+    "--restart-time",
+    metavar="DURATION",
+    help="How long a server may be away without a notification, such as 5m.",
+)
+@click.option(
     "--sidecars",
     multiple=True,
     metavar="URL",

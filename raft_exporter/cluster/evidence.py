@@ -407,6 +407,14 @@ class UnverifiedProblem(Struct, frozen=True):
     leader: str = ""
 
 
+class ReportedAbsence(Struct, frozen=True):
+    """A member stopped ``age`` seconds ago. It has been back for ``back_for`` seconds, or 0."""
+
+    peer: str
+    age: float
+    back_for: float = 0.0
+
+
 class Seat(Struct, frozen=True):
     """A voter in the roster, with its short name. ``abandoned``: the cluster was recovered without it."""
 
@@ -458,6 +466,9 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """The member and the ``set_at`` of each maintenance whose restart it has noticed."""
     uptime: float | None = None
     """The seconds since that sidecar started."""
+    absences: tuple[ReportedAbsence, ...] = ()
+    waiting: tuple[tuple[str, str, float], ...] = ()
+    """The check, the member and the seconds left of each problem that waits for a restart."""
 
 
 class Report(Struct, frozen=True, tag=True):

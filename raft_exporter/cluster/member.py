@@ -41,6 +41,8 @@ It ends when the member has not failed for one and a half times its average inte
 
 FLAPPING_SECONDS = 900.0
 
+_DAY: Final = 86_400.0
+
 _PROBED_LOG: Final = 2.0
 """Seconds for which the log index from a probe takes precedence over a lower one from its own sidecar."""
 
@@ -110,7 +112,10 @@ class Member:
         self._left_at = NEVER
         """When it last stopped being online."""
         self._failures: deque[float] = deque(maxlen=_FLAPPING_SLOWLY)
-        """When it went offline."""
+        """When it went offline, except for one stop in each maintenance."""
+        self._failed_at = NEVER
+        self._maintenance: float | None = None
+        """The ``set_at`` of the maintenance in which it last went offline."""
         self.restored_contact_at = NEVER
         """The last contact before this sidecar restarted. It is shown, but not used as evidence."""
         self._reset(now, contact_at=NEVER)
@@ -160,7 +165,7 @@ class Member:
 
     def is_flapping(self, now: float) -> bool:
         """Return whether it keeps going offline."""
-        return self._flaps_quickly(now) or self._flaps_slowly(now)
+        return self._flaps_quickly(now) or self._keeps_failing(_FLAPPING_SLOWLY, 3 * FLAPPING_SECONDS, now)
 
     def _flaps_quickly(self, now: float) -> bool:
         if len(self._failures) < _FLAPPING:
@@ -168,16 +173,19 @@ class Member:
         first, last = self._failures[-_FLAPPING], self._failures[-1]
         return last - first < FLAPPING_SECONDS and now - last < FLAPPING_SECONDS / 3
 
-    def _flaps_slowly(self, now: float) -> bool:
-        if len(self._failures) < _FLAPPING_SLOWLY:
+    def fails_daily(self, now: float) -> bool:
+        """Return whether it went offline four times within a day, and the next failure is not overdue."""
+        return self._keeps_failing(_FLAPPING, _DAY, now)
+
+    def _keeps_failing(self, times: int, within: float, now: float) -> bool:
+        if len(self._failures) < times:
             return False
-        first, last = self._failures[0], self._failures[-1]
-        interval = (last - first) / (_FLAPPING_SLOWLY - 1)
-        return last - first < 3 * FLAPPING_SECONDS and now - last < 1.5 * interval
+        first, last = self._failures[-times], self._failures[-1]
+        return last - first < within and now - last < 1.5 * (last - first) / (times - 1)
 
     def failed_since(self, at: float) -> bool:
         """Return whether it went offline, closed its port, moved, or was new after the time ``at``."""
-        return max((*self._failures, self._refused_at, self.moved_at, self.grace_until)) > at
+        return max((*self._failures, self._failed_at, self._refused_at, self.moved_at, self.grace_until)) > at
 
     @property
     def first_failure_at(self) -> float:
@@ -325,8 +333,12 @@ class Member:
         *,
         isolated: bool,
         reporters_needed: int,
+        maintenance: float | None = None,
     ) -> Transition | None:
-        """Update the detected state, and return the transition if the state changed."""
+        """Update the detected state, and return the transition if the state changed.
+
+        ``maintenance`` is the ``set_at`` of its present maintenance.
+        """
         known = self.evidence
         heard_after = reports.reported_at - known.reported_at
         answered_after = reports.reported_main_loop_at - known.reported_main_loop_at
@@ -354,7 +366,9 @@ class Member:
         if (before.state, self.detected.state) != (State.RECOVERING, State.OFFLINE):  # still the same failure
             self.transitions[self.detected.state] += 1
         if self.detected.down and not before.down:
-            self._failures.append(now)
+            if maintenance in {None, self._maintenance}:
+                self._failures.append(now)
+            self._failed_at, self._maintenance = now, maintenance
         if before.state is State.ONLINE:
             self._left_at = now
         elif self.detected.state is State.ONLINE and now - self._left_at >= thresholds.unit:

@@ -142,6 +142,7 @@ class ClusterState:
         self.identities.update(self.thresholds.gone_after, now)
         credible = self.reports.credible(self.thresholds, now)
         others = sum(not member.removed for member in self.members.values()) - 1
+        maintenances = self._maintenances(now)
         for peer, member in self.members.items():
             if member.removed and self.members.successor(peer):
                 continue  # all answers at its address are those of another server
@@ -162,12 +163,19 @@ class ClusterState:
                 reports,
                 isolated=self.isolated and not own,
                 reporters_needed=max(1, min(others, MAX_REPORTERS) // 2),
+                maintenance=maintenances.get(peer),
             )
             if transition is not None and not member.removed:
                 transitions.append(replace(transition, name=self.name_of(peer)))
         self._update_roster(credible, now)
         self.node.set_all_follow(self._all_follow(credible, now), now)
         return transitions
+
+    def _maintenances(self, now: float) -> dict[str, float]:
+        """Return the ``set_at`` of each member's maintenance, at any sidecar."""
+        reported = (mute.override for mute in self.mutes.active(now))
+        own = {peer: override.set_at for peer, override in self.overrides.items() if override.until_online}
+        return {override.peer: override.set_at for override in reported if override.until_online} | own
 
     def _update_roster(self, reports: Mapping[str, ReceivedReport], now: float) -> None:
         if self.configuration is not None and not self._lacks_leader(now):

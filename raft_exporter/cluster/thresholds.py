@@ -15,8 +15,9 @@ from typing import Annotated, Final, TypeAlias
 import msgspec
 from msgspec import Meta, Struct
 
-_Time: TypeAlias = Annotated[float, Meta(ge=0, le=1000)]
-_PositiveTime: TypeAlias = Annotated[float, Meta(gt=0, le=1000)]
+_UNIT: Final = {"unit": "(a multiple of T, not a duration: for restarts, set cluster.restart_time)"}
+_Time: TypeAlias = Annotated[float, Meta(ge=0, le=1000, extra=_UNIT)]
+_PositiveTime: TypeAlias = Annotated[float, Meta(gt=0, le=1000, extra=_UNIT)]
 
 
 class Policy(Struct, frozen=True):
@@ -63,7 +64,7 @@ class Policy(Struct, frozen=True):
         _Time,
         Meta(
             description="Time that a new member has to start. Until then its state is unknown. Alerts for "
-            "offline members wait for the same time, so that a restart raises no alert."
+            "offline members wait for the same time, or for 'cluster.restart_time' if that is longer."
         ),
     ] = 15.0
     rise_span: Annotated[

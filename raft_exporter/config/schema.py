@@ -517,6 +517,14 @@ class ClusterConfig(Struct, frozen=True):
             "Default: the voters that the cluster had, or bootstrap_expect if that is more."
         ),
     ] = None
+    restart_time: Annotated[
+        Annotated[float, Notation(durations.DURATION, durations.parse_duration), Meta(ge=0.0, le=86400.0)]
+        | None,
+        Meta(
+            description="How long a server may be away without a notification, such as '5m'. Outages notify "
+            "at once. It takes effect when all sidecars have it. Default: only 'policy.join_grace' applies."
+        ),
+    ] = None
 
 
 def _check_name(text: str) -> str:

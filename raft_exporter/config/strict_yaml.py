@@ -339,7 +339,10 @@ def _expected(hint: Any) -> str:
             return extra.expected
     if typing.get_origin(base) is Literal:
         return "one of " + ", ".join(filter(None, typing.get_args(base)))
-    return _KINDS.get(base, "a list")
+    unit = next(
+        (extra.extra["unit"] for extra in extras if isinstance(extra, msgspec.Meta) and extra.extra), ""
+    )
+    return f"{_KINDS.get(base, 'a list')} {unit}".strip()
 
 
 def _unknown_key(key: str, names: list[str]) -> str:

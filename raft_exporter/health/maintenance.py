@@ -80,7 +80,7 @@ class Maintenance:
         self._away_at = {key: at for key, at in self._away_at.items() if key in overrides}
         for key, override in overrides.items():
             if key in self._away_at:
-                self._away_at[key] = self._away_at[key] if _is_back(seen, override.peer) else now
+                self._away_at[key] = self._away_at[key] if is_back(seen, override.peer) else now
             elif override.until_online and _has_restarted(seen, override, self._starts[key]):
                 self._away_at[key] = now
         settled = _SETTLED + state.thresholds.heartbeat_timeout
@@ -162,7 +162,7 @@ def _has_restarted(seen: CheckInput, override: ReportedOverride, start: _Start) 
     return is_new and _timeouts(member) > start.timeouts
 
 
-def _is_back(seen: CheckInput, peer: str) -> bool:
+def is_back(seen: CheckInput, peer: str) -> bool:
     """Return whether a member is online, follows the leader, and has caught up."""
     log, voter = seen.trends.log, seen.voters.get(peer)
     has_caught_up = peer not in log.returning and (log.behind.get(peer) or 0.0) <= CAUGHT_UP

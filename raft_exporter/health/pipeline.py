@@ -11,6 +11,7 @@ from raft_exporter.cluster.evidence import Assessment, Report, ReportedVoter
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.absences import Absences
 from raft_exporter.health.alerts.notifications import Notices, loss_by_isolation, notices_of
 from raft_exporter.health.alerts.prometheus_series import Published, Witness, alert_ends_at, witness_of
 from raft_exporter.health.alerts.status import HealthStatus, status_of
@@ -54,6 +55,7 @@ class HealthChecks:
         self.ledger = Ledger()
         self.published = Published()
         self.maintenance = Maintenance()
+        self.absences = Absences()
         self.sidecar = _NOTHING
         """What the sidecar last reported about itself."""
         self.writes = WriteSample(NEVER, None)
@@ -119,6 +121,7 @@ class HealthChecks:
             seen = self._seen(state, now)
             self.findings.update(seen, self.ledger.open)
             self.maintenance.update(seen)
+            self.absences.update(seen, self.findings.firing)
             return self._enter_verdict(state, now)
         except Exception as error:  # all sidecars see the same cluster, so they would all end together
             self.fail(error)
@@ -155,7 +158,7 @@ class HealthChecks:
 
     def notices(self, state: ClusterState, verdict: Verdict, now: float) -> Notices:
         """Return the problems of a verdict with their mutes and texts."""
-        return notices_of(state, self.sidecar, verdict, now)
+        return notices_of(state, self.sidecar, verdict, self.absences, now)
 
     def status(self, state: ClusterState, verdict: Verdict, notices: Notices, now: float) -> HealthStatus:
         """Return the state of the cluster in one word."""
@@ -309,6 +312,12 @@ class HealthChecks:
             uptime=now - state.started_at,
             signs=tuple(own_signs(known, self.sidecar, self._trends)),
             applies_nothing=applies_nothing(known, self._trends),
+            absences=self.absences.report(now),
+            waiting=tuple(
+                (*key, seconds)
+                for key, problem in findings.firing.items()
+                if (seconds := self.absences.wait_of(problem, now))
+            ),
         )
 
 

@@ -216,6 +216,8 @@ class CheckView(Struct, frozen=True):
     """What its notification says between title and first step. Empty for a solved problem."""
     unverified: bool = False
     """No sidecar can tell whether it has ended, so it still notifies."""
+    notifies_in_seconds: float = 0.0
+    """The rest of ``cluster.restart_time``. It notifies only if its members are not back by then."""
 
 
 class BlindSpot(Struct, frozen=True):
@@ -362,6 +364,7 @@ def _health_view(
             title=problem.title,
             text=problem.text,
             unverified=problem.phase is Phase.UNVERIFIED,
+            notifies_in_seconds=problem.waits_for,
         )
 
     ending = (
@@ -375,6 +378,7 @@ def _health_view(
             incident="",
             title="",
             text="",
+            notifies_in_seconds=0.0,
         )
         for problem in health.ending(now)
     )

@@ -192,8 +192,8 @@ WITNESS: Final = Metric(
 PEER: Final = Metric(
     "raft_cluster_peer",
     _G,
-    "1 for each member, or 0 if an override at any sidecar mutes it. raft_override is the state of its "
-    "override at this sidecar.",
+    "1 for each member, or 0 if an override at any sidecar mutes it, or while it is within "
+    "cluster.restart_time. raft_override is the state of its override at this sidecar.",
     ("raft_peer", "raft_member", "raft_override", "raft_url"),
 )
 LEADER_TERM: Final = Metric(
@@ -201,6 +201,12 @@ LEADER_TERM: Final = Metric(
     _G,
     "The term of this node while it leads, and then 0 for five minutes.",
     ("raft_peer", "raft_member", "raft_url"),
+)
+WAIT: Final = Metric(
+    "raft_cluster_wait_seconds",
+    _G,
+    "Seconds until a member that is away exceeds cluster.restart_time. Its problems notify only then.",
+    ("raft_peer", "raft_member"),
 )
 VETO: Final = Metric(
     "raft_cluster_veto",

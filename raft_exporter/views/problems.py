@@ -7,6 +7,7 @@ from typing import Final
 
 from msgspec import Struct
 
+from raft_exporter.health.checks.check import Severity
 from raft_exporter.views.cluster_view import CheckView, HealthView
 from raft_exporter.views.wording import duration
 
@@ -28,15 +29,27 @@ def problem_texts(health: HealthView) -> Iterator[ProblemText]:
     """Yield the active problems, those that are being confirmed, the solved ones, and what is unknown."""
     for check in health.checks:
         stage = MUTED if check.muted else check.severity
-        yield ProblemText(stage, _text(check, f"for {duration(check.since_seconds)}"), check.action)
+        times = f"for {duration(check.since_seconds)}{_wait(check)}"
+        yield ProblemText(stage, _text(check, times), check.action)
     for check in health.confirming:
-        times = f"for {duration(check.since_seconds)}, alert in {duration(check.active_in_seconds)}"
+        times = f"for {duration(check.since_seconds)}, alert in {duration(_alert_in(check))}"
         yield ProblemText("confirming", _text(check, times))
     for check in health.ending:
         times = f"its alert ends in {duration(check.ends_in_seconds)}"
         yield ProblemText("solved", f"{check.summary} ({check.check}, {times})")
     if health.unknown and not health.unknown_check:
         yield ProblemText("unknown", health.unknown)
+
+
+def _wait(check: CheckView) -> str:
+    if check.muted or not check.notifies_in_seconds:
+        return ""
+    what = "pages" if check.severity is Severity.CRITICAL else "ticket"
+    return f", may be a restart: {what} in {duration(check.notifies_in_seconds)}"
+
+
+def _alert_in(check: CheckView) -> float:
+    return max(check.active_in_seconds, check.notifies_in_seconds)
 
 
 def _text(check: CheckView, times: str) -> str:

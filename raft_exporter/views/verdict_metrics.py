@@ -37,7 +37,8 @@ class VerdictMetrics:
         node = own, short(names.get(own, own))
         members = {} if witness is Witness.NO_MEMBER else state.members
         present = [peer for peer, member in members.items() if not member.removed]
-        muted = state.muted(now)
+        waiting = self._health.absences.waiting(now)
+        muted = {*state.muted(now), *waiting}
         peers: list[Sample] = [
             ((peer, short(state.name_of(peer)), self._override(peer)), peer not in muted) for peer in present
         ]
@@ -52,6 +53,10 @@ class VerdictMetrics:
             (metrics.LEADER_TERM, self._ended_terms.added_to(terms, now)),
         ):
             yield metric, [((*labels, url), value) for labels, value in samples]
+        yield (
+            metrics.WAIT,
+            [((peer, short(state.name_of(peer))), round(left)) for peer, left in waiting.items()],
+        )
         yield metrics.VETO, [((), int(witness))]
         yield metrics.SHARE, [((), 1 / len(present) if present and state.knows_members else 0)]
 

@@ -1,4 +1,4 @@
-"""Adds mutes, parts and texts to the problems of a verdict. This comes last, so it changes no fact or advice.
+"""Adds mutes, waits, parts and texts to the problems of a verdict. This comes last, so it changes no fact.
 
 A report has only the names of checks and causes. So no text of another host reaches a notification.
 """
@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.health.absences import Absences
 from raft_exporter.health.checks.causes import HOST_SILENT
 from raft_exporter.health.checks.check import NO_WRITES, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
@@ -61,9 +62,16 @@ class Notices(Struct, frozen=True):
         ]
 
 
-def notices_of(state: ClusterState, sidecar: SidecarStatus, verdict: Verdict, now: float) -> Notices:
+def notices_of(
+    state: ClusterState, sidecar: SidecarStatus, verdict: Verdict, absences: Absences, now: float
+) -> Notices:
     """Finish the problems of a verdict at the observed time ``now``."""
     overrides = all_overrides(state, now)
+
+    def wait_of(problem: Problem) -> float:
+        if problem.phase is Phase.FIRING:
+            return min(verdict.vote.wait_of(problem), sidecar.restart_time)
+        return absences.wait_of(problem, now)
 
     def finished(problems: Iterable[Problem]) -> list[Problem]:
         found = []
@@ -71,7 +79,9 @@ def notices_of(state: ClusterState, sidecar: SidecarStatus, verdict: Verdict, no
             is_off = problem.disabled or problem.check.name in sidecar.disabled
             if problem.check.affects_writes or not is_off:  # blocked writes are always shown
                 is_muted = is_off or _is_overridden(problem, muted_members(problem, overrides), verdict)
-                found.append(replace(worded(problem, state, sidecar), muted=is_muted))
+                found.append(
+                    replace(worded(problem, state, sidecar), muted=is_muted, waits_for=wait_of(problem))
+                )
         return found
 
     return Notices(

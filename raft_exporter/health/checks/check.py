@@ -263,6 +263,8 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     """It explains why a voter does not count. It still has its own alert beside ``quorum_at_risk``."""
     caused_by_restart: bool = False
     """It can fail while a server stops, starts, joins or catches up. So a maintenance mutes it."""
+    counts_restarts: bool = False
+    """It says that a member restarts too often, so the restart time can't excuse it."""
     means_no_majority: bool = False
     """It says that no majority works. To a node that is cut off, it always looks like that."""
     about_voters: bool = False
@@ -309,6 +311,11 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     def affects_writes(self) -> bool:
         """Whether writes fail, or may fail, while it fires."""
         return bool(self.effect)
+
+    @property
+    def waits_for_restart(self) -> bool:
+        """Whether it does not notify while its members are within the restart time."""
+        return self.caused_by_restart and not (self.affects_writes or self.counts_restarts)
 
     @property
     def needs_one_sidecar(self) -> bool:

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator
 from typing import Final
 
 from raft_exporter.cluster.evidence import Role, expires_soon
+from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.states import REASONS, Reason, State
 from raft_exporter.health.checks import causes, connections, size
 from raft_exporter.health.checks.check import (
@@ -35,7 +36,7 @@ from raft_exporter.health.checks.needs import (
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME, CAUGHT_UP, has_answered
 from raft_exporter.health.history.trends import CHURN
 from raft_exporter.health.voters.following import following
-from raft_exporter.health.voters.standing import REJOIN_TIME, Absence
+from raft_exporter.health.voters.standing import REJOIN_TIME, Absence, is_rolling_restart
 
 _BEHIND: Final = 15.0
 """Seconds that the log of a follower can be behind that of the leader."""
@@ -291,6 +292,13 @@ def _flapping(seen: CheckInput) -> Iterator[Finding]:
     for peer, member in seen.state.members.items():
         if member.is_flapping(seen.now):
             yield Finding(peer=peer, detail="That happened four times in 15 minutes, or five times in 45.")
+        elif seen.sidecar.restart_time and _crashes_daily(seen, member):
+            yield Finding(peer=peer, detail="That happened four times within a day.")
+
+
+def _crashes_daily(seen: CheckInput, member: Member) -> bool:
+    """A slow crash loop can stay within the restart time."""
+    return member.fails_daily(seen.now) and not is_rolling_restart(seen.known, member)
 
 
 PEER_FLAPPING: Final = HealthCheck(
@@ -306,6 +314,7 @@ PEER_FLAPPING: Final = HealthCheck(
     inhibits=("peer_offline", "source_down"),
     lowers_tolerance=True,
     caused_by_restart=True,
+    counts_restarts=True,
 )
 
 

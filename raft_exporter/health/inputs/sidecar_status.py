@@ -23,6 +23,8 @@ class SidecarStatus(Struct, frozen=True):
 
     reload_failed: bool = False
     store_errors: int = 0
+    restart_time: float = 0.0
+    """Seconds for which a server may be away without a notification."""
     free_disk: int | None = None
     """The free bytes of the node's data directory."""
     data_bytes: Mapping[str, int] = {}

@@ -77,6 +77,8 @@ class Problem(Struct, frozen=True, kw_only=True):
     step: str = ""
     """The first thing to do."""
     muted: bool = False
+    waits_for: float = 0.0
+    """The seconds until it notifies, because its members may only be restarting."""
     part_of: Key | None = None
     """The problem that notifies in its place."""
 
@@ -94,7 +96,7 @@ class Problem(Struct, frozen=True, kw_only=True):
     @property
     def notifies(self) -> bool:
         """Whether it is a reason for a notification of its own."""
-        return not self.muted and self.part_of is None
+        return not (self.muted or self.waits_for) and self.part_of is None
 
     @property
     def pages(self) -> bool:

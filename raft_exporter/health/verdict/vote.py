@@ -166,6 +166,15 @@ class Vote:
             elif problem.check.show_pending and self._is_agreed(problem, sidecars | pending[key]):
                 yield self._agreed(problem, Phase.PENDING, sidecars | pending[key])
 
+    def wait_of(self, problem: Problem) -> float:
+        """Return the seconds until a problem notifies: the shortest wait at any sidecar that has it."""
+
+        def at(received: ReceivedReport) -> float:
+            waits = {(check, peer): seconds for check, peer, seconds in received.assessment.waiting}
+            return waits.get(problem.key, 0.0)
+
+        return min((at(self.recent[reporter]) for reporter in problem.sidecars), default=0.0)
+
     def has_passed(self, problem: Problem) -> bool:
         """Return whether a sidecar that can detect a problem reports that it does not exist."""
         able = problem.sidecars & self.fresh.keys() if problem.check.needs_one_sidecar else self.credible

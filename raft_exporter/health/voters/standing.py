@@ -136,7 +136,7 @@ def _voter(known: VoterInput, member: Member, log: LogHistory, faults: MemberFau
         voter = _doubt(known, member, log, faults)
     else:
         voter = _unless_refuted(failure, known, member, log)
-    if _fails_repeatedly(known, member):
+    if member.is_flapping(known.now) and not is_rolling_restart(known, member):
         if voter in {_COUNTS, UNKNOWN_LOG}:
             return Voter(Standing.AT_RISK, "keeps going offline", Absence.REPEATED, takes_part=True)
         return Voter(voter.standing, voter.why, Absence.REPEATED, voter.takes_part)
@@ -215,12 +215,7 @@ def _lasting_absence(peer: str, log: LogHistory, faults: MemberFaults) -> Absenc
     return Absence.CATCHING_UP if absence and peer in log.returning else absence
 
 
-def _fails_repeatedly(known: VoterInput, member: Member) -> bool:
-    """Return whether a member crashes again and again, so that it is never down for long.
-
-    If all other voters restarted in the same time, these are rolling restarts, as for new certificates.
-    """
-    if not member.is_flapping(known.now):
-        return False
+def is_rolling_restart(known: VoterInput, member: Member) -> bool:
+    """Return whether all other voters have restarted during a member's last four failures."""
     others = (other for other in known.members.voters if other is not member)
-    return not all(other.failed_since(member.first_failure_at) for other in others)
+    return all(other.failed_since(member.first_failure_at) for other in others)

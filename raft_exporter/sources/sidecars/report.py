@@ -167,6 +167,12 @@ class _Problem(Struct):
     leader: _Address = ""
 
 
+class _Absence(Struct, rename={"peer": "id", "age": "age_seconds", "back_for": "back_for_seconds"}):
+    peer: _Id
+    age: _Age
+    back_for: _Age = 0.0
+
+
 class _Assessment(Struct, rename=ASSESSMENT_KEYS | {"uptime": "uptime_seconds"}):
     # The fields have the names of those of Assessment.
     leader: _Address = ""
@@ -188,6 +194,9 @@ class _Assessment(Struct, rename=ASSESSMENT_KEYS | {"uptime": "uptime_seconds"})
     resolved: _Keys = []
     restarted: Annotated[list[tuple[_Id, _Age]], Meta(max_length=MAX_ENTRIES)] = []
     uptime: _Age | None = None
+    absences: Annotated[list[_Absence], Meta(max_length=MAX_ENTRIES)] = []
+    """Sidecars before version 0.5.0 send neither this nor the following fields."""
+    waiting: Annotated[list[tuple[_Id, _Name, _Age]], Meta(max_length=MAX_ENTRIES)] = []
 
 
 class _Seat(Struct):
@@ -394,6 +403,10 @@ def _encode_assessment(known: Assessment, reporter: str) -> _Assessment:
         resolved=list(known.resolved[:MAX_ENTRIES]),
         restarted=list(known.restarted[:MAX_ENTRIES]),
         uptime=known.uptime,
+        absences=[
+            _Absence(**asdict(row)) for row in known.absences[:MAX_ENTRIES] if is_text(row.peer, _MAX_ID)
+        ],
+        waiting=list(known.waiting[:MAX_ENTRIES]),
     )
 
 

@@ -70,5 +70,8 @@ function times(problem) {
   if (problem.stage === "ending") return `alert ends in ${wholeDuration(problem.ends_in_seconds)}`;
   const since = `since ${time(Date.now() / 1000 - problem.since_seconds, "short")} (${wholeDuration(problem.since_seconds)})`;
   if (problem.muted) return `by an override, ${since}`;
-  return problem.stage === "confirming" ? `${since}, alert in ${wholeDuration(problem.active_in_seconds)}` : since;
+  const wait = problem.notifies_in_seconds ?? 0;
+  if (problem.stage === "confirming") return `${since}, alert in ${wholeDuration(Math.max(problem.active_in_seconds, wait))}`;
+  if (!wait) return since;
+  return `${since}, may be a restart: ${problem.severity === "critical" ? "pages" : "ticket"} in ${wholeDuration(wait)}`;
 }

@@ -1,0 +1,120 @@
+"""How long each member that has stopped is away. For ``cluster.restart_time``, its problems do not notify.
+
+Over the network, a stop looks like a crash. A server that is back in time needed no action either way.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final
+
+from msgspec import Struct
+
+from raft_exporter.cluster.evidence import ReportedAbsence
+from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.health.checks.check import CheckInput, Key
+from raft_exporter.health.maintenance import is_back
+from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.voters.standing import Absence
+
+_SETTLED: Final = 20.0
+"""Seconds for which an absence outlasts the return of its member. Its problems end within this time."""
+_FIRST_REPORTS: Final = 10.0
+"""Seconds in which a new sidecar learns the age of an absence from the others."""
+_IN_TRANSIT: Final = 2.0
+"""Seconds by which a reported absence must be older to replace a known one. Each report adds its delay."""
+
+
+class _Clock(Struct):
+    began: float | None
+    """None: the member was already away when this sidecar started."""
+    away_at: float
+    """The last time at which it was not back."""
+
+
+class Absences:
+    """The absences that this sidecar has seen, or has learned from the reports."""
+
+    def __init__(self) -> None:
+        self._clocks: dict[str, _Clock] = {}
+        self._seen_back: set[str] = set()
+        self._notify_at: dict[str, float] = {}
+        """When the wait of each member ends, if a restart explains its state."""
+        self._notifying: set[tuple[Key, frozenset[str]]] = set()
+        """The problems that have fired without a wait. A restart of their member does not silence them."""
+
+    def update(self, seen: CheckInput, firing: Mapping[Key, Problem]) -> None:
+        """Follow the members. ``firing`` are the problems of this sidecar."""
+        now, expected = seen.now, seen.state.expected
+        self._seen_back &= expected
+        for peer in expected:
+            self._follow(seen, peer)
+        for received in seen.known.reports_within(seen.state.thresholds.gone_after).values():
+            for row in received.assessment.absences:
+                if row.peer in expected or row.peer in self._clocks or row.peer == seen.state.node.id:
+                    self._adopt(row, received.at)
+        self._clocks = {peer: each for peer, each in self._clocks.items() if now - each.away_at < _SETTLED}
+        self._notify_at = {peer: _notify_at(seen, peer, clock) for peer, clock in self._clocks.items()}
+        self._notifying = {_identity(each) for each in firing.values() if not self.wait_of(each, now)}
+
+    def waiting(self, now: float) -> dict[str, float]:
+        """Return the members that wait, each with the seconds that are left."""
+        return {peer: at - now for peer, at in self._notify_at.items() if at > now}
+
+    def wait_of(self, problem: Problem, now: float) -> float:
+        """Return the seconds until a problem notifies. It waits only while all its members do."""
+        check = problem.check
+        if not check.waits_for_restart or _identity(problem) in self._notifying:
+            return 0.0
+        return max(min((self._notify_at.get(peer, now) for peer in problem.members), default=now) - now, 0.0)
+
+    def report(self, now: float) -> tuple[ReportedAbsence, ...]:
+        """Return the absences of known age, for the other sidecars."""
+        return tuple(
+            ReportedAbsence(peer, max(now - clock.began, 0.0), max(now - clock.away_at, 0.0))
+            for peer, clock in self._clocks.items()
+            if clock.began is not None
+        )
+
+    def _follow(self, seen: CheckInput, peer: str) -> None:
+        if peer not in seen.state.roster.vacancies and is_back(seen, peer):
+            self._seen_back.add(peer)
+        elif peer in self._clocks:
+            self._clocks[peer].away_at = seen.now
+        elif _has_stopped(seen, peer):
+            self._clocks[peer] = _Clock(self._beginning(seen, peer), seen.now)
+
+    def _beginning(self, seen: CheckInput, peer: str) -> float | None:
+        member = seen.state.members.get(peer)
+        if peer not in self._seen_back:
+            return seen.now if member and member.grace_until > seen.now else None
+        return seen.now if member is None else seen.now - member.without_contact(seen.now)
+
+    def _adopt(self, row: ReportedAbsence, at: float) -> None:
+        began, away_at = at - row.age, at - row.back_for
+        clock = self._clocks.setdefault(row.peer, _Clock(began, away_at))
+        clock.away_at = max(clock.away_at, away_at)
+        if clock.began is None or began < clock.began - _IN_TRANSIT:
+            clock.began = began
+
+
+def _identity(problem: Problem) -> tuple[Key, frozenset[str]]:
+    return problem.key, frozenset(problem.members)
+
+
+def _has_stopped(seen: CheckInput, peer: str) -> bool:
+    """Return whether a member is down, unreachable, sealed or new, or has left. A hung one still runs."""
+    state = seen.state
+    if peer in state.roster.vacancies or (peer == state.node.id and state.isolated):
+        return True
+    member, voter = state.members[peer], seen.voters.get(peer)
+    has_failed = member.failed_since(seen.now - state.thresholds.suspect_after)
+    works = voter is not None and voter.takes_part
+    return (has_failed or member.detected.state is State.OFFLINE) and not (member.hangs or works)
+
+
+def _notify_at(seen: CheckInput, peer: str, clock: _Clock) -> float:
+    restart_time = seen.sidecar.restart_time
+    if not restart_time or peer in seen.faults.full_disk or seen.absent.get(peer) is Absence.REPEATED:
+        return NEVER
+    return seen.state.started_at + _FIRST_REPORTS if clock.began is None else clock.began + restart_time
