@@ -255,6 +255,8 @@ def _store_errors(path: Path) -> Iterator[None]:
     except sqlite3.Error as error:
         kind = UnusableDatabaseError if _code(error) in _UNUSABLE else StoreError
         raise kind(f"{path}: {error}") from error
+    except UnicodeDecodeError as error:  # in a message of SQLite that quotes a damaged schema
+        raise UnusableDatabaseError(f"{path}: damaged schema") from error
     except OSError as error:
         raise StoreError(f"{path}: {system_reason(error)}") from error
 
