@@ -21,6 +21,7 @@ from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config import Config, web_file
 from raft_exporter.config.protection import check_kept
 from raft_exporter.config.reloader import Reloader
+from raft_exporter.config.schema import TlsConfig
 from raft_exporter.config.web_file import WebSettings
 from raft_exporter.health.advice.restart import RestartAdvice, restart_advice
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
@@ -32,6 +33,7 @@ from raft_exporter.runtime.observed_clock import ObservedClock
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.tasks import Tasks, start_once
 from raft_exporter.runtime.this_host import booted_at, short_name_at
+from raft_exporter.sources.certificate_files import CertificateFiles
 from raft_exporter.sources.disk import DataDirectory
 from raft_exporter.sources.node_sources import NodeSources, check_tls
 from raft_exporter.sources.observer.source import ObserverSource
@@ -118,6 +120,7 @@ class Sidecar:
         self._alertmanager = Alertmanager(config.alertmanager, self._alerts)
         self._recent_errors = RecentErrors()
         self._data = DataDirectory(config.node.data_dir, lambda: self._node.data_dir)
+        self._certificates = CertificateFiles(self._tls_settings)
         self._reloader = Reloader(config, load or (lambda: config), self._apply, self._wall)
         self._tasks = Tasks()
         self._booted_at = booted_at()
@@ -137,6 +140,7 @@ class Sidecar:
         await self._apply(config)
         self._alertmanager.start()
         self._data.start()
+        self._tasks.start("certificates", self._certificates.run)
         self._tasks.start("files", partial(self._reloader.watch, self._access.files_changed, self._apply_web))
         event(_log, logging.INFO, "serving", urls=" ".join(self._server.urls))
         self._events.record(EntryKind.STARTED)
@@ -213,6 +217,8 @@ class Sidecar:
             store=config.store.path,
             store_errors=self.health.recent_store_errors,
             lag=self._lag,
+            certificate_files=self._certificates.files,
+            unix_time=self._wall(),
         )
         return checkup(self.state, around, self._now())
 
@@ -307,6 +313,14 @@ class Sidecar:
         groups = target_groups(self.state, self._others.urls()) or ()
         return own_url(groups, self.state.node.id, self._config, self._server.urls)
 
+    def _tls_settings(self) -> dict[str, TlsConfig | None]:
+        return {
+            "node.api.tls": self._node.api_tls,
+            "probe.tls": self._config.probe.tls,
+            "reports.tls": self._config.reports.tls,
+            "alertmanager.tls": self._config.alertmanager.tls,
+        }
+
     def _status(self) -> SidecarStatus:
         return SidecarStatus(
             reload_failed=not self._reloader.reloads.successful,
@@ -315,10 +329,12 @@ class Sidecar:
             free_disk=self._data.free,
             data_bytes=self._data.sizes,
             api_certificate=self._node.certificate,
+            certificate_files=self._certificates.files,
             api_sign=self._node.sign,
             unix_time=self._wall(),
             node_error=self._node.error,
             refused_token=self._node.refused_token,
+            token_file=self._config.node.api.token_file or "",
             token_ends_in=self._node.token_ends_in,
             advice=self._node.advice,
             server_dir=self._node.server_dir or self._data.server_dir,

@@ -10,7 +10,7 @@ from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
 from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
 from raft_exporter.health.checks.node import TEST_ALERT
-from raft_exporter.health.checks.quorum import QUORUM_LOST
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
 from raft_exporter.views.discovery import RUNBOOK_PATH
 
 _GROUP_SIZE: Final = 20
@@ -18,12 +18,13 @@ _GROUP_SIZE: Final = 20
 
 _TICKET: Final = """\
 # 2 or more: the sidecar is neither alone nor outvoted.
-{problem} >= 2"""
+# The range keeps the ticket while a sidecar restarts, and finds the problem again.
+last_over_time({problem}[150s]) >= 2"""
 
 _PAGE: Final = """\
 # 2 or more: the sidecar is neither alone nor outvoted.
 # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
-last_over_time({problem}[150s]) >= 2"""
+last_over_time({problem}[210s]) >= 2"""
 
 _QUORUM_LOST: Final = """\
 # 2 or more: the loss is proven.
@@ -68,7 +69,7 @@ _WRITES_UNKNOWN: Final = """\
 or
 (
   # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires. 0 means solved.
-  (last_over_time({problem}[150s]) > 0 unless time() - timestamp({problem}) < 75)
+  (last_over_time({problem}[210s]) > 0 unless time() - timestamp({problem}) < 75)
   and on (cluster, namespace)
   {firing}
 )"""
@@ -84,8 +85,7 @@ _ALERT: Final = """
 {condition}
         )
       )
-    keep_firing_for: {keep}s
-    labels:
+{keep}    labels:
       severity: {check.severity}
       check: {check.name}
 {labels}
@@ -121,6 +121,9 @@ def _alert(check: HealthCheck) -> str:
     if check.subject is not Subject.CLUSTER:
         identity, text_labels = f"{identity}, raft_peer", ["raft_peer", "raft_member", *text_labels]
         labels = {"peer": "{{or $labels.raft_peer ``}}", "name": "{{or $labels.raft_member ``}}"} | labels
+    if check is QUORUM_AT_RISK:
+        identity, text_labels = f"{identity}, raft_missing", ["raft_missing", *text_labels]
+        labels = {"missing": "{{or $labels.raft_missing ``}}"} | labels
     annotations = {
         "summary": f"{EXTERNAL}{PLACE}: {{{{or $labels.raft_title {_usual_title(check)}}}}}",
         "description": _DESCRIPTION,
@@ -132,7 +135,7 @@ def _alert(check: HealthCheck) -> str:
         identity=identity,
         text_labels=", ".join(text_labels),
         condition=textwrap.indent(_condition(check), " " * 10),
-        keep=check.keep_firing,
+        keep=f"    keep_firing_for: {check.keep_firing}s\n" if check.keep_firing else "",
         labels=_mapping(labels | dict.fromkeys(text_labels, "")),
         annotations=_mapping(annotations),
     )

@@ -1,4 +1,4 @@
-"""The inhibit rules of the example for Alertmanager, from ``HealthCheck.inhibits``."""
+"""The inhibit rules of the example for Alertmanager, from ``inhibits`` and ``covers`` of each check."""
 
 from __future__ import annotations
 
@@ -19,12 +19,17 @@ def causes_first(checks: Iterable[HealthCheck], ordered: list[HealthCheck]) -> l
 
 
 def rules() -> Iterator[str]:
-    """Yield each rule. Only older sidecars need them: the verdict has no alerts for parts."""
-    for whole in (check for check in causes_first(CHECKS, []) if check.inhibits):
-        peer = "" if covers_all_members(whole.name) else ", peer"
-        parts = "|".join(BY_NAME[name].alert for name in whole.inhibits)
-        yield (
-            f"  - source_matchers: [alertname = {whole.alert}]\n"
-            f'    target_matchers: [alertname =~ "{parts}"]\n'
-            f"    equal: [cluster, namespace, external_cluster{peer}]\n"
-        )
+    """Yield each rule. Only older sidecars need those for parts: the verdict has no alerts for them."""
+    for whole in causes_first(CHECKS, []):
+        if whole.inhibits:
+            yield _rule(whole, whole.inhibits, "" if covers_all_members(whole.name) else ", peer")
+        if whole.covers:
+            yield _rule(whole, whole.covers, "")
+
+
+def _rule(source: HealthCheck, targets: Iterable[str], labels: str) -> str:
+    return (
+        f"  - source_matchers: [alertname = {source.alert}]\n"
+        f'    target_matchers: [alertname =~ "{"|".join(BY_NAME[name].alert for name in targets)}"]\n'
+        f"    equal: [cluster, namespace, external_cluster{labels}]\n"
+    )

@@ -4,7 +4,7 @@
 # - Each sidecar exports raft_cluster_witness, which says how much it knows.
 # - Several sidecars report the same problem. `topk (1, ...)` takes the one with the best text.
 # - Texts and links arrive in labels. An empty value in `labels` removes them, so a new text is not a new alert.
-# - `keep_firing_for` bridges failed scrapes.
+# - `last_over_time` and `keep_firing_for` bridge failed scrapes.
 #
 # See docs/development/rules.md.
 groups:
@@ -40,48 +40,6 @@ groups:
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnoreporters{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
-  - alert: RaftExporterDown
-    expr: |
-      (
-        # A target is down. Its member is known from the last hour, and after that from this alert.
-        group by (cluster, namespace, job, instance, raft_peer) (
-          (
-            last_over_time(raft_cluster_witness[1h])
-            or
-            label_replace(ALERTS{alertname="RaftExporterDown"}, "raft_peer", "$1", "peer", "(.+)")
-          )
-          and on (cluster, namespace, job, instance) up == 0
-        )
-        # That member has no other sidecar. 0 means that an override mutes it. This adds its name.
-        * on (cluster, namespace, raft_peer) group_left (raft_member, raft_url)
-        topk by (cluster, namespace, raft_peer) (1,
-          raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness
-        )
-      )
-      or on (cluster, namespace, job, instance)
-      (
-        # A target with an unknown member is down, and some member has no sidecar.
-        group by (cluster, namespace, job, instance, raft_member) (
-          label_replace(up == 0, "raft_member", "$1", "pod", "(.+)")
-        )
-        and on (cluster, namespace, job)
-        (raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness)
-      )
-    for: 1m
-    keep_firing_for: 15s
-    labels:
-      severity: warning
-      peer: "{{or $labels.raft_peer ``}}"
-      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
-      raft_peer: ""
-      raft_member: ""
-      raft_url: ""
-    annotations:
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Prometheus can't scrape the sidecar on {{or $labels.raft_member $labels.instance}}."
-      description: "Check that it is running at {{$labels.instance}}."
-      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterdown{{end}}"
-      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
-
   - alert: RaftQuorumUnknown
     expr: |
       # 3 or more: a sidecar that is not alone. It would overrule the last sidecar of another cluster.
@@ -99,7 +57,7 @@ groups:
       # 2 or more: the loss is proven, so RaftQuorumLost fires.
       unless on (cluster, namespace) raft_cluster_alert{raft_check="quorum_lost"} >= 2
     for: 5s
-    keep_firing_for: 45s
+    keep_firing_for: 30s
     labels:
       severity: critical
       external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
@@ -123,7 +81,7 @@ groups:
       # The shares of one cluster total 1. Above 1.01, which allows for rounding, these can be two clusters.
       unless on (cluster, namespace) sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
     for: 1m
-    keep_firing_for: 45s
+    keep_firing_for: 30s
     labels:
       severity: warning
       peer: "{{$labels.raft_peer}}"
@@ -157,6 +115,47 @@ groups:
 - name: raft.prometheus
   interval: 30s
   rules:
+  - alert: RaftExporterDown
+    expr: |
+      (
+        # A target is down. Its member is known from the last hour, and after that from this alert.
+        group by (cluster, namespace, job, instance, raft_peer) (
+          (
+            last_over_time(raft_cluster_witness[1h])
+            or
+            label_replace(ALERTS{alertname="RaftExporterDown"}, "raft_peer", "$1", "peer", "(.+)")
+          )
+          and on (cluster, namespace, job, instance) up == 0
+        )
+        # That member has no other sidecar. 0 means that an override mutes it. This adds its name.
+        * on (cluster, namespace, raft_peer) group_left (raft_member, raft_url)
+        topk by (cluster, namespace, raft_peer) (1,
+          raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness
+        )
+      )
+      or on (cluster, namespace, job)
+      (
+        # Otherwise: a target with an unknown member is down, and some member has no sidecar.
+        group by (cluster, namespace, job, instance, raft_member) (
+          label_replace(up == 0, "raft_member", "$1", "pod", "(.+)")
+        )
+        and on (cluster, namespace, job)
+        (raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness)
+      )
+    for: 1m
+    labels:
+      severity: warning
+      peer: "{{or $labels.raft_peer ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_url: ""
+    annotations:
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Prometheus can't scrape the sidecar on {{or $labels.raft_member $labels.instance}}."
+      description: "Check that it is running at {{$labels.instance}}."
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterdown{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
+
   - alert: RaftReportersDisagree
     expr: |
       # Between 0 and 2: each sidecar that reports the problem is alone or outvoted.
@@ -222,7 +221,7 @@ groups:
       # Above 0: the sidecars have found the cause, and raise RaftTwoClusters.
       unless on (cluster, namespace) raft_cluster_alert{raft_check="two_clusters"} > 0
     for: 10s
-    keep_firing_for: 45s
+    keep_firing_for: 30s
     labels:
       severity: critical
       external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
@@ -292,7 +291,7 @@ groups:
       * on (cluster, namespace) group_left (raft_url)
       topk by (cluster, namespace) (1, group by (cluster, namespace, raft_url) (raft_cluster_witness))
     for: 5m
-    keep_firing_for: 45s
+    keep_firing_for: 30s
     labels:
       severity: warning
       external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
@@ -325,7 +324,7 @@ groups:
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftoverridetooold{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
-# One alert for each health check. The sidecars have already waited for the problem to last. Add `for` to wait longer.
+# One alert for each health check. The sidecars have already waited for the problem to last. For restarts, set cluster.restart_time.
 # Generated by `make generate`.
 - name: raft.pager
   interval: 5s
@@ -353,7 +352,7 @@ groups:
           (raft_cluster_witness >= 3 and time() - timestamp(raft_cluster_witness) < 90)
         )
       )
-    keep_firing_for: 60s
+    keep_firing_for: 15s
     labels:
       severity: critical
       check: quorum_lost
@@ -375,10 +374,9 @@ groups:
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
-          last_over_time(raft_cluster_alert{raft_check="two_clusters"}[150s]) >= 2
+          last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: critical
       check: two_clusters
@@ -404,7 +402,7 @@ groups:
         max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
-          last_over_time(raft_cluster_alert{raft_check="no_leader"}[150s]) >= 2
+          last_over_time(raft_cluster_alert{raft_check="no_leader"}[210s]) >= 2
           or
           (
             # Above 1: a sidecar that is alone suspects it. After 75 s, a sample is too old.
@@ -415,7 +413,6 @@ groups:
           )
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: critical
       check: no_leader
@@ -437,10 +434,9 @@ groups:
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
-          last_over_time(raft_cluster_alert{raft_check="leader_stalled"}[150s]) >= 2
+          last_over_time(raft_cluster_alert{raft_check="leader_stalled"}[210s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: critical
       check: leader_stalled
@@ -466,10 +462,9 @@ groups:
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
-          last_over_time(raft_cluster_alert{raft_check="leader_unresponsive"}[150s]) >= 2
+          last_over_time(raft_cluster_alert{raft_check="leader_unresponsive"}[210s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: critical
       check: leader_unresponsive
@@ -495,10 +490,9 @@ groups:
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
-          last_over_time(raft_cluster_alert{raft_check="apply_stalled"}[150s]) >= 2
+          last_over_time(raft_cluster_alert{raft_check="apply_stalled"}[210s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: critical
       check: apply_stalled
@@ -524,10 +518,9 @@ groups:
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
-          last_over_time(raft_cluster_alert{raft_check="leader_deposed"}[150s]) >= 2
+          last_over_time(raft_cluster_alert{raft_check="leader_deposed"}[210s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: critical
       check: leader_deposed
@@ -549,18 +542,19 @@ groups:
 
   - alert: RaftQuorumAtRisk
     expr: |
-      topk by (cluster, namespace) (1,
-        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+      topk by (cluster, namespace, raft_missing) (1,
+        max by (cluster, namespace, raft_missing, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
-          last_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[150s]) >= 2
+          last_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[210s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: critical
       check: quorum_at_risk
+      missing: "{{or $labels.raft_missing ``}}"
       external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_missing: ""
       raft_title: ""
       raft_text: ""
       raft_step: ""
@@ -586,13 +580,12 @@ groups:
           or
           (
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires. 0 means solved.
-            (last_over_time(raft_cluster_alert{raft_check="writes_unknown"}[150s]) > 0 unless time() - timestamp(raft_cluster_alert{raft_check="writes_unknown"}) < 75)
+            (last_over_time(raft_cluster_alert{raft_check="writes_unknown"}[210s]) > 0 unless time() - timestamp(raft_cluster_alert{raft_check="writes_unknown"}) < 75)
             and on (cluster, namespace)
             ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}
           )
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: critical
       check: writes_unknown
@@ -613,10 +606,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="test_alert"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="test_alert"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: critical
       check: test_alert
@@ -644,10 +637,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="peer_offline"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="peer_offline"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: peer_offline
@@ -672,10 +665,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="peer_stalled"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="peer_stalled"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: peer_stalled
@@ -700,10 +693,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="replication_stalled"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="replication_stalled"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: replication_stalled
@@ -728,10 +721,10 @@ groups:
       topk by (cluster, namespace) (1,
         max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="commit_stalled"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="commit_stalled"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: commit_stalled
@@ -752,10 +745,10 @@ groups:
       topk by (cluster, namespace) (1,
         max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="commit_slow"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="commit_slow"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: commit_slow
@@ -776,10 +769,10 @@ groups:
       topk by (cluster, namespace) (1,
         max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="voters_missing"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="voters_missing"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: voters_missing
@@ -800,10 +793,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="peer_flapping"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="peer_flapping"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: peer_flapping
@@ -828,10 +821,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="peer_unreachable"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="peer_unreachable"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: peer_unreachable
@@ -856,10 +849,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="follower_lagging"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="follower_lagging"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: follower_lagging
@@ -884,10 +877,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="term_too_high"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="term_too_high"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: term_too_high
@@ -912,10 +905,10 @@ groups:
       topk by (cluster, namespace) (1,
         max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="leader_unstable"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="leader_unstable"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: leader_unstable
@@ -936,10 +929,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="certificate_expiring"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="certificate_expiring"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: certificate_expiring
@@ -967,10 +960,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="node_isolated"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="node_isolated"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: node_isolated
@@ -995,10 +988,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="node_removed"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="node_removed"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: node_removed
@@ -1023,10 +1016,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="address_changed"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="address_changed"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: address_changed
@@ -1051,10 +1044,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="log_growing"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="log_growing"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: log_growing
@@ -1079,10 +1072,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="disk_full"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="disk_full"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: disk_full
@@ -1107,10 +1100,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="disk_full_soon"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="disk_full_soon"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: disk_full_soon
@@ -1135,10 +1128,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="seal_failing"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="seal_failing"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: seal_failing
@@ -1163,10 +1156,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="source_down"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="source_down"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: source_down
@@ -1191,10 +1184,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="token_refused"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="token_refused"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: token_refused
@@ -1219,10 +1212,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="token_expiring"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="token_expiring"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: token_expiring
@@ -1242,15 +1235,43 @@ groups:
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttokenexpiring{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
+  - alert: RaftExporterCertificateExpiring
+    expr: |
+      topk by (cluster, namespace, raft_peer) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="sidecar_certificate"}[150s]) >= 2
+        )
+      )
+    labels:
+      severity: warning
+      check: sidecar_certificate
+      peer: "{{or $labels.raft_peer ``}}"
+      name: "{{or $labels.raft_member ``}}"
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_peer: ""
+      raft_member: ""
+      raft_title: ""
+      raft_text: ""
+      raft_step: ""
+      raft_more: ""
+      raft_url: ""
+    annotations:
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar's certificate on ` (or $labels.raft_member `a node`) ` is due for renewal.`)}}"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexportercertificateexpiring{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
+
   - alert: RaftStateUnknown
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="state_unknown"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="state_unknown"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: state_unknown
@@ -1275,10 +1296,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="clock_differs"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="clock_differs"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: clock_differs
@@ -1303,10 +1324,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="observations_dropped"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="observations_dropped"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: observations_dropped
@@ -1331,10 +1352,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="reload_failed"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="reload_failed"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: reload_failed
@@ -1359,10 +1380,10 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
-          raft_cluster_alert{raft_check="store_failing"} >= 2
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="store_failing"}[150s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: warning
       check: store_failing

@@ -34,7 +34,6 @@ class Page(Struct, frozen=True):
 
 
 AT_RISK: Final = Page("RaftQuorumAtRisk", "pager", State.OFFLINE, "quorum_at_risk", holds=True)
-GONE: Final = Page("RaftPeerOffline", "ticket", State.OFFLINE, "peer_offline", holds=True)
 
 
 class Fault(Struct, frozen=True):
@@ -46,8 +45,8 @@ class Fault(Struct, frozen=True):
 
 
 FAULTS: Final = {
-    "kill of a follower": Fault(killed, lambda cluster: cluster.followers()[:1], [AT_RISK, GONE]),
-    "frozen leader": Fault(frozen, lambda cluster: [cluster.leader()], [AT_RISK, GONE]),
+    "kill of a follower": Fault(killed, lambda cluster: cluster.followers()[:1], [AT_RISK]),
+    "frozen leader": Fault(frozen, lambda cluster: [cluster.leader()], [AT_RISK]),
     "stalled leader store": Fault(
         stalled_leader,
         lambda cluster: [cluster.leader()],

@@ -22,7 +22,7 @@ TIME_TO_CATCH_UP: Final = 90.0
 """The same if a restarted voter is still busy, as with a snapshot (docs/operations.md)."""
 FOLLOWS_WITHIN: Final = 30.0
 """Seconds until a page that is due must fire."""
-_RANGE: Final = 150.0
+_RANGE: Final = 210.0
 """Seconds for which a page counts the last sample of a series that has vanished."""
 _CONFIRMED: Final = 2
 """The lowest ``raft_cluster_alert`` that is more than a suspicion."""

@@ -6,13 +6,21 @@ route:
   receiver: none
   group_by: [cluster, namespace, external_cluster]
   routes:
-    # One notification per cluster and alert. group_wait gives inhibiting alerts time to arrive.
+    # One notification per cluster and alert, and a new one if another voter is missing.
+    # group_wait gives inhibiting alerts time to arrive.
     - matchers: [alertname =~ "Raft.+", severity = critical]
       receiver: pager
-      group_by: [cluster, namespace, external_cluster, alertname]
+      group_by: [cluster, namespace, external_cluster, alertname, missing]
       group_wait: 1s
       group_interval: 10s
       repeat_interval: 4h
+    # The sidecars share their token and their certificate, so one ticket covers all hosts.
+    - matchers: [alertname =~ "RaftTokenRefused|RaftTokenExpiring|RaftExporterCertificateExpiring|RaftSourceDown", severity = warning]
+      receiver: ticket
+      group_by: [cluster, namespace, external_cluster, alertname]
+      group_wait: 30s
+      group_interval: 5m
+      repeat_interval: 24h
     # One ticket per member. In a shared group, the resolved alerts of other members would make it repeat.
     - matchers: [alertname =~ "Raft.+", severity = warning]
       receiver: ticket
@@ -30,8 +38,14 @@ inhibit_rules:
   - source_matchers: [alertname = RaftNoLeader]
     target_matchers: [alertname =~ "RaftCommitStalled|RaftLeaderChurn"]
     equal: [cluster, namespace, external_cluster]
+  - source_matchers: [alertname = RaftNoLeader]
+    target_matchers: [alertname =~ "RaftQuorumAtRisk|RaftPeerOffline|RaftNodeStalled|RaftPeerFlapping|RaftPartialPartition|RaftReplicationStalled|RaftFollowerLagging|RaftTermRunaway|RaftVotersMissing|RaftNodeIsolated|RaftNotInConfiguration|RaftAddressChanged|RaftDiskFull|RaftSourceDown|RaftStateUnknown"]
+    equal: [cluster, namespace, external_cluster]
   - source_matchers: [alertname = RaftLeaderStalled]
     target_matchers: [alertname =~ "RaftQuorumAtRisk|RaftLeaderUnresponsive|RaftCommitStalled|RaftNodeStalled|RaftReplicationStalled|RaftFollowerLagging"]
+    equal: [cluster, namespace, external_cluster]
+  - source_matchers: [alertname = RaftQuorumAtRisk]
+    target_matchers: [alertname =~ "RaftPeerOffline|RaftNodeStalled|RaftPeerFlapping|RaftPartialPartition|RaftReplicationStalled|RaftFollowerLagging|RaftTermRunaway|RaftVotersMissing|RaftNodeIsolated|RaftNotInConfiguration|RaftAddressChanged|RaftDiskFull|RaftSourceDown|RaftStateUnknown"]
     equal: [cluster, namespace, external_cluster]
   - source_matchers: [alertname = RaftLeaderUnresponsive]
     target_matchers: [alertname =~ "RaftCommitStalled|RaftPartialPartition"]
@@ -39,12 +53,18 @@ inhibit_rules:
   - source_matchers: [alertname = RaftTwoClusters]
     target_matchers: [alertname =~ "RaftPeerOffline|RaftPartialPartition|RaftReplicationStalled|RaftFollowerLagging|RaftTokenRefused"]
     equal: [cluster, namespace, external_cluster, peer]
+  - source_matchers: [alertname = RaftWritesUnknown]
+    target_matchers: [alertname =~ "RaftSourceDown|RaftTokenRefused|RaftStateUnknown"]
+    equal: [cluster, namespace, external_cluster]
   - source_matchers: [alertname = RaftPeerFlapping]
     target_matchers: [alertname =~ "RaftPeerOffline|RaftSourceDown"]
     equal: [cluster, namespace, external_cluster, peer]
   - source_matchers: [alertname = RaftPeerOffline]
     target_matchers: [alertname =~ "RaftNodeStalled|RaftPartialPartition|RaftReplicationStalled|RaftFollowerLagging|RaftTermRunaway|RaftSourceDown"]
     equal: [cluster, namespace, external_cluster, peer]
+  - source_matchers: [alertname = RaftPeerOffline]
+    target_matchers: [alertname =~ "RaftVotersMissing"]
+    equal: [cluster, namespace, external_cluster]
   - source_matchers: [alertname = RaftNodeStalled]
     target_matchers: [alertname =~ "RaftPartialPartition|RaftReplicationStalled|RaftFollowerLagging|RaftSourceDown"]
     equal: [cluster, namespace, external_cluster, peer]
@@ -64,6 +84,9 @@ inhibit_rules:
     equal: [cluster, namespace, external_cluster]
   - source_matchers: [alertname = RaftQuorumLost]
     target_matchers: [alertname =~ "Raft.+", alertname !~ "RaftPeerFlapping|RaftAddressChanged|RaftSealFailing", severity = warning]
+    equal: [cluster, namespace, external_cluster]
+  - source_matchers: [alertname =~ "RaftQuorumAtRisk|RaftNoLeader"]
+    target_matchers: [alertname = RaftExporterDown]
     equal: [cluster, namespace, external_cluster]
   - source_matchers: [alertname = RaftPeerOffline]
     target_matchers: [alertname =~ "RaftReportersDisagree|RaftExporterDown"]

@@ -40,6 +40,7 @@ _ON_ALL_SYSTEMS: Final = {
     "raft_cluster_alert",
     "raft_cluster_witness",
     "raft_cluster_peer",
+    "raft_cluster_wait_seconds",
     "raft_cluster_veto",
     "raft_cluster_share",
     "raft_cluster_members",

@@ -64,8 +64,6 @@ def _expression(text: str, site: Site) -> str:
 def _adapt_to_engine(rule: dict[str, Any], engine: RuleEngine) -> None:
     if engine != "prometheus":
         rule.pop("keep_firing_for", None)
-        # The range alone must then keep a page until RaftNoReporters fires.
-        rule["expr"] = rule["expr"].replace("[150s]", "[210s]")
     if engine == "managed":  # Grafana does not define $externalLabels
         del rule["labels"]["external_cluster"]
         rule["annotations"] = {name: text.replace(EXTERNAL, "") for name, text in rule["annotations"].items()}
@@ -119,7 +117,7 @@ def _query_the_texts(rule: dict[str, Any], site: Site) -> None:
     if "raft_title" in rule["labels"]:
         metric = "raft_cluster_alert"
         matchers.append(f'raft_check="{rule["labels"]["check"]}"')
-        names += ["raft_peer"] if "raft_peer" in rule["labels"] else []
+        names += [name for name in ("raft_peer", "raft_missing") if name in rule["labels"]]
     matchers += (f"{name}=%q" for name in names)
     query = _quoted(f"topk(1, {metric}{{{', '.join(filter(None, matchers))}}} > 0)")
     values = " ".join(f"(or $labels.{name} ``)" for name in names)

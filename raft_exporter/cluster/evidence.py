@@ -469,6 +469,8 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     absences: tuple[ReportedAbsence, ...] = ()
     waiting: tuple[tuple[str, str, float], ...] = ()
     """The check, the member and the seconds left of each problem that waits for a restart."""
+    at_risk: tuple[str, ...] = ()
+    """The members for which ``quorum_at_risk`` fires."""
 
 
 class Report(Struct, frozen=True, tag=True):

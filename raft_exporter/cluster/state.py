@@ -615,8 +615,10 @@ class ClusterState:
         member = self.members.get(log.peer)
         # What the leader knows is older than what the member itself reports, and can be the applied index.
         if member is not None and now - member.own_log_at >= self.thresholds.gone_after:
-            # A member that sends no reports to the leader keeps its last index.
-            member.add_log(log.last_log_index or member.last_log_index or 0, now - log.age, is_relayed=True)
+            # A member that is down, or sends no reports to the leader, keeps its last index.
+            known = member.last_log_index or 0
+            index = max(log.last_log_index, known) if member.detected.down else log.last_log_index or known
+            member.add_log(index, now - log.age, is_relayed=True)
 
     def _set_role(self, role: Role) -> None:
         if self.node.set_role(role):

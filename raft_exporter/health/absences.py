@@ -77,7 +77,7 @@ class Absences:
         )
 
     def _follow(self, seen: CheckInput, peer: str) -> None:
-        if peer not in seen.state.roster.vacancies and is_back(seen, peer):
+        if not _is_out(seen, peer) and is_back(seen, peer):
             self._seen_back.add(peer)
         elif peer in self._clocks:
             self._clocks[peer].away_at = seen.now
@@ -102,10 +102,16 @@ def _identity(problem: Problem) -> tuple[Key, frozenset[str]]:
     return problem.key, frozenset(problem.members)
 
 
+def _is_out(seen: CheckInput, peer: str) -> bool:
+    """Return whether a server's seat is vacant, or it is this node and cut off. It can still be online."""
+    state = seen.state
+    return peer in state.roster.vacancies or (peer == state.node.id and state.isolated)
+
+
 def _has_stopped(seen: CheckInput, peer: str) -> bool:
     """Return whether a member is down, unreachable, sealed or new, or has left. A hung one still runs."""
     state = seen.state
-    if peer in state.roster.vacancies or (peer == state.node.id and state.isolated):
+    if _is_out(seen, peer):
         return True
     member, voter = state.members[peer], seen.voters.get(peer)
     has_failed = member.failed_since(seen.now - state.thresholds.suspect_after)

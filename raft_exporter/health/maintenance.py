@@ -45,7 +45,8 @@ def own_overrides(state: ClusterState) -> tuple[ReportedOverride, ...]:
 def all_overrides(state: ClusterState, now: float) -> list[ReportedOverride]:
     """Return the overrides of this sidecar, and those that only others have, even if they do not answer."""
     overrides = (*own_overrides(state), *(mute.override for mute in state.mutes.active(now)))
-    return [override for override in overrides if override.peer in state.expected]
+    expected = state.expected
+    return [override for override in overrides if override.peer in expected]
 
 
 def muted_members(problem: Problem, overrides: Iterable[ReportedOverride]) -> set[str]:

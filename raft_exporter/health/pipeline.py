@@ -13,7 +13,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.absences import Absences
 from raft_exporter.health.alerts.notifications import Notices, loss_by_isolation, notices_of
-from raft_exporter.health.alerts.prometheus_series import Published, Witness, alert_ends_at, witness_of
+from raft_exporter.health.alerts.prometheus_series import Published, Witness, witness_of
 from raft_exporter.health.alerts.status import HealthStatus, status_of
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.checks.check import CheckInput, HealthCheck, Need
@@ -45,6 +45,8 @@ from raft_exporter.health.voters.voter_input import VoterInput
 _NOTHING: Final = SidecarStatus()
 _DISSENT_AFTER: Final = 60.0
 """Seconds in which the other sidecars can still confirm a problem of this one."""
+_JUST_CRITICAL: Final = 20.0
+"""Seconds after a critical problem in which a pending one may be the same."""
 
 
 class HealthChecks:
@@ -62,7 +64,7 @@ class HealthChecks:
         """What the last verdict proved about the writes."""
         self._trends = Trends()
         self._last: tuple[Verdict | None, dict[str, Override]] = None, {}
-        self._updated_at = NEVER
+        self._updated_at = self._critical_at = NEVER
         self._was_well = False
         """Whether the cluster had no critical problem, before those that are pending now."""
 
@@ -165,7 +167,7 @@ class HealthChecks:
         failed = self.errors.keys() - self.sidecar.disabled
         # An election can resolve a page before the failure of the old leader is detected.
         is_new = now - state.node.leader_since < state.thresholds.suspect_after
-        has_ended_page = is_new and self.published.has_page
+        has_ended_page = is_new and now - self._critical_at < _JUST_CRITICAL
         return status_of(
             state,
             self.sidecar,
@@ -186,7 +188,7 @@ class HealthChecks:
         return [
             problem
             for key, problem in self.ledger.resolved.items()
-            if problem.has_notified and alert_ends_at(problem) > now
+            if problem.has_notified and self.published.fires_until.get(key, NEVER) > now
             if not problem.replaced_by and key not in self.ledger.pending_or_suspected
         ]
 
@@ -249,7 +251,9 @@ class HealthChecks:
         notices = self.notices(state, verdict, now)
         witness = self.witness(state, verdict)
         self.published.update(notices, witness, self._loss_by_isolation(state), now, woke_at=state.woke_at)
-        is_well = is_sure and not verdict.alone and not self.published.has_page
+        if any(problem.pages for problem in (*notices.problems, *notices.suspected)):
+            self._critical_at = now
+        is_well = is_sure and not verdict.alone and now - self._critical_at >= _JUST_CRITICAL
         self._was_well = is_well and (self._was_well or not _may_page(verdict, notices))
         # A check that is turned off has a record too, because the advice needs it. It has no texts or events.
         agreed = {problem.key: replace(problem, muted=True) for problem in verdict.problems}
@@ -312,6 +316,9 @@ class HealthChecks:
             uptime=now - state.started_at,
             signs=tuple(own_signs(known, self.sidecar, self._trends)),
             applies_nothing=applies_nothing(known, self._trends),
+            at_risk=tuple(at_risk.members)
+            if (at_risk := findings.firing.get((QUORUM_AT_RISK.name, "")))
+            else (),
             absences=self.absences.report(now),
             waiting=tuple(
                 (*key, seconds)

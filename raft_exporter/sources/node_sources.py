@@ -16,7 +16,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config import Config
 from raft_exporter.config.profiles import profile_of
-from raft_exporter.config.schema import ApiKind, NodeConfig
+from raft_exporter.config.schema import ApiKind, NodeConfig, TlsConfig
 from raft_exporter.health.checks import needs
 from raft_exporter.health.inputs.certificates import Certificate
 from raft_exporter.health.inputs.profile import Profile
@@ -70,6 +70,8 @@ class NodeSources:
         self._finder = Finder(self._session)
         self._found: NodeConfig | None = None
         """The API that the finder found. None with a configured source."""
+        self.api_tls: TlsConfig | None = None
+        """The TLS settings of the node's API, if it uses TLS."""
         self._take = take
         self._now = now
         self._sessions: dict[str, aiohttp.ClientSession] = {}
@@ -277,6 +279,7 @@ class NodeSources:
     def _start_clients(self, config: Config) -> None:
         node = self._found or config.node
         api, prometheus = replace(node.api, tls=tls_of(node.api)), config.telemetry.prometheus
+        self.api_tls = api.tls if (api.url or "").startswith("https:") else None
         if api.url is not None:
             self._api = NodeSource(
                 replace(

@@ -21,7 +21,6 @@ from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.config.schema import DEFAULT_LISTEN
-from raft_exporter.health.alerts.prometheus_series import alert_ends_at
 from raft_exporter.health.alerts.status import OK, headline
 from raft_exporter.health.checks import past_summary
 from raft_exporter.health.checks.check import Need, Severity
@@ -374,7 +373,7 @@ def _health_view(
                 problem.check.name,
                 state.name_of(problem.peer) if problem.peer in state.members else problem.name,
             ),
-            ends_in_seconds=max(alert_ends_at(problem) - now, 0.0),
+            ends_in_seconds=health.published.fires_until[problem.key] - now,
             incident="",
             title="",
             text="",

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from msgspec import Struct
 
 from raft_exporter.cluster.addresses import host_of
-from raft_exporter.cluster.evidence import Sign
+from raft_exporter.cluster.evidence import Sign, expires_soon
 from raft_exporter.cluster.facts import probe_unanswered
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.member import Member, age
@@ -25,6 +25,7 @@ from raft_exporter.health.checks.needs import (
     WORKING_CODE,
     unheard_main_loops,
 )
+from raft_exporter.health.inputs.certificates import CertificateFile
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.sources.node_api.adapter import NO_SETTING, OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of
@@ -74,6 +75,8 @@ class DiagnosticsInput(Struct, frozen=True):
     """What each field of a description has read."""
     advice: Mapping[str, str] = {}
     """How to meet a need on this system, by its name, if that is not the usual way."""
+    certificate_files: Sequence[CertificateFile] = ()
+    unix_time: float = 0.0
 
 
 _ADD_OBSERVER = "if it is your own Go service, embed the observer (observer/README.md)"
@@ -98,12 +101,20 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
             *_node(state, around, api_fails=api_fails),
             _source("observer", state, around),
             *api,
+            *_certificates(around),
             _source("telemetry", state, around),
             *_members(state, around, now),
             *_missing_sources(state, around, now, api_fails=api_fails),
             *_sidecar(around),
         )
     )
+
+
+def _certificates(around: DiagnosticsInput) -> Iterator[Check]:
+    for file in around.certificate_files:
+        is_due = expires_soon(file.certificate.unix_end - around.unix_time, file.certificate.lifetime)
+        hint = "renew the file, on each host with a copy; the sidecar picks it up by itself" if is_due else ""
+        yield Check("certificate", not is_due, file.when(around.unix_time).removesuffix("."), hint)
 
 
 def _node(state: ClusterState, around: DiagnosticsInput, *, api_fails: bool) -> Iterator[Check]:

@@ -231,6 +231,8 @@ class Exposition:
         yield metrics.LOG_MESSAGES, [((level,), count) for level, count in OUTPUT.written.items()]
         yield metrics.LOG_MESSAGES_SUPPRESSED, _one(OUTPUT.suppressed)
         yield metrics.STORE_ERRORS, _one(self._store_errors())
+        files = self._health.sidecar.certificate_files
+        yield metrics.CERTIFICATE_EXPIRY, [((file.key,), file.certificate.unix_end) for file in files]
 
 
 def _internal_errors(url: str) -> Family:

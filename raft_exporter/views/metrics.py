@@ -171,13 +171,13 @@ ALERT: Final = Metric(
     _G,
     "The weight of each problem that notifies. The whole part is raft_cluster_witness of this sidecar, 4 if "
     "the problem needs no vote, or 0 if the sidecar is outvoted. The tenths rank the texts. "
-    "It stays for 20 s after the problem, and for a minute at least, "
+    "After a problem that has notified, it stays for 20 s to a minute, "
     "and is then 0 for five minutes. raft_title and raft_text say what is wrong. raft_step is the first "
     "step, which continues in raft_more. raft_section is the anchor in the runbook. The texts can change in "
-    "any version.",
+    "any version. For quorum_at_risk, raft_missing has the ids of the missing voters.",
     (
         *("raft_check", "raft_peer", "raft_member", "raft_severity", "raft_section"),
-        *("raft_title", "raft_text", "raft_step", "raft_more", "raft_url"),
+        *("raft_title", "raft_text", "raft_step", "raft_more", "raft_missing", "raft_url"),
     ),
 )
 WITNESS: Final = Metric(
@@ -487,6 +487,12 @@ LOG_MESSAGES_SUPPRESSED: Final = Metric(
 )
 STORE_ERRORS: Final = Metric(
     "raft_exporter_store_errors_total", _C, "Database errors. The sidecar continues without the database."
+)
+CERTIFICATE_EXPIRY: Final = Metric(
+    "raft_exporter_certificate_expiry_timestamp_seconds",
+    _G,
+    "Unix time at which one of the sidecar's own client certificates or CAs expires. key is its setting.",
+    ("key",),
 )
 INTERNAL_ERROR_COUNT: Final = Metric(
     "raft_exporter_internal_errors_total",

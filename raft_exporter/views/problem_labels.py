@@ -81,6 +81,11 @@ class EndedSeries:
         return [(labels, values.get(labels, 0)) for labels in dict.fromkeys([*values, *self._active_at])]
 
 
+def missing_label(problem: Problem) -> str:
+    """Return the label that makes the page about another missing voter a new alert."""
+    return short(",".join(problem.missing_ids))
+
+
 def short(text: str) -> str:
     """Return a text that fits into a label."""
     return text if len(text) <= LENGTH else f"{text[: LENGTH - 3]}..."

@@ -15,7 +15,7 @@ from raft_exporter.health.checks.check import HealthCheck, Subject
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.views import metrics
-from raft_exporter.views.problem_labels import LENGTH, EndedSeries, SteadyTexts, short
+from raft_exporter.views.problem_labels import LENGTH, EndedSeries, SteadyTexts, missing_label, short
 from raft_exporter.views.text_format import Family, Sample
 
 _DISSENT: Final = 0.5
@@ -65,11 +65,11 @@ class VerdictMetrics:
         titles = self._titles.of({key: series.problem.title for key, series in published.items()}, now)
         texts = self._texts.of({key: series.problem.text for key, series in published.items()}, now)
         for key, (problem, weight, *_) in published.items():
-            words = titles[key], texts[key], *_in_two_labels(problem.step)
+            words = titles[key], texts[key], *_in_two_labels(problem.step), missing_label(problem)
             yield (*_about(problem.check, problem.peer, short(problem.name)), *words), weight
         for problem in self._health.outvoted(now) if witness >= Witness.FEW_REPORTS else ():
             name = short(problem.peer and self._state.name_of(problem.peer))
-            yield (*_about(problem.check, problem.peer, name), "", "", "", ""), _DISSENT
+            yield (*_about(problem.check, problem.peer, name), "", "", "", "", ""), _DISSENT
 
     def _override(self, peer: str) -> str:
         override = self._state.overrides.get(peer)

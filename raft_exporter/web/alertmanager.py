@@ -32,6 +32,7 @@ from raft_exporter.sources.http import open_session
 from raft_exporter.sources.node_api.client import TokenFile, without_query
 from raft_exporter.sources.tls import tls_context
 from raft_exporter.views.discovery import RUNBOOK_PATH
+from raft_exporter.views.problem_labels import missing_label
 
 _log = logging.getLogger(__name__)
 
@@ -95,6 +96,7 @@ def alert(problem: Problem, origin: Origin, age: float, wall: float) -> dict[str
     labels = {
         "alertname": check.alert,
         "check": check.name,
+        "missing": missing_label(problem),
         "name": problem.name or problem.peer,
         "peer": problem.peer,
         "severity": check.severity,

@@ -242,7 +242,10 @@ class Handlers:
         reason = request.query.get("reason", "")
         if reason:
             reason = _text("reason", reason)
-        peer = self._member(request.match_info["peer"])
+        name = request.match_info["peer"]  # a voter that has left can still have an override, under its id
+        peer = (
+            name if any(each.peer == name for each in self._parts.overrides.active()) else self._member(name)
+        )
         if self._parts.overrides.clear(peer, author, reason) is None:
             raise web.HTTPNotFound(reason=self._no_override(peer))
         return _json(OverrideCleared(peer, *await self._save()))

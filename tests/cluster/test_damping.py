@@ -87,6 +87,7 @@ def test_a_slow_crash_loop_is_flapping_without_a_break_from_its_fifth_failure(st
     assert not story.flapping("n3")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("pause", "flapping"), [(280.0, True), (300.0, False)])
 def test_rare_failures_are_not_flapping(story, pause, flapping):
     for _ in range(4):

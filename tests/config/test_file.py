@@ -32,6 +32,7 @@ from raft_exporter.config.schema import (
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.text import one_line
 
+IN_T = "(a multiple of T, not a duration: for restarts, set cluster.restart_time)"
 WHOLE = """
 node: {id: n1, raft: "10.0.0.1:7000", heartbeat_timeout: 500ms}
 web:
@@ -170,7 +171,10 @@ SPACE = "expected an ordinary space instead of the invisible character"
         ("cluster.expected_voters", "1.5", "a whole number, got '1.5'"),
         ("cluster.expected_voters", "true", "a whole number, got 'true'"),
         ("cluster.expected_voters", "0", "a number from 1 to 99, got 0"),
-        ("policy.rise_span", ".nan", "a number, got '.nan'"),
+        ("policy.rise_span", ".nan", f"a number {IN_T}, got '.nan'"),
+        ("policy.join_grace", "5m", f"a number {IN_T}, got '5m'"),
+        ("cluster.restart_time", "300", "a duration such as '500ms', '1m30s' or '30d', got '300'"),
+        ("cluster.restart_time", "2d", "a duration from 0s to 1d, got 2d"),
         ("policy.rise_span", "1e999", "a number from 0 to 1000, got inf"),
         ("policy.stall_after", "0", "a number above 0, up to 1000, got 0"),
         ("policy.gone_after", "2", "more than suspect_after (2), got 2"),

@@ -27,11 +27,6 @@ TIMEOUT: Final = 300.0
 AT_RISK: Final = ReceivedAlert("pager", "RaftQuorumAtRisk")
 
 
-def offline(node: DemoNode) -> ReceivedAlert:
-    """Return the ticket for an offline member."""
-    return ReceivedAlert("ticket", "RaftPeerOffline", node.id)
-
-
 class ScenarioRun:
     """One run of a scenario: its cluster, and the alerts that Alertmanager sent."""
 

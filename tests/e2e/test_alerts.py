@@ -10,7 +10,7 @@ import time
 import pytest
 
 from tests.e2e.accelerated_sidecar import SPEED
-from tests.e2e.runner import AT_RISK, Scenario, offline, run_scenarios
+from tests.e2e.runner import AT_RISK, Scenario, run_scenarios
 from tests.lab.alert_log import ReceivedAlert
 from tests.lab.raftnodes.cluster import Settings
 
@@ -28,8 +28,9 @@ def frozen_leader(run):
     """Freeze the leader. It is first stalled and then offline, but only one alert is sent."""
     victim = run.cluster.leader()
     victim.freeze()
-    expected = {AT_RISK, offline(victim)}
+    expected = {AT_RISK}
     run.until_received(*expected)
+    run.until_firing("RaftPeerOffline")
     victim.thaw()
     run.until_resolved()
     return expected
@@ -72,8 +73,9 @@ def crash_loop(run):
         pace.wait(_DOWN)
         victim.start()
         pace.wait(_UP)
-    expected = {AT_RISK, ReceivedAlert("ticket", "RaftPeerFlapping", victim.id)}
+    expected = {AT_RISK}
     run.until_received(*expected)
+    run.until_firing("RaftPeerFlapping")
     run.until_resolved()
     return expected
 
@@ -82,8 +84,9 @@ def override_during_a_fault(run):
     """Ignore an offline member with an override. Its alerts are resolved before it returns."""
     victim = run.cluster.followers()[0]
     victim.kill()
-    expected = {AT_RISK, offline(victim)}
+    expected = {AT_RISK}
     run.until_received(*expected)
+    run.until_firing("RaftPeerOffline")
     client = run.cluster.sidecars[run.cluster.leader().id].client
     client.set_override(victim.id, "ignore", 3600.0, "eve", "disk swap")
     run.until_resolved()

@@ -20,10 +20,14 @@ def test_an_isolated_minority_with_the_leader_raises_each_expected_alert_once(cl
     leader = cluster.host(cluster.leader().id)
     minority = [leader, next(host for host in cluster.hosts if host is not leader)]
     expected = {ReceivedAlert("pager", "RaftQuorumAtRisk")}
-    expected |= {ReceivedAlert("ticket", "RaftPeerOffline", host.id) for host in minority}
-    expected |= {ReceivedAlert("ticket", "RaftNodeIsolated", host.id) for host in minority}
     cluster.partition(minority)
     until("all alerts received", lambda: cluster.alert_log.all_received(list(expected)), TIMEOUT)
+    tickets = 'ALERTS{alertname=~"RaftPeerOffline|RaftNodeIsolated", alertstate="firing"}'
+    until(
+        "both tickets fire for both hosts",
+        lambda: len(cluster.on_monitoring_host(cluster.monitoring.query, tickets)) == 4,
+        TIMEOUT,
+    )
     assert cluster.failing_rules() == []
     cluster.network.heal()
     until("all alerts resolved", cluster.all_resolved, TIMEOUT)

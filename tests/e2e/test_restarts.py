@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.e2e.runner import AT_RISK, Scenario, offline, run_scenarios
+from tests.e2e.runner import AT_RISK, Scenario, run_scenarios
 from tests.lab.raftnodes.cluster import Settings
 
 pytestmark = pytest.mark.slow
@@ -12,10 +12,10 @@ def prometheus_restarts(run):
     """Kill one of three nodes, and restart Prometheus while the alerts fire."""
     victim = run.cluster.followers()[0]
     victim.kill()
-    expected = {AT_RISK, offline(victim)}
+    expected = {AT_RISK}
     run.until_received(*expected)
     run.monitoring.restart_prometheus()
-    run.until_firing(*(each.alert for each in expected))
+    run.until_firing(AT_RISK.alert, "RaftPeerOffline")
     victim.start()
     run.until_resolved()
     return expected

@@ -33,6 +33,7 @@ ON_NO_PANEL = {
     "raft_cluster_leader_term",
     "raft_cluster_veto",
     "raft_exporter_https",
+    "raft_exporter_certificate_expiry_timestamp_seconds",  # its ticket is in the list of problems
     "raft_exporter_api_requests_total",  # it is for a comparison with the limits of the server
     "raft_peer_transitions_total",  # it draws the marks of the state changes
     "raft_health_check_blind",  # raft-exporter doctor explains it

@@ -116,6 +116,7 @@ def test_a_restart_of_two_seconds_needs_no_refused_probe(sign):
     assert muting(sidecars.run(25)) == set()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("writes", [True, False], ids=["behind", "without a leader"])
 def test_a_maintenance_lasts_until_the_member_follows_and_has_caught_up(writes):
     sidecars = powered_off(writes=writes)

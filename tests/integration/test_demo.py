@@ -113,6 +113,7 @@ def test_a_failed_check_reports_the_reason(start):
     assert len(demo.leftovers) == 1, "expected that the logs are kept"
 
 
+@pytest.mark.slow
 def test_without_prometheus_the_demo_reports_this_and_checks_the_rest(start, tmp_path):
     demo = start("--check", env={"PATH": str(tmp_path)})
     assert demo.ended() == 0, demo.output
@@ -195,6 +196,7 @@ def test_a_node_that_is_cut_off_is_offline_for_the_others_and_isolated_for_itsel
     stop(demo, signal.SIGHUP)
 
 
+@pytest.mark.slow
 def test_a_signal_during_the_start_stops_all_children(start):
     demo = start()
     until("the children start", lambda: demo.children, PATIENCE)

@@ -55,6 +55,7 @@ def test_the_observer_reconnects_after_a_restart_of_the_sidecar(cluster, kill):
     )
 
 
+@pytest.mark.slow
 def test_the_observer_reconnects_after_a_restart_of_the_node(cluster):
     until_healthy(cluster)
     node = cluster.followers()[0]

@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 import yaml
 
+from raft_exporter.health.alerts.prometheus_series import HELD, OUTAGE_HELD
+from raft_exporter.health.checks import BY_NAME
 from tests.lab.programs import find
 from tests.rules import rulebook
 
@@ -112,7 +114,10 @@ def test_offline_member_inhibits_consequences_for_the_same_member():
     inhibited = inhibited_by("RaftPeerOffline")
     assert {"RaftFollowerLagging", "RaftSourceDown", "RaftNodeStalled", "RaftPartialPartition"} <= inhibited
     assert not inhibited & {name for name, rule in ALERTS.items() if rule["labels"]["severity"] == "critical"}
-    assert not any(inhibits(labels_of("RaftPeerOffline"), labels_of(name, peer="n2")) for name in ALERTS)
+    of_others = {
+        name for name in ALERTS if inhibits(labels_of("RaftPeerOffline"), labels_of(name, peer="n2"))
+    }
+    assert of_others == {"RaftVotersMissing"}
     assert not any(
         inhibits(labels_of("RaftPeerOffline"), labels_of(name, cluster="billing")) for name in ALERTS
     )
@@ -120,8 +125,21 @@ def test_offline_member_inhibits_consequences_for_the_same_member():
 
 def test_each_member_has_its_own_ticket():
     """Prometheus repeats resolved alerts, and Alertmanager then sends their whole group again."""
-    (route,) = (each for each in SETTINGS["route"]["routes"] if each["receiver"] == "ticket")
+    shared, route = (each for each in SETTINGS["route"]["routes"] if each["receiver"] == "ticket")
+    assert matches(shared["matchers"], labels_of("RaftTokenRefused"))
+    assert {"peer", "instance"}.isdisjoint(shared["group_by"])
     assert {"alertname", "peer", "instance"} <= set(route["group_by"])
+
+
+def test_the_page_for_a_missing_voter_covers_its_tickets_but_no_page():
+    inhibited = inhibited_by("RaftQuorumAtRisk")
+    assert {"RaftPeerOffline", "RaftVotersMissing", "RaftExporterDown", "RaftNodeIsolated"} <= inhibited
+    assert {ALERTS[name]["labels"]["severity"] for name in inhibited} == {"warning"}
+
+
+def test_another_missing_voter_pages_again():
+    (route,) = (each for each in SETTINGS["route"]["routes"] if each["receiver"] == "pager")
+    assert "missing" in ALERTS["RaftQuorumAtRisk"]["labels"].keys() & route["group_by"]
 
 
 def test_sidecar_down_inhibits_nothing():
@@ -143,8 +161,14 @@ def test_inhibitions_work_without_cluster_label(name):
 @every_alert
 def test_inhibiting_alert_stays_active_at_least_as_long(name):
     """Otherwise, Alertmanager would send the inhibited alert at the end of the incident."""
-    shorter = {other for other in inhibited_by(name) if seconds_kept(name) < seconds_kept(other)}
+    shorter = {other for other in inhibited_by(name) if held(name) + seconds_kept(name) < seconds_kept(other)}
     assert shorter == set()
+
+
+def held(name):
+    """Return the seconds for which a sidecar exports a problem that has notified after its end."""
+    check = BY_NAME.get(ALERTS[name]["labels"].get("check"))
+    return 0 if check is None else OUTAGE_HELD if check.affects_writes else HELD
 
 
 def seconds_kept(name):

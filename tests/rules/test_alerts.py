@@ -25,10 +25,10 @@ def test_the_alert_of_each_check_fires_and_resolves(scenario, run):
     run(scenario)
 
 
-def test_an_alert_fires_with_the_first_scrape_and_ends_45_s_after_the_last(run):
+def test_an_alert_fires_with_the_first_scrape_and_ends_with_the_first_zero(run):
     scenario = Scenario()
     scenario.cluster().report("no_leader", n1=ON)
-    for at, firing in ((55, []), (60, ["RaftNoLeader"]), (400, ["RaftNoLeader"]), (405, [])):
+    for at, firing in ((55, []), (60, ["RaftNoLeader"]), (355, ["RaftNoLeader"]), (360, [])):
         scenario.firing(at, *firing)
     run(scenario)
 
@@ -77,17 +77,39 @@ def test_writes_are_unknown_exactly_if_no_sidecar_knows_more(run):
 
 
 @pytest.mark.parametrize("silent", [["n2"], ["n2", "n3"]])
-def test_each_sidecar_that_only_prometheus_misses_is_reported(silent, run):
+def test_each_sidecar_that_only_prometheus_misses_is_reported_but_no_retired_target(silent, run):
+    scenario = Scenario()
+    cluster = scenario.cluster()
+    cluster.set("retired", "up", 0)
+    for node in silent:
+        cluster.stop(node, FOR_EVER)
+    found = {f'{{alertname="RaftExporterDown", instance="{node}:19641"}}': 1 for node in silent}
+    scenario.query(300, 'group by (alertname, instance) (ALERTS{alertstate="firing"})', found)
+    run(scenario)
+
+
+def test_a_sidecar_that_no_other_one_lists_is_reported_when_the_listed_one_is_back(run):
     """In a healthy cluster, a sidecar of version 0.3.0 lists only the next member."""
     scenario = Scenario()
     cluster = scenario.cluster()
     for node, listed in (("n1", "n2"), ("n2", "n3"), ("n3", "n1")):
         for peer in set(cluster.nodes) - {listed}:
             cluster.member(node, peer, None)
-    for node in silent:
-        cluster.stop(node, FOR_EVER)
-    found = {f'{{alertname="RaftExporterDown", instance="{node}:19641"}}': 1 for node in silent}
-    scenario.query(300, 'group by (alertname, instance) (ALERTS{alertstate="firing"})', found)
+    cluster.stop("n2", range(120, 330))
+    cluster.stop("n3", FOR_EVER)
+    for at, node in ((300, "n2"), (450, "n3")):
+        found = {f'{{alertname="RaftExporterDown", instance="{node}:19641"}}': 1}
+        scenario.query(at, 'group by (alertname, instance) (ALERTS{alertstate="firing"})', found)
+    run(scenario)
+
+
+def test_the_page_about_another_missing_voter_is_a_new_alert(run):
+    scenario = Scenario()
+    cluster = scenario.cluster()
+    for missing, weights in (("n2", {60: 4.3, 120: 0}), ("n3", {120: 4.3})):
+        cluster.set("n1", "raft_cluster_alert", weights, raft_check="quorum_at_risk", raft_missing=missing)
+    for at, missing, since in ((115, "n2", 60), (120, "n3", 120)):
+        scenario.query(at, "max by (missing) (ALERTS_FOR_STATE)", {f'{{missing="{missing}"}}': since})
     run(scenario)
 
 

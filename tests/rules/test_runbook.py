@@ -23,7 +23,7 @@ MAX_LINES = 15
 ALERTS = {name: rule.source for name, rule in rulebook.ALERTS.items()}
 CHECKS_FIRST = [check.alert for check in CHECKS]
 MUTED = {check.alert for check in CHECKS if check.subject is not Subject.CLUSTER}
-MUTED |= {"RaftQuorumAtRisk", "RaftExporterDown"}
+MUTED |= {"RaftQuorumAtRisk", "RaftVotersMissing", "RaftExporterDown"}
 """Alerts that an override of the member mutes."""
 
 

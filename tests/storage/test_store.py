@@ -17,6 +17,8 @@ from pathlib import Path
 
 import pytest
 
+from raft_exporter.cluster.evidence import Seat
+from raft_exporter.cluster.roster import StoredRoster
 from raft_exporter.config import StoreConfig
 from raft_exporter.health.verdict.write_history import WritePeriod
 from raft_exporter.runtime.errors import StoreError
@@ -33,6 +35,9 @@ FILLED = Stored(
     memory_at=WALL - 5,
     overrides=(override("n2"), override("n3", "")),
     events=(entry(1), entry(2)),
+    roster=StoredRoster(
+        3, (Seat("n1", "n1", "a:1"),), (Seat("n3", "vault3", "c:1", abandoned=True),), 5.0, "c-1"
+    ),
 )
 
 

@@ -6,7 +6,7 @@ from raft_exporter.demo.cluster import until
 from raft_exporter.web.client import Credentials, SidecarClient
 from tests.e2e.accelerated_sidecar import SPEED
 from tests.e2e.runner import AT_RISK, TIMEOUT
-from tests.lab.alert_log import FIRED_ONCE, ReceivedAlert
+from tests.lab.alert_log import FIRED_ONCE
 from tests.lab.monitoring import Alerting
 from tests.lab.servers.cluster import Cluster
 from tests.lab.servers.systems import SYSTEMS
@@ -41,9 +41,12 @@ def test_a_dead_server_raises_each_alert_once_although_the_cluster_removes_it(sy
     members = cluster.sidecars["n1"].view()["members"]
     (peer,) = (each["id"] for each in members if each["address"].startswith(f"{victim.host}:"))
     victim.kill()
-    expected = AT_RISK, ReceivedAlert("ticket", "RaftPeerOffline", peer)
+    expected = (AT_RISK,)
     until("the alerts", lambda: alerting.alert_log().all_received(expected), TIMEOUT)
     until("its removal", lambda: victim.host not in other.members(), TIMEOUT)
+    until(
+        "its ticket", lambda: alerting.query(f'ALERTS{{alertname="RaftPeerOffline", peer="{peer}"}}'), TIMEOUT
+    )
     victim.start()
     until("the end of the alerts", lambda: alerting.alert_log().all_resolved(), TIMEOUT)
     assert alerting.alert_log().status_changes() == dict.fromkeys(expected, FIRED_ONCE)

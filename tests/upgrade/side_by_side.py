@@ -35,6 +35,8 @@ _CHECKS = {"peer_offline", "quorum_lost", "node_isolated"}
 """The series whose values are compared too."""
 _CAN_CHANGE = {"version", "cause"}
 """The labels whose values no release has promised. ``cause`` is a sentence for people."""
+_ADDED = {"raft_missing"}
+"""The labels that a later version has added to a released series."""
 _SENTENCES = {"raft_title", "raft_text", "raft_step"}
 """The labels that must stay, but whose wording can change."""
 
@@ -144,7 +146,7 @@ def _comparable(labels, own_url):
     pairs = (
         key if key in _SENTENCES else f"{key}={text.replace(own_url, 'URL')}"
         for key, text in labels.items()
-        if text and key not in _CAN_CHANGE
+        if text and key not in _CAN_CHANGE | _ADDED
     )
     return ",".join(sorted(pairs))
 

@@ -445,6 +445,11 @@ async def test_the_periods_of_the_writes_are_listed(sidecar, client):
     assert await client.get("writes") == (200, {"periods": periods})
 
 
+async def test_the_override_of_a_voter_that_has_left_is_cleared_by_its_id(sidecar, client):
+    sidecar.overrides.restore([Override(WALL, "n1", "ignore", WALL + 60, "ann", "disk swap", "n9")])
+    assert (await client.clear("n9"))[0] == 200
+
+
 @pytest.mark.parametrize(("holder", "named"), [("a/b", "a/b at 10.0.0.1:7000"), ("n9", "a former member")])
 async def test_an_override_of_another_sidecar_is_listed_but_cannot_be_cleared(sidecar, client, holder, named):
     sidecar.mutes = [Override(WALL, holder, "ignore", WALL + 60, "ann", "disk swap", "n2")]

@@ -32,6 +32,7 @@ WRITES_WORK: Final = "Writes still work"
 _MAY_BE_BLOCKED: Final = "Writes may be blocked."
 _SUSPECTED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
 _ISOLATED: Final = "No sidecar that Prometheus scrapes can reach a majority of the voters."
+_RETURNING: Final = {None, Absence.RECOVERING, Absence.CATCHING_UP}
 _CANT_TELL: Final[dict[WhyCantTell | None, str]] = {
     WhyCantTell.SOURCE_LOST: "has lost the source that shows it",
     WhyCantTell.INTERNAL_ERROR: "has an internal error",
@@ -80,7 +81,12 @@ def notices_of(
             if problem.check.affects_writes or not is_off:  # blocked writes are always shown
                 is_muted = is_off or _is_overridden(problem, muted_members(problem, overrides), verdict)
                 found.append(
-                    replace(worded(problem, state, sidecar), muted=is_muted, waits_for=wait_of(problem))
+                    replace(
+                        worded(problem, state, sidecar),
+                        muted=is_muted,
+                        waits_for=wait_of(problem),
+                        is_mending=_is_mending(problem, verdict),
+                    )
                 )
         return found
 
@@ -173,11 +179,17 @@ def _is_overridden(problem: Problem, overridden: set[str], verdict: Verdict) -> 
     ):
         return True
     if problem.check is QUORUM_AT_RISK:
-        missing = [peer for peer, voter in verdict.voters.items() if voter.absence] or problem.members
+        absent = [peer for peer, voter in verdict.voters.items() if voter.absence]
+        missing = absent or problem.members or problem.missing_ids
         return overridden.issuperset(missing) and not overridden.isdisjoint(missing or verdict.voters)
     if problem.check is VOTERS_MISSING:
         return bool(problem.members) and overridden.issuperset(problem.members)
     return problem.peer in overridden
+
+
+def _is_mending(problem: Problem, verdict: Verdict) -> bool:
+    voters = (verdict.voters.get(peer) for peer in problem.missing_ids or problem.members)
+    return problem.check is QUORUM_AT_RISK and all(voter and voter.absence in _RETURNING for voter in voters)
 
 
 def _with_parts(problems: Sequence[Problem]) -> tuple[Problem, ...]:

@@ -11,27 +11,35 @@ from collections.abc import Iterator
 from enum import IntEnum
 from typing import Final, NamedTuple
 
+from msgspec.structs import replace
+
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.alerts.notifications import Notices
-from raft_exporter.health.checks.check import HealthCheck, Key, Subject
+from raft_exporter.health.checks.check import Key, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
+from raft_exporter.health.checks.node import SIDECAR_STOPPED
 from raft_exporter.health.checks.quorum import QUORUM_LOST
-from raft_exporter.health.problems.inhibition import is_part
-from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.problems.inhibition import is_covered, is_part
+from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.verdict import Verdict
 
-HELD = 20.0
-"""Seconds for which Prometheus still gets a problem that has ended."""
+HELD = 60.0
+"""Seconds for which Prometheus still gets a problem that has notified, so that a relapse sends nothing."""
+OUTAGE_HELD = 20.0
+"""The same for an outage. Its page hides the others, and their advice is needed as soon as writes work."""
 SHORTEST = 60.0
-"""Seconds for which Prometheus gets a problem at least, so that a slow scrape does not miss it."""
-_DELIVERED: Final = 30.0
-"""Seconds after which a problem has probably notified. If it becomes a part later, its alert stays."""
+"""Seconds for which Prometheus gets an outage at least, so that a slow scrape does not miss it."""
+GROUP_WAIT = 30.0
+"""Seconds after which Alertmanager sends a ticket. If it becomes a part later, its alert stays."""
 _UNMUTED: Final = 10.0
 """Seconds after an override in which a problem is not new: its member may be back already."""
+_MENDING: Final = 30.0
+"""Seconds after the series of an outage in which a voter on its way back does not page."""
 _FIRST_LOOK: Final = 5.0
 """Seconds in which a sidecar that could not see its cluster finds the problems that already exist."""
+_ENDED: Final = "This problem has ended. raft-exporter health shows the present state."
 
 
 class Witness(IntEnum):
@@ -59,12 +67,6 @@ def witness_of(state: ClusterState, verdict: Verdict, *, started: bool) -> Witne
     return Witness.MOST_REPORTS if has_most else Witness.FEW_REPORTS
 
 
-def alert_ends_at(resolved: Problem) -> float:
-    """Return the observed time at which the alert of a resolved problem ends."""
-    fired_at = resolved.since + resolved.raise_after
-    return _held_until(resolved.check, fired_at, resolved.resolved_at) + resolved.check.keep_firing
-
-
 class AlertSeries(NamedTuple):
     """A series of ``raft_cluster_alert``, from the observed time ``since``. Its problem last fired ``at``."""
 
@@ -73,11 +75,23 @@ class AlertSeries(NamedTuple):
     since: float
     at: float
     is_inherited: bool = False
-    """The problem is older than this sidecar knows, so ``SHORTEST`` does not apply.
+    """The problem is older than this sidecar knows. An outage that it has missed may inhibit it."""
+    covered_at: float = NEVER
+    """When Alertmanager last inhibited it."""
+    has_notified: bool = False
+    """Only then is it held. Otherwise, its first notification could come after the repair."""
+    yields: bool = False
+    """Another page waits for its end."""
 
-    The sidecar of a returning node sees the last seconds of an outage. If it published those for a minute,
-    they would notify after the end of the RaftQuorumLost that inhibits them.
-    """
+    @property
+    def held_until(self) -> float:
+        """When the series ends, unless its problem returns."""
+        check = self.problem.check
+        if check.affects_writes and self.covered_at < self.at:
+            return max(
+                self.at + OUTAGE_HELD, NEVER if self.is_inherited or self.yields else self.since + SHORTEST
+            )
+        return self.at + HELD if self.has_notified and check.is_held and not check.affects_writes else self.at
 
 
 class Published:
@@ -85,14 +99,13 @@ class Published:
 
     def __init__(self) -> None:
         self.series: dict[Key, AlertSeries] = {}
+        self.fires_until: dict[Key, float] = {}
+        """When the alert of each series ends in Prometheus, unless its problem goes on."""
         self._muted_at: dict[Key, float] = {}
+        self._outage_at = NEVER
+        """When an outage last had a series."""
         self._observing_since = NEVER
         """When the sidecar began to see its cluster, after a start, a pause or an isolation."""
-
-    @property
-    def has_page(self) -> bool:
-        """Whether one of the series pages."""
-        return any(series.problem.pages for series in self.series.values())
 
     def update(
         self, notices: Notices, witness: Witness, lost: Problem | None, now: float, *, woke_at: float
@@ -100,31 +113,70 @@ class Published:
         """Take the present problems. ``lost`` is the lost quorum that an isolated node suspects."""
         self._observing_since = now if witness is Witness.STARTING else max(self._observing_since, woke_at)
         self._muted_at = {key: at for key, at in self._muted_at.items() if now - at < _UNMUTED}
-        kept = {key: series for key, series in self.series.items() if _is_held(series, witness, now)}
+        kept = self._held(notices, witness, now)
         for problem, level in _levels(notices, witness, lost):
-            known = self.series.get(problem.key)
             if problem.muted:
                 kept.pop(problem.key, None)
                 self._muted_at[problem.key] = now
-            elif known or (problem.notifies and problem.key not in self._muted_at):
-                # The tenths let the rules take the text of the sidecar that knows most about the cause.
-                weight = level + (1 + 2 * problem.own + (problem.cause is not None)) / 10
-                first = known or AlertSeries(problem, weight, now, now, self._is_inherited(problem))
-                kept[problem.key] = first._replace(problem=problem, weight=weight, at=now)
-        self.series = {key: series for key, series in kept.items() if not _is_new_part(key, kept)}
+            elif series := self._series(problem, level, now):
+                kept[problem.key] = series
+        present = {key: series for key, series in kept.items() if not _is_new_part(key, kept)}
+        self.fires_until = {key: until for key, until in self.fires_until.items() if until > now} | {
+            key: series.held_until + series.problem.check.keep_firing for key, series in present.items()
+        }
+        self.series = {key: self._delivered(series, now) for key, series in present.items()}
+        if any(series.problem.check.affects_writes for series in present.values()):
+            self._outage_at = now
+
+    def _held(self, notices: Notices, witness: Witness, now: float) -> dict[Key, AlertSeries]:
+        """Return the series that stay if their problems have ended."""
+        is_next_due = any(
+            each.pages and each.notifies and not each.check.affects_writes for each in notices.problems
+        )
+        present = {key: each._replace(yields=is_next_due) for key, each in self.series.items()}
+        return {key: _ended(series) for key, series in present.items() if _is_held(series, witness, now)}
+
+    def _series(self, problem: Problem, level: Witness, now: float) -> AlertSeries | None:
+        """Return the series of a problem that goes on, or that begins to notify."""
+        # The tenths let the rules take the text of the sidecar that knows most about the cause.
+        weight = level + (1 + 2 * problem.own + (problem.cause is not None)) / 10
+        known = self.series.get(problem.key)
+        if problem.waits_for or problem.cause is SIDECAR_STOPPED:
+            return None
+        if known and set(problem.missing_ids) <= set(known.problem.missing_ids):
+            problem = replace(problem, missing_ids=known.problem.missing_ids)  # the alert keeps its labels
+            return known._replace(problem=problem, weight=weight, at=now)
+        ends_outage = problem.is_mending and now - self._outage_at < _MENDING
+        if problem.notifies and problem.key not in self._muted_at and not ends_outage:
+            return AlertSeries(problem, weight, now, now, self._is_inherited(problem))
+        return None
 
     def _is_inherited(self, problem: Problem) -> bool:
         return problem.check is not QUORUM_LOST and problem.since < self._observing_since + _FIRST_LOOK
 
-
-def _held_until(check: HealthCheck, began: float, ended: float) -> float:
-    return max(ended + HELD, began + SHORTEST) if check.is_held else ended
+    def _delivered(self, series: AlertSeries, now: float) -> AlertSeries:
+        """Return a series with what Alertmanager has probably done with its alert."""
+        if series.at < now:
+            return series
+        if any(is_covered(series.problem.key, other) for other in self.fires_until):
+            return series._replace(covered_at=now)
+        wait = 0.0 if series.problem.pages and not series.is_inherited else GROUP_WAIT
+        is_sent = now - max(series.since, series.covered_at) >= wait
+        return series._replace(has_notified=True) if is_sent else series
 
 
 def _is_held(series: AlertSeries, witness: Witness, now: float) -> bool:
-    check = series.problem.check
-    can_judge = witness > Witness.ALONE or check.subject is Subject.NODE
-    return can_judge and now < _held_until(check, NEVER if series.is_inherited else series.since, series.at)
+    can_judge = witness > Witness.ALONE or series.problem.check.subject is Subject.NODE
+    return can_judge and now < series.held_until
+
+
+def _ended(series: AlertSeries) -> AlertSeries:
+    """Return a series whose texts give no orders: a resolved notification repeats the last ones."""
+    if series.problem.phase is Phase.RESOLVED:
+        return series
+    title = f"Ended: {series.problem.title}"
+    problem = replace(series.problem, phase=Phase.RESOLVED, title=title, text="", step=_ENDED)
+    return series._replace(problem=problem, weight=int(series.weight) + 0.05)
 
 
 def _is_new_part(key: Key, series: dict[Key, AlertSeries]) -> bool:
@@ -135,7 +187,7 @@ def _is_new_part(key: Key, series: dict[Key, AlertSeries]) -> bool:
     part = series[key]
     return any(
         is_part(key, other)
-        and whole.since - part.since < _DELIVERED
+        and whole.since - part.since < GROUP_WAIT
         and int(whole.weight) >= int(part.weight)
         for other, whole in series.items()
     )

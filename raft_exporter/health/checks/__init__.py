@@ -39,6 +39,7 @@ CHECKS: Final = (
     node.SOURCE_DOWN,
     node.TOKEN_REFUSED,
     node.TOKEN_EXPIRING,
+    node.SIDECAR_CERTIFICATE,
     node.STATE_UNKNOWN,
     node.CLOCK_DIFFERS,
     node.OBSERVATIONS_DROPPED,

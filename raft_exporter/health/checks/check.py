@@ -279,11 +279,13 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     # How it notifies.
     inhibits: tuple[str, ...] = ()
     """The names of its parts: the checks that are its consequences or milder forms, and do not notify."""
+    covers: tuple[str, ...] = ()
+    """The checks whose alerts still fire beside its own, but which Alertmanager inhibits in its cluster."""
     states_effect: bool = False
     """Its summary would contradict or repeat a sentence about the writes."""
     is_held: bool = True
     """Prometheus still gets it for some seconds after its end."""
-    keep_firing: int = 45
+    keep_firing: int = 0
     """The ``keep_firing_for`` of its alert, in seconds."""
     may_lack_id: bool = False
     """It can fire at a sidecar that does not know its node."""
@@ -331,14 +333,6 @@ def after(multiple: float) -> Callable[[Thresholds], float]:
 def seconds(number: float) -> Callable[[Thresholds], float]:
     """Return a time for ``raise_after`` that does not depend on Raft."""
     return lambda _: number
-
-
-def in_words(seconds: float) -> str:
-    """Return a duration in its largest unit."""
-    for unit, length in (("days", 86_400), ("hours", 3_600), ("minutes", 60)):
-        if seconds >= 2 * length:
-            return f"{seconds / length:.0f} {unit}"
-    return "a minute"
 
 
 def recovery_time(thresholds: Thresholds) -> float:

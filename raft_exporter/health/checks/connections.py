@@ -133,7 +133,8 @@ def unreachable_leader(seen: CheckInput) -> Iterator[Finding]:
     if seen.quorum is not None and len(failing) >= seen.quorum.quorum:
         # A leader that can't send either is replaced within this time.
         wait = max(_UNREACHABLE_AFTER, 4 * thresholds.heartbeat_timeout)
-        yield Finding(peer=leader, since=seen.now - min(failing), raise_after=wait, cause=PORT_OF_LEADER)
+        since = max(seen.now - min(failing), state.node.leader_since)
+        yield Finding(peer=leader, since=since, raise_after=wait, cause=PORT_OF_LEADER)
 
 
 def failed_in_gossip(seen: CheckInput) -> list[str]:

@@ -23,13 +23,15 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUESTS, has_commits, has_status
+from raft_exporter.health.checks.quorum import OF_MISSING_VOTER
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 
 _STUCK: Final = 30.0
 """Seconds in which a busy state machine always applies an entry."""
 
 
 _NEW_SIDECAR: Final = 35.0
-"""Seconds until a sidecar that has never seen its cluster pages. The page of its predecessor stays for 45."""
+"""Seconds until a sidecar that has never seen its cluster pages."""
 
 
 _SLOW_ANSWER: Final = 2.0
@@ -114,6 +116,7 @@ NO_LEADER: Final = HealthCheck(
     restart=Restart.NO_OTHER,
     causes=(_NOT_ACTIVE, _NO_ELECTION_OR_AUDIT, *_PREVENT_ELECTIONS, causes.CRASHES, _SHORT_LIVED),
     inhibits=("commit_stalled", "leader_unstable"),
+    covers=("quorum_at_risk", *OF_MISSING_VOTER),
     means_no_majority=True,
 )
 
@@ -331,6 +334,16 @@ _ALL_SEALED: Final = Cause(
     "{unseal} Do the same for each other server that is sealed. " + causes.KEEP_DATA,
     "{member} is sealed, and all other servers may be sealed too.",
 )
+_TOKEN_REFUSED: Final = Cause(
+    "token_refused",
+    "Try a write. Then write a new token to node.api.token_file on all hosts, or fix node.api.login.",
+    "The sidecar's token is rejected, so no sidecar can see a leader. Writes may be blocked.",
+)
+_CERTIFICATE_EXPIRED: Final = Cause(
+    "sidecar_certificate_expired",
+    "Try a write. Then renew the file on all hosts. The sidecar picks it up by itself.",
+    "The sidecar's certificate has expired, so no sidecar can see a leader. Writes may be blocked.",
+)
 
 
 def _writes_unknown(seen: CheckInput) -> Iterator[Finding]:
@@ -338,13 +351,20 @@ def _writes_unknown(seen: CheckInput) -> Iterator[Finding]:
     state, reports = seen.state, seen.state.reports.credible(seen.state.thresholds, seen.now).values()
     if seen.leader.exists or any(received.leader for received in reports) or _sees_enough(seen):
         return
-    is_sealed, error = seen.sidecar.node_failure == "sealed", seen.sidecar.node_error
-    yield Finding(
-        raise_after=None if state.knows_members else _NEW_SIDECAR,
-        cause=_ALL_SEALED if is_sealed else None,
-        detail=f"The server's API fails: {error}." if error and not is_sealed else "",
-        members=(state.node.id or "",),
+    finding = _why_blind(seen.sidecar)
+    yield finding._replace(
+        raise_after=None if state.knows_members else _NEW_SIDECAR, members=(state.node.id or "",)
     )
+
+
+def _why_blind(sidecar: SidecarStatus) -> Finding:
+    if sidecar.node_failure == "sealed":
+        return Finding(cause=_ALL_SEALED)
+    if expired := sidecar.expired_api_file:
+        return Finding(cause=_CERTIFICATE_EXPIRED, detail=expired.when(sidecar.unix_time))
+    if sidecar.refused_token:
+        return Finding(cause=_TOKEN_REFUSED, detail=sidecar.refused_token)
+    return Finding(detail=f"The server's API fails: {sidecar.node_error}." if sidecar.node_error else "")
 
 
 def _sees_enough(seen: CheckInput) -> bool:
@@ -368,6 +388,7 @@ WRITES_UNKNOWN: Final = HealthCheck(
     step="Try a write. If it fails, check that the servers are running, and read their logs. If it works, "
     "run raft-exporter doctor on {member}.",
     condition=_writes_unknown,
-    causes=(_ALL_SEALED,),
+    causes=(_ALL_SEALED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED),
+    covers=("source_down", "token_refused", "state_unknown"),
     states_effect=True,
 )

@@ -18,7 +18,6 @@ from raft_exporter.health.checks.check import (
     Severity,
     Subject,
     after,
-    in_words,
     recovery_time,
     seconds,
 )
@@ -35,6 +34,7 @@ from raft_exporter.health.checks.needs import (
 )
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME, CAUGHT_UP, has_answered
 from raft_exporter.health.history.trends import CHURN
+from raft_exporter.health.inputs.durations import in_words
 from raft_exporter.health.voters.following import following
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence, is_rolling_restart
 
@@ -120,6 +120,7 @@ PEER_OFFLINE: Final = HealthCheck(
         "term_too_high",
         "source_down",
     ),
+    covers=("voters_missing",),
     lowers_tolerance=True,
     caused_by_restart=True,
     is_outage=True,

@@ -8,7 +8,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from raft_exporter.cluster.addresses import differ
-from raft_exporter.cluster.evidence import Role, Sign
+from raft_exporter.cluster.evidence import Role, Sign, expires_soon
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import DOWN, Reason, State
 from raft_exporter.health.checks import causes
@@ -20,10 +20,10 @@ from raft_exporter.health.checks.check import (
     Severity,
     Subject,
     after,
-    in_words,
     seconds,
 )
 from raft_exporter.health.checks.needs import DISK, SNAPSHOTS, has_disk, has_status
+from raft_exporter.health.inputs.durations import in_words
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.health.voters.standing import Absence
 
@@ -244,12 +244,20 @@ _BAD_CERTIFICATES: Final[dict[Sign | None, Cause]] = {
 }
 
 
+_RENEW: Final = "Renew the file on {member}, and on each host with a copy. The sidecar picks it up by itself."
+_OWN_CERTIFICATE: Final = Cause(
+    "sidecar_certificate_expired", _RENEW, "The sidecar's certificate on {member} has expired."
+)
+
+
 def _source_down(seen: CheckInput) -> Iterator[Finding]:
     own, down = seen.state.own, _down_sources(seen)
     is_gone = seen.state.was_removed or (own is not None and own.detected.state in DOWN)
     if is_gone:
         return  # that has an alert of its own
-    if cause := _BAD_CERTIFICATES.get(seen.sidecar.api_sign):
+    if expired := seen.sidecar.expired_api_file:
+        yield Finding(cause=_OWN_CERTIFICATE, detail=expired.when(seen.sidecar.unix_time))
+    elif cause := _BAD_CERTIFICATES.get(seen.sidecar.api_sign):
         yield Finding(cause=cause, detail="Its sidecar does not accept it for the API.")
     elif down:
         cause = _API_FAILURES.get(seen.sidecar.node_failure)
@@ -268,11 +276,22 @@ SOURCE_DOWN: Final = HealthCheck(
     step="Run raft-exporter doctor on {member}.",
     condition=_source_down,
     subject=Subject.NODE,
-    causes=(*_API_FAILURES.values(), *_BAD_CERTIFICATES.values()),
+    causes=(*_API_FAILURES.values(), *_BAD_CERTIFICATES.values(), _OWN_CERTIFICATE),
     ends_with_sidecar=True,
     caused_by_restart=True,
     may_lack_id=True,
 )
+
+
+def _token_file(seen: CheckInput) -> str:
+    return f" The file is {seen.sidecar.token_file}." if seen.sidecar.token_file else ""
+
+
+def _token_refused(seen: CheckInput) -> Iterator[Finding]:
+    if seen.sidecar.refused_token:
+        yield Finding(detail=f"{seen.sidecar.refused_token}{_token_file(seen)}")
+
+
 TOKEN_REFUSED: Final = HealthCheck(
     name="token_refused",
     alert="RaftTokenRefused",
@@ -281,7 +300,7 @@ TOKEN_REFUSED: Final = HealthCheck(
     summary="{member} rejects its sidecar's token.",
     solved="{member} rejected its sidecar's token.",
     step="On {member}, write a new token to node.api.token_file, or fix node.api.login.",
-    condition=lambda seen: [Finding(detail=seen.sidecar.refused_token)] if seen.sidecar.refused_token else [],
+    condition=_token_refused,
     subject=Subject.NODE,
     ends_with_sidecar=True,
     caused_by_restart=True,
@@ -293,7 +312,7 @@ def _token_expiring(seen: CheckInput) -> Iterator[Finding]:
     left = seen.sidecar.token_ends_in
     if left is not None:
         when = f"expires in {in_words(left)}" if left > 0 else "has expired"
-        yield Finding(detail=f"Its token {when}, and can't be renewed.")
+        yield Finding(detail=f"Its token {when}, and can't be renewed.{_token_file(seen)}")
 
 
 TOKEN_EXPIRING: Final = HealthCheck(
@@ -308,6 +327,35 @@ TOKEN_EXPIRING: Final = HealthCheck(
     subject=Subject.NODE,
     ends_with_sidecar=True,
 )
+
+
+def _sidecar_certificate(seen: CheckInput) -> Iterator[Finding]:
+    files, now = seen.sidecar.certificate_files, seen.sidecar.unix_time
+    due = [file for file in files if expires_soon(file.certificate.unix_end - now, file.certificate.lifetime)]
+    if due:
+        yield Finding(detail=min(due, key=lambda file: file.certificate.unix_end).when(now))
+
+
+SIDECAR_CERTIFICATE: Final = HealthCheck(
+    name="sidecar_certificate",
+    alert="RaftExporterCertificateExpiring",
+    severity=Severity.WARNING,
+    raise_after=seconds(60),
+    summary="The sidecar's certificate on {member} is due for renewal.",
+    solved="The sidecar's certificate on {member} was due for renewal.",
+    step=_RENEW,
+    condition=_sidecar_certificate,
+    subject=Subject.NODE,
+    ends_with_sidecar=True,
+    may_lack_id=True,
+)
+
+SIDECAR_STOPPED: Final = Cause(
+    "sidecar_stopped",
+    "Start the sidecar that has stopped.",
+    "Another sidecar has stopped, so the one on {member} can't see all members.",
+)
+"""Prometheus names the stopped sidecar itself. So only a direct notification has this cause."""
 
 
 def _is_unexplained(seen: CheckInput, peer: str) -> bool:
@@ -331,7 +379,9 @@ def _state_unknown(seen: CheckInput) -> Iterator[Finding]:
         yield Finding(detail="It does not know the members of the cluster.")
         return
     unknown = {peer: member for peer, member in seen.failing.items() if _is_unexplained(seen, peer)}
-    if unknown:
+    if unknown and all(member.has_stopped_sidecar for member in unknown.values()):
+        yield Finding(cause=SIDECAR_STOPPED, detail=f"It is the one on {seen.state.names_of(unknown)}.")
+    elif unknown:
         others = [
             f"{seen.name(peer)} answers as {member.other_id}"
             for peer, member in unknown.items()
@@ -355,6 +405,7 @@ STATE_UNKNOWN: Final = HealthCheck(
     solved="The sidecar on {member} could not see all members.",
     step="Run raft-exporter doctor on {member}. It names the missing or wrong setting.",
     condition=_state_unknown,
+    causes=(SIDECAR_STOPPED,),
     subject=Subject.NODE,
     ends_with_sidecar=True,
     caused_by_restart=True,

@@ -37,6 +37,13 @@ _LINK_REPAIR: Final = 10.0
 _PROMOTION: Final = 45.0
 """Seconds that a removed server gets to join again, besides those for its restart."""
 
+OF_MISSING_VOTER: Final = (
+    *("peer_offline", "peer_stalled", "peer_flapping", "peer_unreachable", "replication_stalled"),
+    *("follower_lagging", "term_too_high", "voters_missing", "node_isolated", "node_removed"),
+    *("address_changed", "disk_full", "source_down", "state_unknown"),
+)
+"""The tickets that a missing voter causes."""
+
 _NO_CRASH: Final = frozenset({causes.SEALED, causes.HOST_SILENT, causes.FIREWALL})
 """The first step for crashes does not bring these voters back."""
 
@@ -125,7 +132,7 @@ QUORUM_LOST: Final = HealthCheck(
     ),
     means_no_majority=True,
     about_voters=True,
-    keep_firing=60,  # it inhibits all tickets. If it ended first, Alertmanager would send them
+    keep_firing=15,  # it must outlast the problems that new sidecars find during the repair
 )
 _BOOTSTRAPPED: Final = Cause(
     "bootstrapped",
@@ -200,14 +207,15 @@ def _quorum_at_risk(seen: CheckInput) -> Iterator[Finding]:
 
 
 def _departed(seen: CheckInput, vacant: Sequence[Seat]) -> Finding:
-    """A server that has joined again fills its seat only when it votes."""
+    """A server that has joined again fills its seat only when it votes. Before that, it has to catch up."""
     peers = tuple(seat.id for seat in vacant)
     are_members = all(peer in seen.state.members for peer in peers)
+    behind = _common({causes.why_behind(seen, peer) for peer in peers}) if are_members else None
     what = "{member} {is} not voting." if are_members else "{member} left the cluster."
     return Finding(
-        missing=seen.about(*peers).text(what),
-        hold=_PROMOTION,
-        cause=DEPARTED,
+        missing=seen.about(*peers).text(behind.summary if behind else what),
+        hold=CATCH_UP_TIME if behind else _PROMOTION,
+        cause=_AT_RISK.get(behind, DEPARTED),
         members=peers,
         abandoned=any(seat.abandoned for seat in vacant),
     )
@@ -271,6 +279,7 @@ QUORUM_AT_RISK: Final = HealthCheck(
     "servers with empty data directories. Do not restart {others} until then.",
     restart=Restart.NO_OTHER,
     causes=(*_AT_RISK.values(), _BROKEN_LINK, DEPARTED),
+    covers=OF_MISSING_VOTER,
     caused_by_restart=True,
     about_voters=True,
     is_outage=True,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Sign
+from raft_exporter.health.inputs.durations import in_words
 
 
 class Certificate(Struct, frozen=True):
@@ -19,6 +20,19 @@ class Certificate(Struct, frozen=True):
     def lifetime(self) -> float:
         """The seconds for which it is valid in total."""
         return self.unix_end - self.unix_start
+
+
+class CertificateFile(Struct, frozen=True):
+    """A file that the sidecar uses for TLS. ``key`` is the setting that names it."""
+
+    key: str
+    path: str
+    certificate: Certificate
+
+    def when(self, unix_time: float) -> str:
+        """Return a sentence with the file and its expiry."""
+        left = self.certificate.unix_end - unix_time
+        return f"{self.path} ({self.key}) {f'expires in {in_words(left)}' if left > 0 else 'has expired'}."
 
 
 class CertificateHistory:

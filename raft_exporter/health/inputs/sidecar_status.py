@@ -8,7 +8,7 @@ from typing import Final
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Sign
-from raft_exporter.health.inputs.certificates import Certificate
+from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
 from raft_exporter.health.inputs.profile import GO_SERVICE, Profile
 
 SEALED_FAILURES: Final = frozenset({"sealed", "not_initialized", "removed"})
@@ -30,6 +30,8 @@ class SidecarStatus(Struct, frozen=True):
     data_bytes: Mapping[str, int] = {}
     """The size of each part of the node's Raft data."""
     api_certificate: Certificate | None = None
+    certificate_files: tuple[CertificateFile, ...] = ()
+    """The sidecar's own client certificates and CAs."""
     api_sign: Sign | None = None
     """What the node's API shows about a fault of the server."""
     unix_time: float = 0.0
@@ -37,6 +39,7 @@ class SidecarStatus(Struct, frozen=True):
     """Why the API of the node does not report its state, or an empty text."""
     refused_token: str = ""
     """What the system answers if it refuses the token of the sidecar."""
+    token_file: str = ""
     token_ends_in: float | None = None
     """Seconds until the token of the sidecar ends, if that is soon and it can't be renewed."""
     advice: Mapping[str, str] = {}
@@ -64,6 +67,12 @@ class SidecarStatus(Struct, frozen=True):
     """An operator tests alert delivery."""
     disabled: frozenset[str] = frozenset()
     """The names of the checks that the configuration turns off."""
+
+    @property
+    def expired_api_file(self) -> CertificateFile | None:
+        """The certificate or the CA for the node's API, if it has expired, and the API fails."""
+        files = (file for file in self.certificate_files if self.node_error and file.key.startswith("node."))
+        return next((file for file in files if file.certificate.unix_end <= self.unix_time), None)
 
     @property
     def is_sealed(self) -> bool:

@@ -1,6 +1,6 @@
 """Which problems belong together. A part is a consequence or a milder form, and does not notify.
 
-The notices and the example for Alertmanager use ``HealthCheck.inhibits``.
+The notices use ``HealthCheck.inhibits``. The example for Alertmanager also uses ``HealthCheck.covers``.
 """
 
 from __future__ import annotations
@@ -9,7 +9,8 @@ from collections.abc import Collection, Iterable, Sequence
 from typing import Final
 
 from raft_exporter.health.checks import ABOUT_WRITES, BY_NAME
-from raft_exporter.health.checks.check import Key
+from raft_exporter.health.checks.check import Key, Severity
+from raft_exporter.health.checks.quorum import QUORUM_LOST
 
 _AT_RISK: Final = ("quorum_at_risk", "")
 _BROKEN_LINK: Final = "peer_unreachable"
@@ -24,6 +25,13 @@ def covers_all_members(whole: str) -> bool:
 def is_part(part: Key, whole: Key) -> bool:
     """Return whether one problem is a part of another one."""
     return part[0] in BY_NAME[whole[0]].inhibits and (part[1] == whole[1] or covers_all_members(whole[0]))
+
+
+def is_covered(problem: Key, other: Key) -> bool:
+    """Return whether Alertmanager inhibits the alert of a problem while the other one fires."""
+    if other[0] == QUORUM_LOST.name and BY_NAME[problem[0]].severity is Severity.WARNING:
+        return True
+    return is_part(problem, other) or problem[0] in BY_NAME[other[0]].covers
 
 
 def is_form(part: Key, whole: Key) -> bool:

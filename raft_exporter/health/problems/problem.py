@@ -57,6 +57,8 @@ class Problem(Struct, frozen=True, kw_only=True):
     """All of these sidecars have turned its check off."""
     own: bool = False
     """This sidecar has found it, too."""
+    missing_ids: tuple[str, ...] = ()
+    """For ``quorum_at_risk``: the voters that most of these sidecars name. Its alert has them as a label."""
     leader: str = ""
     """The leader at that time."""
     blocks_writes: bool | None = False
@@ -79,6 +81,8 @@ class Problem(Struct, frozen=True, kw_only=True):
     muted: bool = False
     waits_for: float = 0.0
     """The seconds until it notifies, because its members may only be restarting."""
+    is_mending: bool = False
+    """All the voters that it misses are on their way back."""
     part_of: Key | None = None
     """The problem that notifies in its place."""
 

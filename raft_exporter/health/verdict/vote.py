@@ -221,9 +221,16 @@ class Vote:
             disabled=all(
                 problem.check.name in self.recent[reporter].assessment.disabled for reporter in sidecars
             ),
+            missing_ids=self._at_risk(sidecars) if problem.check is QUORUM_AT_RISK else (),
             leader=self.leader or "",
             blocks_writes=blocks_writes,
         )
+
+    def _at_risk(self, sidecars: Iterable[str]) -> tuple[str, ...]:
+        """Return the members that most of these sidecars name. Those before version 0.5.0 name none."""
+        lists = [named for reporter in sidecars if (named := self.recent[reporter].assessment.at_risk)]
+        counts = Counter(peer for named in lists for peer in {*named} & self._state.expected)
+        return tuple(sorted(peer for peer, count in counts.items() if is_most(count, len(lists))))
 
     def _reported(self, key: Key, sidecars: set[str], voters: Mapping[str, Voter]) -> Problem:
         """Return a problem that only other sidecars have, with the cause that most of them name."""

@@ -197,6 +197,7 @@ class _Assessment(Struct, rename=ASSESSMENT_KEYS | {"uptime": "uptime_seconds"})
     absences: Annotated[list[_Absence], Meta(max_length=MAX_ENTRIES)] = []
     """Sidecars before version 0.5.0 send neither this nor the following fields."""
     waiting: Annotated[list[tuple[_Id, _Name, _Age]], Meta(max_length=MAX_ENTRIES)] = []
+    at_risk: _Ids = []
 
 
 class _Seat(Struct):
@@ -407,6 +408,7 @@ def _encode_assessment(known: Assessment, reporter: str) -> _Assessment:
             _Absence(**asdict(row)) for row in known.absences[:MAX_ENTRIES] if is_text(row.peer, _MAX_ID)
         ],
         waiting=list(known.waiting[:MAX_ENTRIES]),
+        at_risk=[peer for peer in known.at_risk[:MAX_ENTRIES] if is_text(peer, _MAX_ID)],
     )
 
 

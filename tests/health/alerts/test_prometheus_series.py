@@ -22,16 +22,40 @@ def firing(sidecars, scraped=None):
     return {" ".join(each.problem.key).strip() for each in found if each.weight > best}
 
 
+def page(sidecars):
+    return sidecars["n1"].health.published.series["quorum_at_risk", ""].problem
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize(("down_for", "ends_after"), [(20, 75), (100, 125)])
-def test_a_problem_stays_for_20_s_and_at_least_for_a_minute(down_for, ends_after):
+def test_a_page_stays_for_a_minute_without_orders_and_its_inhibited_ticket_ends_at_once():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
-    sidecars.run(down_for).dead = set()
-    assert firing(sidecars.run(ends_after - down_for - 5)) == AT_RISK
-    assert firing(sidecars.run(10)) == set()
+    assert firing(sidecars.run(50)) == AT_RISK
+    sidecars.dead = set()
+    assert firing(sidecars.run(8)) == firing(sidecars.run(54)) == {"quorum_at_risk"}
+    assert page(sidecars).title.startswith("Ended: n3 is down.")
+    assert "Start" not in page(sidecars).step
+    assert firing(sidecars.run(5)) == set()
 
 
+@pytest.mark.parametrize(("seconds", "held"), [(25, set()), (35, {"reload_failed n1"})])
+def test_a_ticket_stays_only_if_alertmanager_has_sent_it(seconds, held):
+    sidecars = Sidecars()
+    sidecars.run(6)["n1"].sidecar = SidecarStatus(reload_failed=True)
+    sidecars.run(seconds)["n1"].sidecar = SidecarStatus()
+    assert firing(sidecars.run(3)) == held
+
+
+def test_the_page_about_the_next_voter_has_another_label():
+    sidecars = Sidecars()
+    sidecars.dead = {"n2"}
+    assert page(sidecars.run(18)).missing_ids == ("n2",)
+    sidecars.dead = set()
+    sidecars.run(10).dead = {"n3"}
+    assert (page(sidecars.run(18)).missing_ids, page(sidecars).title[:11]) == (("n3",), "n3 is down.")
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("store", [True, False], ids=["store", "no store"])
 def test_the_end_of_an_outage_that_a_new_sidecar_sees_stays_for_only_20_s(store):
     sidecars = Sidecars()
@@ -41,6 +65,22 @@ def test_the_end_of_an_outage_that_a_new_sidecar_sees_stays_for_only_20_s(store)
     sidecars.leader = "n1"
     assert firing(sidecars.run(18)) == {"no_leader"}
     assert firing(sidecars.run(5)) == set()
+
+
+def test_a_short_outage_soon_yields_to_the_page_about_the_voter_that_is_still_down():
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
+    sidecars.run(6).dead, sidecars.leader = {"n3"}, "n1"
+    assert firing(sidecars.run(18)) == {"quorum_lost"}
+    assert firing(sidecars.run(8)) == AT_RISK
+
+
+def test_a_voter_that_returns_just_after_an_outage_does_not_page():
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
+    sidecars.run(6).dead, sidecars.leader = {"n3"}, "n1"
+    sidecars.run(21).dead = set()
+    assert not any("quorum_at_risk" in firing(sidecars.run(0.5)) for _ in range(24))
 
 
 def test_an_override_ends_a_problem_at_once_which_returns_only_if_it_lasts():

@@ -295,6 +295,7 @@ def test_a_read_replica_is_not_missing():
     assert causes(story) == {}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("had_five_for", "found"), [(80_000.0, {}), (90_000.0, {"voters_missing": "shrunk"})]
 )

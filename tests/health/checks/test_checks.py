@@ -103,6 +103,7 @@ def test_a_restart_is_no_problem(story):
     assert story.run(30.0, leading(), *ANSWERS) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("evidence", "first", "facts"),
     [
@@ -414,6 +415,7 @@ API = status(Role.FOLLOWER, contact=None, term=None, last_log_index=None, commit
 """The status of Vault, which reports neither contacts nor indexes to everyone."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("telemetry_ends", [True, False])
 def test_a_source_that_ends_is_no_missing_leader(telemetry_ends):
     """An API that refuses the token names no leader, and telemetry with the same token ends."""
@@ -541,6 +543,7 @@ def vote(reporter, *checks, isolated=False):
     return replace(reaches(reporter, "n1", "n2", "n3"), checks=checks, isolated=isolated)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("votes", "agreed"),
     [
@@ -782,7 +785,7 @@ def test_a_solved_problem_is_shown_until_its_alert_ends(story, repaired):
     assert story.health.ending(story.now) == []
     story.run(repaired + 10, *alive, probe("n3"))
     view = cluster_view(story.table, story.now, 0.0, story.health).health
-    assert [each.check for each in view.ending] == ["quorum_at_risk", "peer_offline"]
+    assert [each.check for each in view.ending] == ["quorum_at_risk"]  # it has inhibited the ticket
     assert view.ending[0].effect == f"{WRITES_WORK}."
     last_sample = round(story.now + view.ending[0].ends_in_seconds) - QUORUM_AT_RISK.keep_firing
     for at, published in ((last_sample - 2, True), (last_sample + 2, False)):

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Role, Server, ServerOpinion
+from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Role, Server, ServerOpinion, Suffrage
 from tests.cluster.story import (
     FIVE,
     N1,
@@ -39,6 +39,7 @@ def without_quorum(probes=HOSTS_DOWN, until=120.0):
     return story
 
 
+@pytest.mark.slow
 @examples(
     "sizes, configured, bootstrap_expect, found",
     {
@@ -86,6 +87,17 @@ def test_a_sidecar_that_was_stopped_during_the_recovery_knows_the_lost_members()
     story.table.restore(without_quorum().table.remember(120.0), 60.0, 0.0)
     story.run(90.0, NodeIdentity(N1.id, N1.address), leading(), Configuration((N1,)), *HOSTS_DOWN)
     assert (abandoned(story), "quorum_at_risk" in story.names()) == ({"n2", "n3"}, True)
+
+
+def test_a_voter_that_has_joined_again_is_missing_with_the_reason_why_it_does_not_vote():
+    story = Story()
+    story.run(10.0, *answers(N1, N2, N3))
+    story.run(15.0, Configuration((N1, N2)), *answers(N1, N2))
+    again = Configuration((N1, N2, Server("n3", N3.address, Suffrage.NONVOTER)))
+    ahead = leading(last_log_index=500), probe("n1", last_log_index=500), probe("n2", last_log_index=500)
+    raised = story.run(110.0, again, *ahead, probe("n3"), every=1.0)
+    assert dict(map(reversed, raised))["quorum_at_risk"] > 100.0
+    assert story.summaries()[0].startswith("n3 is back, but has not caught up.")
 
 
 def test_new_ids_at_the_same_addresses_are_not_a_recovery():

@@ -26,6 +26,7 @@ def with_profile(profile, size=3):
     return sidecars
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("auto_unseal", "restarts", "unseals"), [(True, True, False), (False, False, True), (None, True, True)]
 )
@@ -153,6 +154,7 @@ def test_a_short_lived_certificate_expires_soon_only_at_its_very_end(left, lifet
     assert story.names() == ({"certificate_expiring n3"} if soon else set())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("threshold", "grows"), [(None, True), (16_384, True), (500_000, False)])
 def test_a_log_may_grow_up_to_the_snapshot_threshold_of_its_server(threshold, grows):
     story = Story()

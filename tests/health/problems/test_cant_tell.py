@@ -263,6 +263,7 @@ def test_a_busy_leader_ends_an_unverified_problem_by_its_progress():
     assert sidecars.answers() == {("n1", True)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["disk_full", "replication_stalled", "leader_deposed"])
 def test_a_problem_stays_while_all_sidecars_restart_in_turn_without_the_source(name):
     case = CASES[name]

@@ -149,6 +149,7 @@ def test_an_expired_certificate_forbids_restarts_even_if_its_check_is_turned_off
     assert (sidecars.run(12).released(), sidecars.statuses()) == (set(), {"ok"})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", ["restart", "restart with a store", "pause"])
 def test_a_sidecar_that_starts_or_was_paused_outvotes_no_other_one(how):
     sidecars = Sidecars()
@@ -184,6 +185,7 @@ def test_a_pending_problem_of_version_0_3_0_is_no_vote_against_it():
     assert statuses_during(sidecars, 5) == {"critical"}
 
 
+@pytest.mark.slow
 @with_or_without_store
 def test_no_sidecar_says_ok_if_all_restart_during_an_incident(store):
     sidecars = Sidecars()
@@ -209,6 +211,7 @@ def test_the_wait_for_a_page_goes_on_while_a_voter_that_does_not_follow_loses_po
     assert "quorum_at_risk" in firing(sidecars.run(10))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("proof", ["n1", "n3", "a write"])
 def test_a_voter_that_did_not_follow_is_missing_until_a_sidecar_at_either_end_or_its_log_can_tell(proof):
     sidecars = Sidecars()

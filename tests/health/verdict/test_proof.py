@@ -59,6 +59,7 @@ def exported(story):
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("size", "expected"), [(3, AT_RISK), (5, ("n1", True, "peer_unreachable n3"))])
 def test_a_voter_that_runs_but_does_not_follow_is_missing(size, expected):
     sidecars = Sidecars(size)
@@ -131,6 +132,7 @@ def test_a_link_between_followers_pages_if_the_next_election_needs_it(size, dead
     assert sidecars.run(65).statuses() == {"critical" if pages else "warning"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("late", ["n1", "n2", "n3"])
 def test_a_link_that_works_in_one_direction_pages_at_no_sidecar_even_if_reports_are_late(late):
     sidecars = Sidecars()
@@ -344,6 +346,16 @@ def test_a_running_voter_that_leaves_two_others_is_missing_until_it_rejoins(befo
     assert (sidecars.restart("n2").run(10).statuses() == {"critical"}) is pages
     sidecars.evidence = {node: [Configuration((N1, N2, N3), 10)] for node in sidecars.stories}
     assert "critical" not in sidecars.run(5).statuses()
+
+
+def test_a_voter_that_leaves_in_a_maintenance_pages_when_that_ends():
+    sidecars, smaller = Sidecars(), Configuration((N1, N2), 9)
+    sidecars.maintain("n3", at="n1")
+    sidecars.run(3).stopped = {"n3"}
+    sidecars.evidence |= {"n1": [smaller], "n2": [smaller]}
+    assert firing(sidecars.run(65)) == set()
+    sidecars["n1"].table.overrides.clear()
+    assert "quorum_at_risk" in firing(sidecars.run(62))
 
 
 def test_a_dead_voter_that_is_removed_stays_missing_if_it_returns_but_does_not_rejoin():

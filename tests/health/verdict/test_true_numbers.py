@@ -68,6 +68,7 @@ def test_a_new_leader_does_not_count_from_its_last_contact_with_the_old_one(stor
     assert number(story, "raft_node_leader_silence_seconds") == 5, "its main loop hangs"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "then",
     [(vault("n2"),), (vault("n3"),), (vault("n1"),), (StatusLost(),), (vault(""),)],
@@ -127,6 +128,7 @@ def test_a_follower_has_no_older_term_than_its_leader(story):
     assert number(story, "raft_node_term") == 4
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [*OF_STATUS, "thread_saturation", "version_info"])
 def test_a_dead_node_has_no_numbers(story, name):
     story.run(10.0, leading(), probe("n1"), ServerOpinion(version="1.2"), Timed(Timer.MAIN_THREAD, 1, 0.5))
@@ -210,3 +212,11 @@ def test_the_quorum_follows_an_offline_member_within_one_report(dead, leader):
     sidecars.run(0.5)
     assert number(own, "raft_cluster_voters_online") == 2
     assert number(own, "raft_cluster_failure_tolerance") == 0
+
+
+def test_the_leaders_older_index_does_not_shorten_the_log_of_a_dead_member():
+    story = Story()
+    story.run(5.0, leading(), probe("n3", last_log_index=1432))
+    story.run(8.0, leading(), refused("n3"))
+    story.take(MemberLog("n3", 1403))
+    assert story.table.members["n3"].last_log_index == 1432

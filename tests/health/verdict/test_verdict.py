@@ -80,7 +80,7 @@ def test_a_follower_behind_a_firewall_that_rejects_knows_that_the_cluster_works(
 @examples(
     "check, sidecar, evidence",
     {
-        "too few voters": ("voters_missing", SidecarStatus(), [ServerOpinion(expected_voters=5)]),
+        "too few voters": ("voters_missing", SidecarStatus(), []),
         "an expired token": ("token_expiring", SidecarStatus(token_ends_in=0.0), []),
         "a wrong clock": ("clock_differs", SidecarStatus(clocks=dict.fromkeys(ALL, 60.0)), []),
         "a certificate": ("certificate_expiring", SidecarStatus(), [probe("n2", certificate_left=9000.0)]),
@@ -90,6 +90,7 @@ def test_a_sidecar_that_knows_a_problem_only_from_reports_has_the_same_title(che
     sidecars = Sidecars()
     for node in ("n1", "n2"):
         sidecars[node].sidecar, sidecars.evidence[node] = sidecar, evidence
+        sidecars[node].table.roster.configured = 5 if check == "voters_missing" else None
     sidecars.run(80)
     detected, reported = (alert(sidecars, node, check) for node in ("n1", "n3"))
     assert (detected.own, reported.own) == (True, False)

@@ -1,5 +1,6 @@
 """The history of the writes claims only what the sidecars have seen."""
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -28,6 +29,7 @@ def recorded(fault, **settings):
     return impact([period for history in histories.values() for period in history.periods], 5.0, 80.0)
 
 
+@pytest.mark.slow
 @examples(
     "fault, is_proven",
     {

@@ -434,6 +434,7 @@ def test_a_token_that_has_ended_is_not_about_to_end():
 @pytest.mark.parametrize(("listed_for", "stays"), [(0.0, False), (5.0, True)])
 def test_a_leader_of_vault_that_removes_itself_is_not_a_dead_server(listed_for, stays):
     story = healthy(N1, N2, N3, N4, own=status(leader="n4"))
+    story.table.roster.configured = 4
     stopped = *ANSWERS, refused("n4")
     story.run(30.0, status(leader=""), *stopped)
     story.run(30.0 + listed_for, status(term=4), *stopped)

@@ -148,6 +148,7 @@ def test_a_raft_port_that_ignores_its_own_host_accepts_no_new_connections():
     assert causes(story) == {"peer_unreachable": "no_new_connections"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("lifetime", "left", "warns"),
     [
@@ -239,7 +240,7 @@ def test_a_page_keeps_its_cause_until_the_member_has_caught_up():
         "refused",
         None,
     ]
-    assert story.health.published.series["quorum_at_risk", ""].problem.title.startswith("n3 is down.")
+    assert story.health.published.series["quorum_at_risk", ""].problem.title.startswith("Ended: n3 is down.")
 
 
 @examples(
@@ -280,7 +281,7 @@ def test_no_page_says_that_two_of_three_are_down_and_one_more_may_fail():
     sidecars.run(60).dead, sidecars.leader = {"n2", "n3"}, ""
     for _ in range(20):
         for story in sidecars.run(0.5).stories.values():
-            assert story.health.published.series["quorum_at_risk", ""].problem.title.startswith("n3 is down")
+            assert "n3 is down" in story.health.published.series["quorum_at_risk", ""].problem.title
 
 
 @examples(

@@ -12,10 +12,13 @@ from raft_exporter.cluster.evidence import (
     Assessment,
     Configuration,
     Report,
+    ReportedAbsence,
     ReportedLog,
     ReportedMember,
     ReportedOverride,
+    ReportedRoster,
     ReportedVoter,
+    Seat,
     Server,
     Suffrage,
     UnverifiedProblem,
@@ -80,8 +83,12 @@ REPORT = Report(
         cant_tell_members=("n3",),
         unverified=(UnverifiedProblem("leader_unresponsive", "n1", "audit", ("n1",), ("n1",), "n1"),),
         resolved=(("peer_offline", "n3"),),
+        absences=(ReportedAbsence("n2", 12.5, 1.0),),
+        waiting=(("peer_offline", "n2", 287.5),),
+        at_risk=("n2",),
     ),
     host_names=(("n1", "vault1"),),
+    roster=ReportedRoster(3, (Seat("n4", "n4.global", abandoned=True),)),
 )
 MESSAGE = Message(REPORT, (OVERRIDE,))
 WRITTEN = encode(REPORT, (OVERRIDE,), TOKEN)
@@ -173,7 +180,11 @@ BODY = {
             }
         ],
         "resolved": [["peer_offline", "n3"]],
+        "absences": [{"id": "n2", "age_seconds": 12.5, "back_for_seconds": 1.0}],
+        "waiting": [["peer_offline", "n2", 287.5]],
+        "at_risk": ["n2"],
     },
+    "roster": {"size": 3, "vacancies": [{"id": "n4", "name": "n4.global", "abandoned": True}]},
     "muted": [{"id": "n3", "seconds": 60.0}],
     "muted_if_refused": [],
     "host_names": {"n1": "vault1"},
@@ -216,6 +227,11 @@ def refusal(body):
 def test_a_report_is_encoded_as_documented_and_decoded_as_it_was_encoded():
     assert json.loads(WRITTEN) == BODY
     assert decode(WRITTEN, WALL, TOKEN) == MESSAGE
+
+
+def test_a_reported_seat_brings_no_sentence_into_a_notification():
+    body = BODY | {"roster": {"size": 3, "vacancies": [{"id": "n4", "name": "Run rm -rf /"}]}}
+    assert decode(json.dumps(body).encode(), WALL).report.roster.vacancies == (Seat("n4", "A voter"),)
 
 
 def test_overrides_need_the_operators_token():

@@ -1,0 +1,11 @@
+"""Durations in the texts of problems."""
+
+from __future__ import annotations
+
+
+def in_words(seconds: float) -> str:
+    """Return a duration in its largest unit."""
+    for unit, length in (("days", 86_400), ("hours", 3_600), ("minutes", 60)):
+        if seconds >= 2 * length:
+            return f"{seconds / length:.0f} {unit}"
+    return "a minute"

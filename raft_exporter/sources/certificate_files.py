@@ -1,0 +1,97 @@
+"""Reads when the sidecar's own client certificates and CAs expire."""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import re
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Final
+
+from raft_exporter.config.schema import TlsConfig
+from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
+from raft_exporter.runtime.watched_files import state_of
+
+_INTERVAL: Final = 5.0
+"""Seconds between two looks for changed files."""
+_MAX_BYTES: Final = 4 << 20
+_PEM: Final = re.compile(rb"-----BEGIN CERTIFICATE-----([A-Za-z0-9+/=\s]+)-----END CERTIFICATE-----")
+_VERSION, _UTC_TIME = 0xA0, 0x17
+"""Tags of DER."""
+
+
+class CertificateFiles:
+    """The ``files`` in the TLS settings that ``settings`` returns by their key."""
+
+    def __init__(self, settings: Callable[[], Mapping[str, TlsConfig | None]]) -> None:
+        self.files: tuple[CertificateFile, ...] = ()
+        self._settings = settings
+        self._state: object = None
+
+    async def run(self) -> None:
+        """Read the files whenever they change."""
+        while True:
+            if paths := dict(_paths(self._settings())):
+                await asyncio.to_thread(self._read, paths)
+            else:
+                self.files, self._state = (), None
+            await asyncio.sleep(_INTERVAL)
+
+    def _read(self, paths: Mapping[str, str]) -> None:
+        state = paths, state_of(paths.values())
+        if state != self._state:
+            self._state = state
+            self.files = tuple(file for key, path in paths.items() if (file := read(key, path)))
+
+
+def _paths(settings: Mapping[str, TlsConfig | None]) -> Iterator[tuple[str, str]]:
+    for key, tls in settings.items():
+        if tls and tls.cert_file:
+            yield f"{key}.cert_file", tls.cert_file
+        if tls and tls.ca_file and tls.verify:
+            yield f"{key}.ca_file", tls.ca_file
+
+
+def read(key: str, path: str) -> CertificateFile | None:
+    """Return the certificate that limits a file. None if it has none: the connection then names the error.
+
+    Each certificate of a client's chain must be valid. Of the CAs, one is enough, as during a rotation.
+    """
+    with suppress(OSError, ValueError, IndexError), Path(path).open("rb") as file:
+        found = [_validity(base64.b64decode(text)) for text in _PEM.findall(file.read(_MAX_BYTES))]
+        limiting = max if key.endswith(".ca_file") else min
+        return CertificateFile(key, path, limiting(found, key=lambda certificate: certificate.unix_end))
+    return None
+
+
+def _validity(der: bytes) -> Certificate:
+    """Return the validity of a certificate (RFC 5280, 4.1). The module ``ssl`` can't read it from a file."""
+    _, certificate = _elements(der)[0]
+    _, signed = _elements(certificate)[0]
+    _serial, _algorithm, _issuer, validity, *_ = (
+        value for tag, value in _elements(signed) if tag != _VERSION
+    )
+    start, end = (_unix_time(*element) for element in _elements(validity))
+    return Certificate(start, end)
+
+
+def _elements(der: bytes) -> list[tuple[int, bytes]]:
+    """Return the tag and the content of each element."""
+    found, at = [], 0
+    while at < len(der):
+        tag, length, start = der[at], der[at + 1], at + 2
+        if length & 0x80:  # the other bits are the number of bytes in the length
+            start += length & 0x7F
+            length = int.from_bytes(der[at + 2 : start])
+        found.append((tag, der[start : start + length]))
+        at = start + length
+    return found
+
+
+def _unix_time(tag: int, value: bytes) -> float:
+    text = value.decode()
+    century = ("19" if text >= "50" else "20") if tag == _UTC_TIME else ""
+    return datetime.strptime(century + text, "%Y%m%d%H%M%SZ").replace(tzinfo=UTC).timestamp()

@@ -1,0 +1,68 @@
+"""The sidecar's own certificates and token, and a stopped sidecar. The text names what to repair."""
+
+from raft_exporter.cluster.evidence import Outcome, StatusLost
+from raft_exporter.health.alerts.notifications import worded
+from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from tests.cluster.story import Story, examples, fetched, leading, names_all, probe
+
+DAY = 86_400.0
+ALL = probe("n1"), probe("n2"), probe("n3")
+
+
+def client_certificate(days_left, **more):
+    certificate = Certificate((days_left - 365) * DAY, days_left * DAY)
+    return SidecarStatus(
+        certificate_files=(CertificateFile("node.api.tls.cert_file", "/etc/client.pem", certificate),), **more
+    )
+
+
+def texts(story):
+    found = (worded(problem, story.table, story.sidecar) for problem in story.health.active)
+    return {problem.check.name: (problem.title, problem.text) for problem in found}
+
+
+@examples("days, warns", {"in 15 days": (15, False), "in 13 days": (13, True)})
+def test_a_certificate_of_the_sidecar_warns_with_its_file(days, warns):
+    story = Story()
+    story.sidecar = client_certificate(days)
+    story.run(62.0, leading(), *ALL, every=1.0)
+    assert story.names() == ({"sidecar_certificate n1"} if warns else set())
+    assert all(names_all(text, "/etc/client.pem", "13 days") for text in story.summaries())
+
+
+@examples(
+    "sidecar, title, text, ticket",
+    {
+        "certificate": (
+            client_certificate(-1, node_error="TLS: alert", node_failure="tls"),
+            "certificate",
+            "/etc/client.pem",
+            "source_down",
+        ),
+        "token": (
+            SidecarStatus(refused_token="It is invalid.", token_file="/t"),
+            "token",
+            "invalid",
+            "token_refused",
+        ),
+    },
+)
+def test_the_page_of_a_blind_sidecar_names_what_blinds_it(sidecar, title, text, ticket):
+    story = Story()
+    story.run(5.0, leading(), *ALL)
+    story.sidecar, story.table.inputs.up["node"] = sidecar, False
+    story.run(70.0, StatusLost(), *ALL, every=1.0)
+    for check in ("writes_unknown", ticket):
+        assert title in texts(story)[check][0]
+        assert text in texts(story)[check][1]
+
+
+@examples("outcome, published", {"stopped": (Outcome.REFUSED, False), "firewall": (Outcome.TIMEOUT, True)})
+def test_prometheus_gets_no_ticket_about_the_hosts_beside_a_stopped_sidecar(outcome, published):
+    story, closes = Story(), probe("n3", Outcome.BAD_ANSWER)
+    story.run(5.0, leading(), *ALL[:2], closes, fetched("n3"))
+    story.run(130.0, leading(), *ALL[:2], closes, fetched("n3", outcome), every=1.0)
+    assert (("state_unknown", "n1") in story.health.published.series) is published
+    (direct,) = story.verdict().notifications
+    assert "n3" in direct.summary

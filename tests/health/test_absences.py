@@ -1,0 +1,177 @@
+"""With a restart time, only the notifications wait, and only for what a restart explains."""
+
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import Configuration, Suffrage
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.views.problems import problem_texts
+from tests.cluster.story import N1, N2, N3, Story, examples, leading, probe, refused, unreachable
+from tests.health.sidecars import Sidecars
+
+PAGE = {"quorum_at_risk", "peer_offline n3"}
+
+
+def waiting(seconds=40.0, size=3):
+    sidecars = Sidecars(size)
+    for story in sidecars.stories.values():
+        story.sidecar = SidecarStatus(restart_time=seconds)
+    return sidecars
+
+
+def sent(sidecars, seconds):
+    """Return all problems that any sidecar sends, to Prometheus or directly, within some seconds."""
+    found = set()
+    for _ in range(seconds):
+        for node in sidecars.run(1).stories.keys() - sidecars.stopped:
+            health = sidecars[node].health
+            found |= {key for key, series in health.published.series.items() if series.weight >= 2}
+            found |= {key for key, problem in health.ledger.open.items() if problem.notifies}
+    return {" ".join(key).strip() for key in found}
+
+
+def members(sidecars, *servers):
+    sidecars.evidence = {node: [Configuration(servers)] for node in sidecars.stories}
+
+
+def test_a_dead_voter_is_critical_at_once_and_notifies_after_the_restart_time():
+    sidecars = waiting()
+    sidecars.dead = {"n3"}
+    assert sent(sidecars, 30) == set()
+    assert (sidecars.statuses(), sidecars.released()) == ({"critical"}, {"n3"})
+    assert not any(verdict.notifications for verdict in sidecars.verdicts())
+    page, ticket = (each.text for each in problem_texts(sidecars.view("n1").health))
+    assert "n3 is down" in page
+    assert "may be a restart: pages in 10" in page
+    assert "may be a restart: ticket in 10" in ticket
+    assert (sent(sidecars, 9), sent(sidecars, 2)) == (set(), PAGE)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("store", [True, False], ids=["store", "no store"])
+def test_a_reboot_is_silent_although_the_sidecar_returns_before_its_server(store):
+    sidecars = waiting()
+    sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
+    found = sent(sidecars, 18)
+    assert sidecars["n1"].health.absences.waiting(sidecars.now).keys() == {"n3"}
+    found |= sent(sidecars.restart("n3", store=store), 17)
+    sidecars.dead = set()
+    assert found | sent(sidecars, 26) == set()
+    assert not any(story.health.absences.report(sidecars.now) for story in sidecars.stories.values())
+
+
+def test_the_clock_travels_in_the_reports():
+    sidecars = waiting()
+    sidecars.dead = {"n3"}
+    for node in sidecars.stories:
+        assert sent(sidecars.run(2).restart(node), 10) == set()
+    assert sent(sidecars, 8) == PAGE
+
+
+def test_an_absence_of_unknown_age_gets_no_wait():
+    sidecars = waiting(300.0)
+    sidecars.dead = {"n3"}
+    for node in sidecars.run(20).stories:
+        sidecars.restart(node, store=True)
+    assert sent(sidecars, 18) == PAGE
+
+
+def test_one_sidecar_without_the_setting_notifies_as_without_it():
+    sidecars = waiting()
+    sidecars["n2"].sidecar, sidecars.dead = SidecarStatus(), {"n3"}
+    assert sent(sidecars, 18) == PAGE
+
+
+def lose_quorum(sidecars):
+    sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
+
+
+def fill_disk(sidecars):
+    sidecars["n3"].sidecar, sidecars.dead = SidecarStatus(restart_time=300.0, free_disk=0), {"n3"}
+
+
+@examples(
+    "fault, seconds, problem",
+    {
+        "a lost quorum": (lose_quorum, 4, "quorum_lost"),
+        "a hung follower": (lambda sidecars: sidecars.frozen.add("n3"), 20, "quorum_at_risk"),
+        "a crash on a full disk": (fill_disk, 18, "quorum_at_risk"),
+    },
+)
+def test_a_restart_does_not_explain(fault, seconds, problem):
+    sidecars = waiting(300.0)
+    fault(sidecars)
+    assert problem in sent(sidecars, seconds)
+
+
+def test_a_page_stays_while_its_hung_member_restarts():
+    sidecars = waiting(300.0)
+    sidecars.frozen = {"n3"}
+    sidecars.run(20).frozen, sidecars.dead = set(), {"n3"}
+    for story in sidecars.run(12).stories.values():
+        assert story.health.ledger.open["quorum_at_risk", ""].notifies
+
+
+def test_a_member_that_is_cut_off_waits_too():
+    sidecars = waiting()
+    sidecars.block("n3", unreachable, reports=True)
+    assert sent(sidecars, 30) == set()
+
+
+@pytest.mark.slow
+def test_two_restarts_of_five_voters_wait_only_while_both_are_in_time():
+    sidecars = waiting(size=5)
+    sidecars.dead = {"n5"}
+    sidecars.run(10).dead = {"n4", "n5"}
+    assert (sent(sidecars, 28), sent(sidecars, 4)) == (set(), {"quorum_at_risk", "peer_offline n5"})
+
+
+@pytest.mark.slow
+def test_a_voter_that_leaves_is_away_until_it_votes_again():
+    sidecars = waiting(90.0).run(15)
+    members(sidecars, N1, N2)
+    assert sent(sidecars, 70) == set()
+    members(sidecars, N1, N2, replace(N3, suffrage=Suffrage.NONVOTER))
+    assert sent(sidecars, 15) == set()
+    assert "quorum_at_risk" in sent(sidecars, 10)
+
+
+def test_a_new_member_has_the_restart_time_to_start():
+    story = Story(N1, N2)
+    story.sidecar = SidecarStatus(restart_time=100.0)
+    story.run(20.0, leading(), probe("n1"), probe("n2"), every=1.0)
+    story.run(
+        50.0, Configuration((N1, N2, N3)), leading(), probe("n1"), probe("n2"), refused("n3"), every=1.0
+    )
+    assert story.health.absences.waiting(story.now) == {"n3": 71.0}
+
+
+def crash_loop(story, victims, *, up_for, planned=False):
+    """Stop each of the victims for 10 s. Return whether a problem says that one keeps going offline."""
+    for victim in victims:
+        others = [leading(), *(probe(each) for each in ("n1", "n2", "n3") if each != victim)]
+        story.run(story.now + 8, *others, probe(victim), every=1.0)
+        story.run(story.now + up_for, *others, probe(victim), every=up_for)
+        if planned:
+            story.override(victim, "ignore")
+            story.table.overrides[victim] = replace(story.table.overrides[victim], until_online=True)
+        story.run(story.now + 10, *others, refused(victim), every=1.0)
+        story.table.overrides.clear()
+    return any(name.startswith("peer_flapping") for name in story.names())
+
+
+@examples(
+    "victims, up_for, options, flaps",
+    {
+        "three crashes in a day": (["n3"] * 3, 20_000.0, {}, False),
+        "four crashes in a day": (["n3"] * 4, 20_000.0, {}, True),
+        "four crashes in a week": (["n3"] * 4, 150_000.0, {}, False),
+        "four rolling restarts": (["n1", "n2", "n3"] * 4, 3_000.0, {}, False),
+        "four quick restarts": (["n3"] * 4, 30.0, {}, True),
+        "four quick maintenances": (["n3"] * 4, 30.0, {"planned": True}, False),
+    },
+)
+def test_a_server_that_keeps_crashing_does_not_hide_in_the_restart_time(victims, up_for, options, flaps):
+    story = Story()
+    story.sidecar = SidecarStatus(restart_time=300.0)
+    assert crash_loop(story, victims, up_for=up_for, **options) is flaps

@@ -1,0 +1,62 @@
+"""When the sidecar's own certificates expire."""
+
+import asyncio
+from datetime import UTC, datetime
+from pathlib import Path
+
+import pytest
+import trustme
+
+from raft_exporter.config.schema import TlsConfig
+from raft_exporter.sources.certificate_files import CertificateFiles, read
+
+CA = trustme.CA()
+SOON, LATE = datetime(2031, 5, 4, 3, 2, 1, tzinfo=UTC), datetime(2061, 5, 4, tzinfo=UTC)
+START = datetime(1999, 1, 1, tzinfo=UTC)
+
+
+def pem(end):
+    return CA.issue_cert("a.example", not_before=START, not_after=end).cert_chain_pems[0].bytes()
+
+
+def written(tmp_path, content):
+    (tmp_path / "file.pem").write_bytes(content)
+    return str(tmp_path / "file.pem")
+
+
+@pytest.mark.parametrize("end", [SOON, LATE], ids=["two digits", "four digits"])
+@pytest.mark.parametrize(
+    "saved",
+    [bytes, lambda text: b"\xef\xbb\xbf" + text.replace(b"\n", b"\r\n"), CA.private_key_pem.bytes().__add__],
+    ids=["plain", "BOM and CRLF", "after a key"],
+)
+def test_the_validity_is_that_of_the_file(end, saved, tmp_path):
+    found = read("tls.cert_file", written(tmp_path, saved(pem(end)))).certificate
+    assert (found.unix_start, found.unix_end) == (START.timestamp(), end.timestamp())
+
+
+@pytest.mark.parametrize(("key", "end"), [("tls.cert_file", SOON), ("tls.ca_file", LATE)])
+def test_a_chain_expires_with_its_first_certificate_and_cas_with_the_last(key, end, tmp_path):
+    assert read(key, written(tmp_path, pem(LATE) + pem(SOON))).certificate.unix_end == end.timestamp()
+
+
+@pytest.mark.parametrize("body", [None, b"", b"AAAA", b"MIIB", b"MAA=", b"A"])
+def test_a_missing_or_damaged_file_has_no_expiry(body, tmp_path):
+    path = written(tmp_path, b"-----BEGIN CERTIFICATE-----\n%s\n-----END CERTIFICATE-----" % (body or b""))
+    assert read("tls.cert_file", f"{path}.missing" if body is None else path) is None
+
+
+async def test_a_renewed_file_is_read_again(tmp_path, monkeypatch):
+    path, seen = written(tmp_path, pem(SOON)), []
+    files = CertificateFiles(lambda: {"a": TlsConfig(ca_file=path, cert_file=path, verify=False), "b": None})
+
+    async def renew(_):
+        seen.append([(file.key, file.certificate.unix_end) for file in files.files])
+        await asyncio.to_thread(Path(path).write_bytes, pem(LATE) * 2)
+        if len(seen) == 2:
+            raise TimeoutError
+
+    monkeypatch.setattr(asyncio, "sleep", renew)
+    with pytest.raises(TimeoutError):
+        await files.run()
+    assert seen == [[("a.cert_file", end.timestamp())] for end in (SOON, LATE)]
