@@ -23,6 +23,7 @@ from tests.exam import judge, steps
 from tests.exam.examination import Examination, require_examination
 from tests.exam.history import History, Step
 from tests.exam.monitor import Monitor
+from tests.exam.needed import RESTART_TIME
 from tests.exam.other_rules.cases import INCIDENTS
 from tests.exam.other_rules.server_metrics import CONSUL_EXPORTER
 from tests.exam.other_rules.trial import Trial
@@ -117,7 +118,9 @@ def _schedule(exam, seed, seconds):
 def _examine(run, home, chosen, seconds, against):
     options, history, timeline = run.options, run.history, run.timeline
     exporter = shlex.split(options["EXPORTER"]) or THIS_CHECKOUT
-    system, variant = options["SYSTEM"], replace(VARIANTS[options["VARIANT"]], scraped=bool(against))
+    restart_time = 0.0 if options["EXPORTER"] or against else RESTART_TIME
+    system = options["SYSTEM"]
+    variant = replace(VARIANTS[options["VARIANT"]], scraped=bool(against), restart_time=restart_time)
     with ExitStack() as stack:
         cluster = stack.enter_context(
             on_own_hosts(system, variant, home, exporter=exporter, timeline=timeline)

@@ -11,6 +11,9 @@ from tests.lab.writer import WRITE_INTERVAL, WRITE_TIMEOUT, Write
 
 class Rule(StrEnum):
     NO_FALSE_PAGE = "No false page"
+    NEEDS_A_PERSON = "A notification needs a person"
+    ONLY_ONCE = "One cause notifies once"
+    NOT_AFTER_THE_REPAIR = "Nothing new after the repair"
     NO_FALSE_REPORT = "No false report"
     FAULT_IS_NAMED = "The fault is named"
     NO_SILENT_OUTAGE = "No silent outage"
@@ -36,10 +39,12 @@ class Step(Span):
 
 @dataclass
 class Alert(Span):
-    """An alert in Alertmanager, and the time at which it was ``notified``."""
+    """An alert in Alertmanager, and the time at which the receiver was ``notified``."""
 
     severity: str = "warning"
     peer: str = ""
+    member: str = ""
+    """The name of the server with the id ``peer``."""
     summary: str = ""
     description: str = ""
     notified: float = inf

@@ -8,6 +8,7 @@ from raft_exporter.health.checks.check import NO_WRITES
 from raft_exporter.health.checks.leader import APPLY_STALLED
 from tests.exam.emergencies import DELIVERY, OUTAGE, RESOLUTION, emergencies, page_needed_from
 from tests.exam.history import Rule
+from tests.exam.needed import needless
 from tests.lab.timeline import Span
 from tests.lab.writer import BLOCKED
 
@@ -44,6 +45,7 @@ def violations(history, now):
     """Return all violations that are certain at the time ``now``."""
     return [
         *_false_pages(history, now),
+        *_needless_notifications(history, now),
         *_false_reports(history, now),
         *(Violation(Rule.FAULT_IS_NAMED, each.began, each.name) for each in history.unnamed),
         *_silent_outages(history, now),
@@ -64,6 +66,7 @@ def is_about_the_past(history, alert, now):
     if alert.name == _CHURN:
         return any(each.ended > since for each in history.steps)
     if alert.name in {_FLAPPING, _AT_RISK}:
+        since = -inf if alert.name == _FLAPPING else since  # with a restart time, it counts a whole day
         names = [each.name for each in (*_away(history, now), *history.crashes) if each.overlaps(since, now)]
         flaps = any(names.count(name) >= FLAPS for name in names)
         return flaps and any(each.name == _FLAPPING and each.ended > alert.began for each in history.alerts)
@@ -135,6 +138,11 @@ def _false_pages(history, now):
         else:
             continue
         yield Violation(Rule.NO_FALSE_PAGE, alert.began, f"{alert.name} in {step.name}, but {why}")
+
+
+def _needless_notifications(history, now):
+    for rule, alert, why in needless(history, _away(history, now)):
+        yield Violation(rule, alert.began, f"{alert.name} in {history.step_at(alert.began).name}, but {why}")
 
 
 def _false_reports(history, now):

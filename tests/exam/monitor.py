@@ -145,9 +145,7 @@ class Monitor:
             texts = found[key]["annotations"]
             alert.latest_text = f"{texts.get('summary', '')} {texts.get('description', '')}"
             receivers = {each["name"] for each in found[key]["receivers"]}
-            # Alertmanager holds a ticket back for up to five minutes. It counts when it is in that queue.
-            sent = key in self._open or "ticket" in receivers
-            if alert.notified == inf and sent and found[key]["status"]["state"] == "active":
+            if alert.notified == inf and key in self._open:
                 alert.description = found[key]["annotations"].get("description", "")
                 alert.notified = time.time()
                 kind = "TICKET" if "ticket" in receivers else "PAGE"
@@ -170,6 +168,7 @@ class Monitor:
         labels = found["labels"]
         alert = Alert(labels["alertname"], _time(found["startsAt"]), severity=labels["severity"])
         alert.peer, alert.summary = labels.get("peer", ""), found["annotations"].get("summary", "")
+        alert.member = self.names[alert.peer].name if alert.peer in self.names else ""
         self._history.alerts.append(alert)
         self._timeline.note(f"alert begins: {alert.name} {alert.peer}")
         return alert

@@ -24,6 +24,7 @@ NOT_COMPARED = {
         "raft_cluster_check_",
         "raft_cluster_failure_tolerance",
         "raft_cluster_veto",
+        "raft_cluster_wait_seconds",
         "raft_cluster_witness",
         "raft_health_check",
         "raft_node_isolated",

@@ -176,14 +176,15 @@ def audit_log_is_gone(exam):
 def snapshot_loop(exam):
     """The leader deletes its log during each snapshot. The first step must end that, on the same link."""
     cluster, leader, server = exam.cluster, exam.cluster.leader(), exam.follower()
-    fill(leader, "large", 40, 50_000)
     what = f"{server.name} needs one snapshot after the other"
     with outage(exam, what, f"running.*Raise {leader.trailing_logs_setting}", server) as named:
         logged = server.log.stat().st_size
         with slow_entries(cluster, server, kilobits_per_second=600):
-            routine.outrun_log(leader)
             server.kill()
+            fill(leader, "large", 40, 50_000)
+            time.sleep(3)  # each sidecar must notice the restart, but the autopilot must not remove it
             exam.start(server)
+            routine.outrun_log(leader)
             with importing(leader, clients=6, size=10):
                 named(may_change=True)  # the page can come before the second transfer shows the loop
                 exam.say(f"raise {leader.trailing_logs_setting} on {leader.name}")

@@ -28,7 +28,7 @@ class Kind:
 
     run: Callable
     routine: bool = False
-    """It must cause no page."""
+    """It must cause no notification."""
     stops: int = 1
     """How often it can stop the same server."""
     shrinks: bool = False
@@ -56,6 +56,7 @@ def _any(fault):
 STEPS = {
     "rolling-restart": Kind(rolling_restart, routine=True, needs="reads_api"),
     "restart-by-hand": Kind(routine.restart_by_hand, routine=True),
+    "unannounced-restarts": Kind(routine.unannounced_restarts, routine=True),
     "transfer": Kind(routine.transfer, routine=True, stops=0),
     "grow-and-shrink": Kind(routine.grow_and_shrink, routine=True, stops=0, shrinks=True),
     "replace-hosts": Kind(routine.replace_hosts, routine=True, stops=0),

@@ -39,7 +39,9 @@ def ticket(name, began, ended=inf, summary=""):
 
 
 def broken(history, now=END):
-    return [each.rule for each in violations(history, now)]
+    """Return the broken rules, except those of test_needed.py."""
+    counting = {Rule.NEEDS_A_PERSON, Rule.ONLY_ONCE, Rule.NOT_AFTER_THE_REPAIR}
+    return [each.rule for each in violations(history, now) if each.rule not in counting]
 
 
 @pytest.mark.parametrize(

@@ -31,9 +31,8 @@ class Sidecar(Process):
         if variant.one_line:
             flags = _one_line(server)
         else:
-            file.write_text(
-                getting_started.configuration_for(server) if variant.getting_started else _example(server)
-            )
+            text = getting_started.configuration_for(server) if variant.getting_started else _example(server)
+            file.write_text(_with_restart_time(text, variant.restart_time))
             flags = ["--config", str(file)]
         if not server.on_host:
             flags += ["--listen", f"{server.host}:{SIDECAR_PORT}"]
@@ -58,10 +57,19 @@ def _file_of(server):
     return server.home / f"{server.name}.sidecar.yml"
 
 
+def _with_restart_time(text, seconds):
+    """Return a file of the docs with another restart time, or without the key, which 0.4.0 refuses."""
+    config = yaml.safe_load(text)
+    del config["cluster"]["restart_time"]
+    config["cluster"] |= {"restart_time": f"{seconds:g}s"} if seconds else {}
+    return yaml.safe_dump(config)
+
+
 def _one_line(server):
     return [
         *("--node", f"http://{server.local}:{server.api_port}"),
         *(("--node-token-file", str(server.token_path)) if server.variant.token else ()),
+        *(("--restart-time", f"{server.variant.restart_time:g}s") if server.variant.restart_time else ()),
         *(() if server.reports_data_dir else ("--data-dir", str(server.data))),
     ]
 

@@ -22,6 +22,7 @@ class Variant(Struct, frozen=True):
     * ``auto_unseal``: the servers have a transit seal.
     * ``getting_started``: the sidecars use the files of docs/getting-started.md instead of the example, and
       the servers choose their own ids.
+    * ``restart_time``: the seconds that replace the five minutes in these files. 0 removes the key.
     """
 
     tls: bool = True
@@ -34,6 +35,7 @@ class Variant(Struct, frozen=True):
     scraped: bool = False
     auto_unseal: bool = False
     getting_started: bool = False
+    restart_time: float = 0.0
 
     @property
     def unseal_keys(self):

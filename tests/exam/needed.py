@@ -1,0 +1,74 @@
+"""The rules about the notifications at the receiver: each one must need a person."""
+
+from itertools import permutations
+from math import inf
+
+from raft_exporter.health.checks import CHECKS
+from tests.exam.history import Rule
+
+RESTART_TIME = 45.0
+"""Seconds. The examination sets this in place of the five minutes of the docs."""
+PAUSE = 15.0
+"""Seconds for which writes can pause in routine work."""
+LATE = 20.0
+"""Seconds after a repair: until the sidecars trust it, a scrape, and an evaluation."""
+_CATCHING_UP = 15.0
+"""Seconds between the start of a server and the end of its absence for the sidecars."""
+
+_OUTAGES = {check.alert for check in CHECKS if check.affects_writes}
+_BLAMING = {check.alert for check in CHECKS if check.lowers_tolerance} | {"RaftStateUnknown"}
+_COUNTING = {"RaftLeaderChurn", "RaftPeerFlapping"}
+"""These count the events of several steps. "Everything ends" judges them."""
+
+
+def needless(history, away):
+    """Yield the rule, the alert and the reason for each needless notification.
+
+    ``away`` are the times in which a server was stopped or impaired, or in which writes through it failed.
+    """
+    sent = [each for each in history.alerts if each.notified < inf and each.name not in _COUNTING]
+    for alert in sent:
+        step = history.step_at(alert.began)
+        faults = [
+            each for each in (*away, *history.broken_links) if each.overlaps(step.began, alert.notified)
+        ]
+        if step.routine and not _exceeds_routine(history, step, faults):
+            yield Rule.NEEDS_A_PERSON, alert, "this is routine work"
+        elif faults and alert.notified > max(each.ended for each in faults) + LATE and _is_of_absence(alert):
+            yield Rule.NOT_AFTER_THE_REPAIR, alert, "all servers were back"
+        elif _blames(alert) and alert.member not in {each.name for each in faults}:
+            yield Rule.NEEDS_A_PERSON, alert, f"{alert.member} works"
+    for first, second in permutations(sent, 2):
+        if _repeats(history, first, second):
+            yield Rule.ONLY_ONCE, second, f"{first.name} had notified about the same fault"
+
+
+def _exceeds_routine(history, step, faults):
+    blocked = [each for each in history.blocked() if each.ended > step.began]
+    return any(each.ended - each.began > RESTART_TIME - _CATCHING_UP for each in faults) or any(
+        each.ended - each.began > PAUSE for each in blocked
+    )
+
+
+def _is_of_absence(alert):
+    return alert.name in {*_OUTAGES, *_BLAMING, "RaftQuorumAtRisk"}
+
+
+def _blames(alert):
+    return alert.name in _BLAMING and bool(alert.member)
+
+
+def _effect(alert):
+    return (alert.severity == "critical") + (alert.name in _OUTAGES)
+
+
+def _repeats(history, first, second):
+    """Return whether the second alert notified beside the first, with no new fault or worse effect."""
+    if not first.notified <= second.notified < first.ended or _effect(second) > _effect(first):
+        return False
+    if first.notified == second.notified and (_effect(first), first.name) <= (_effect(second), second.name):
+        return False
+    is_same_step = history.step_at(first.began) is history.step_at(second.began)
+    is_same_member = len({first.peer, second.peer} - {""}) <= 1
+    new_faults = [each for each in history.absences if first.began < each.began < second.notified]
+    return is_same_step and is_same_member and not new_faults

@@ -1,0 +1,59 @@
+"""The rules that count the notifications."""
+
+from math import inf
+
+from tests.cluster.story import examples
+from tests.exam.history import Alert, Rule
+from tests.exam.judge import violations
+from tests.exam.test_judge import history, page, ticket
+from tests.lab.timeline import Span
+
+AT_RISK, LOST, OFFLINE = "RaftQuorumAtRisk", "RaftQuorumLost", "RaftPeerOffline"
+DOWN = [Span("n1", 60, 190)]
+
+
+def about(member, name, began):
+    return Alert(name, began, inf, peer=f"id of {member}", member=member, notified=began + 1)
+
+
+@examples(
+    "routine, away, alerts, broken",
+    {
+        "silent routine": (True, [Span("n1", 60, 85)], [], []),
+        "a ticket in routine work": (
+            True,
+            [Span("n1", 60, 85)],
+            [ticket(OFFLINE, 75)],
+            [Rule.NEEDS_A_PERSON],
+        ),
+        "a ticket that was never sent": (True, [Span("n1", 60, 85)], [Alert(OFFLINE, 75, 90)], []),
+        "a restart that takes too long": (True, DOWN, [page(AT_RISK, 105)], []),
+        "a ticket after its page": (
+            False,
+            DOWN,
+            [page(AT_RISK, 105), ticket(OFFLINE, 135)],
+            [Rule.ONLY_ONCE],
+        ),
+        "both at once": (False, DOWN, [page(AT_RISK, 105), ticket(OFFLINE, 105)], [Rule.ONLY_ONCE]),
+        "the effect gets worse": (
+            False,
+            DOWN,
+            [ticket(OFFLINE, 80), page(AT_RISK, 105), page(LOST, 120)],
+            [],
+        ),
+        "the first has ended": (False, DOWN, [page(LOST, 70, 110), page(AT_RISK, 120)], []),
+        "a new fault": (False, [*DOWN, Span("n2", 110, 190)], [page(AT_RISK, 105), page(AT_RISK, 160)], []),
+        "just after the repair": (False, DOWN, [ticket(OFFLINE, 200)], []),
+        "long after the repair": (False, DOWN, [ticket(OFFLINE, 215)], [Rule.NOT_AFTER_THE_REPAIR]),
+        "the right member": (False, DOWN, [about("n1", OFFLINE, 100)], []),
+        "a healthy member": (False, DOWN, [about("n2", "RaftStateUnknown", 100)], [Rule.NEEDS_A_PERSON]),
+    },
+)
+def test_each_notification_needs_a_person(routine, away, alerts, broken):
+    found = history(routine=routine, absences=away, alerts=alerts)
+    assert [each.rule for each in violations(found, 250) if each.rule is not Rule.NO_FALSE_PAGE] == broken
+
+
+def test_routine_work_that_blocks_writes_may_notify():
+    found = history((["n1", "n2", "n3"], 60, 80), routine=True, alerts=[page("RaftNoLeader", 70)])
+    assert violations(found, 250) == []
