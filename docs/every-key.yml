@@ -67,7 +67,8 @@ peers: # the other members, if no source reports them
     suffrage: nonvoter
 cluster:
   name: orders # the label of the alerts for Alertmanager
-  expected_voters: 3 # for the health check voters_missing
+  expected_voters: 3 # the size that the cluster should have
+  restart_time: 5m # a server that is back within this time does not notify
 checks:
   disabled: [clock_differs] # they raise no alerts
 alertmanager: # alerts without Prometheus
