@@ -33,6 +33,14 @@ _COMMANDS = (
 _STATES = {"raft_up", "raft_peer_state", "raft_peer_judged_state", "raft_peer_override"}
 _CHECKS = {"peer_offline", "quorum_lost", "node_isolated"}
 """The series whose values are compared too."""
+_OF_PROBLEMS = {
+    "raft_cluster_alert",
+    "raft_cluster_check_active",
+    "raft_cluster_check_cause",
+    "raft_health_check_since_timestamp_seconds",
+}
+_CAUSED = {"peer_offline", "quorum_at_risk", "quorum_lost"}
+"""Those metrics are compared only for the problems that the tests cause. A busy machine adds others."""
 _CAN_CHANGE = {"version", "cause"}
 """The labels whose values no release has promised. ``cause`` is a sentence for people."""
 _ADDED = {"raft_missing"}
@@ -113,6 +121,8 @@ class Version:
         for node, sidecar in self.sidecars.items():
             for family in text_string_to_metric_families(metrics_text(sidecar)):
                 for name, labels, value, *_ in family.samples:
+                    if _is_by_chance(name, labels, value):
+                        continue
                     shown = _comparable(labels, sidecar.url)
                     found.add(f"{node} {name}{{{shown}}}")
                     if name in _STATES or (name == "raft_health_check" and labels["check"] in _CHECKS):
@@ -139,6 +149,13 @@ class Version:
             if self.run(words[0], "--help")[0] == 0 and (code != 2 or output):
                 found |= {f"{command} exits with {code}", *_fields_of_lines(command, output)}
         return found
+
+
+def _is_by_chance(name, labels, value):
+    """Return whether a series can remain from a moment that only one version has seen."""
+    if name == "raft_cluster_leader_term":
+        return not value
+    return name in _OF_PROBLEMS and labels.get("check", labels.get("raft_check")) not in _CAUSED
 
 
 def _comparable(labels, own_url):
