@@ -12,6 +12,7 @@ if __name__ == "__main__":
     member.FLAPPING_SECONDS /= SPEED
     prometheus_series.HELD /= SPEED
     prometheus_series.OUTAGE_HELD /= SPEED
+    prometheus_series.MUTED_HELD /= SPEED
     prometheus_series.SHORTEST /= SPEED
     prometheus_series.GROUP_WAIT /= SPEED
     runpy.run_module("raft_exporter.demo.network", run_name="__main__", alter_sys=True)

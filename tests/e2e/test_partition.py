@@ -12,7 +12,8 @@ pytestmark = pytest.mark.slow
 
 @pytest.fixture
 def cluster(alerting_parts, namespaces, tmp_path):
-    with NamespaceCluster(tmp_path) as cluster:
+    # The accelerated group_wait is too short for a ticket to wait for the usual delay of its page.
+    with NamespaceCluster(tmp_path, config="policy: {join_grace: 4}") as cluster:
         yield cluster
 
 

@@ -205,6 +205,11 @@ class Cluster:
             if each[0] == node:
                 self._add(*each)
 
+    def add_dead_target(self, name):
+        """Add a target that never answers."""
+        self._outages[name] = [range(sys.maxsize)]
+        self.set(name, "up", 0)
+
     def begin(self, node, at):
         """Let the sidecar become a target later."""
         self._added[node] = at

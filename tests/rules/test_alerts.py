@@ -80,7 +80,7 @@ def test_writes_are_unknown_exactly_if_no_sidecar_knows_more(run):
 def test_each_sidecar_that_only_prometheus_misses_is_reported_but_no_retired_target(silent, run):
     scenario = Scenario()
     cluster = scenario.cluster()
-    cluster.set("retired", "up", 0)
+    cluster.add_dead_target("retired")
     for node in silent:
         cluster.stop(node, FOR_EVER)
     found = {f'{{alertname="RaftExporterDown", instance="{node}:19641"}}': 1 for node in silent}

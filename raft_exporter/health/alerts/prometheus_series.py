@@ -29,6 +29,8 @@ HELD = 60.0
 """Seconds for which Prometheus still gets a problem that has notified, so that a relapse sends nothing."""
 OUTAGE_HELD = 20.0
 """The same for an outage. Its page hides the others, and their advice is needed as soon as writes work."""
+MUTED_HELD = 35.0
+"""The same after an override, if it covers other alerts. Alertmanager would send those that outlast it."""
 SHORTEST = 60.0
 """Seconds for which Prometheus gets an outage at least, so that a slow scrape does not miss it."""
 GROUP_WAIT = 30.0
@@ -117,6 +119,7 @@ class Published:
         for problem, level in _levels(notices, witness, lost):
             if problem.muted:
                 kept.pop(problem.key, None)
+                kept |= self._still_covering(problem.key, now)
                 self._muted_at[problem.key] = now
             elif series := self._series(problem, level, now):
                 kept[problem.key] = series
@@ -135,6 +138,11 @@ class Published:
         )
         present = {key: each._replace(yields=is_next_due) for key, each in self.series.items()}
         return {key: _ended(series) for key, series in present.items() if _is_held(series, witness, now)}
+
+    def _still_covering(self, muted: Key, now: float) -> dict[Key, AlertSeries]:
+        known = self.series.get(muted)
+        stays = known and known.has_notified and known.problem.check.covers and now - known.at < MUTED_HELD
+        return {muted: known} if known and stays else {}
 
     def _series(self, problem: Problem, level: Witness, now: float) -> AlertSeries | None:
         """Return the series of a problem that goes on, or that begins to notify."""

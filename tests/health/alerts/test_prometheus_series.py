@@ -79,15 +79,16 @@ def test_a_voter_that_returns_just_after_an_outage_does_not_page():
     sidecars = Sidecars()
     sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
     sidecars.run(6).dead, sidecars.leader = {"n3"}, "n1"
-    sidecars.run(21).dead = set()
+    sidecars.run(18).dead = set()
     assert not any("quorum_at_risk" in firing(sidecars.run(0.5)) for _ in range(24))
 
 
-def test_an_override_ends_a_problem_at_once_which_returns_only_if_it_lasts():
+def test_an_override_ends_the_ticket_before_its_page_and_they_return_only_if_they_last():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
     sidecars.run(20)["n1"].override("n3", "ignore")
-    assert firing(sidecars.run(2)) == set()
+    assert firing(sidecars.run(2)) == firing(sidecars.run(30)) == {"quorum_at_risk"}
+    assert firing(sidecars.run(5)) == set()
     sidecars["n1"].table.overrides.clear()
     assert firing(sidecars.run(8)) == set()
     assert firing(sidecars.run(4)) == AT_RISK

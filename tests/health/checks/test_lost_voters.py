@@ -92,10 +92,11 @@ def test_a_sidecar_that_was_stopped_during_the_recovery_knows_the_lost_members()
 def test_a_voter_that_has_joined_again_is_missing_with_the_reason_why_it_does_not_vote():
     story = Story()
     story.run(10.0, *answers(N1, N2, N3))
-    story.run(15.0, Configuration((N1, N2)), *answers(N1, N2))
-    again = Configuration((N1, N2, Server("n3", N3.address, Suffrage.NONVOTER)))
     ahead = leading(last_log_index=500), probe("n1", last_log_index=500), probe("n2", last_log_index=500)
-    raised = story.run(110.0, again, *ahead, probe("n3"), every=1.0)
+    story.run(15.0, Configuration((N1, N2)), *ahead)
+    again = Configuration((N1, N2, Server("n3", N3.address, Suffrage.NONVOTER)))
+    story.run(15.5, again, *ahead)
+    raised = story.run(110.0, *ahead, probe("n3"), every=1.0)
     assert dict(map(reversed, raised))["quorum_at_risk"] > 100.0
     assert story.summaries()[0].startswith("n3 is back, but has not caught up.")
 
