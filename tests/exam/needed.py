@@ -32,7 +32,7 @@ def needless(history, away):
         faults = [
             each for each in (*away, *history.broken_links) if each.overlaps(step.began, alert.notified)
         ]
-        if step.routine and not _exceeds_routine(history, step, faults):
+        if step.routine and not _exceeds_routine(history, step, alert, faults):
             yield Rule.NEEDS_A_PERSON, alert, "this is routine work"
         elif faults and alert.notified > max(each.ended for each in faults) + LATE and _is_of_absence(alert):
             yield Rule.NOT_AFTER_THE_REPAIR, alert, "all servers were back"
@@ -43,8 +43,8 @@ def needless(history, away):
             yield Rule.ONLY_ONCE, second, f"{first.name} had notified about the same fault"
 
 
-def _exceeds_routine(history, step, faults):
-    blocked = [each for each in history.blocked() if each.ended > step.began]
+def _exceeds_routine(history, step, alert, faults):
+    blocked = [each for each in history.blocked() if each.overlaps(step.began, alert.notified)]
     return any(each.ended - each.began > RESTART_TIME - _CATCHING_UP for each in faults) or any(
         each.ended - each.began > PAUSE for each in blocked
     )

@@ -55,5 +55,10 @@ def test_each_notification_needs_a_person(routine, away, alerts, broken):
 
 
 def test_routine_work_that_blocks_writes_may_notify():
-    found = history((["n1", "n2", "n3"], 60, 80), routine=True, alerts=[page("RaftNoLeader", 70)])
+    found = history((["n1", "n2", "n3"], 60, 80), routine=True, alerts=[page("RaftNoLeader", 78)])
     assert violations(found, 250) == []
+
+
+def test_a_later_outage_excuses_no_notification():
+    found = history((["n1", "n2", "n3"], 210, 230), routine=True, alerts=[ticket(OFFLINE, 75)])
+    assert Rule.NEEDS_A_PERSON in [each.rule for each in violations(found, 250)]

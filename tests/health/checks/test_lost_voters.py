@@ -92,7 +92,8 @@ def test_a_sidecar_that_was_stopped_during_the_recovery_knows_the_lost_members()
 def test_a_voter_that_has_joined_again_is_missing_with_the_reason_why_it_does_not_vote():
     story = Story()
     story.run(10.0, *answers(N1, N2, N3))
-    ahead = leading(last_log_index=500), probe("n1", last_log_index=500), probe("n2", last_log_index=500)
+    logs = [probe(peer, last_log_index=500) for peer in ("n1", "n2")]
+    ahead = leading(last_log_index=500, commit_index=500), *logs
     story.run(15.0, Configuration((N1, N2)), *ahead)
     again = Configuration((N1, N2, Server("n3", N3.address, Suffrage.NONVOTER)))
     story.run(15.5, again, *ahead)
