@@ -37,7 +37,7 @@ EXAMINE = $(PYTHON_BIN) -m pytest tests/exam --numprocesses 6 --maxschedchunk 1
 conda = $(if $(shell command -v micromamba),$(addprefix build/,$(1)))
 
 .PHONY: test
-test: setup build/raftnode ## Run the tests (five minutes on two cores)
+test: setup build/raftnode ## Run the tests (four minutes on two cores)
 	@# While the Go tests wait, one process compiles the Python tests. Otherwise, each worker of pytest does it.
 	$(PYTHON_BIN) -m pytest --collect-only >/dev/null & cd $(RAFTNODE) && go test . $(OBSERVER) && wait
 	$(PYTEST) -m "not slow" $(ARGS)

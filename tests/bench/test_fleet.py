@@ -139,6 +139,7 @@ def test_a_cluster_of_five_has_at_most_2000_series() -> None:
     assert exported <= 50 * 2000
 
 
+@pytest.mark.slow
 def test_each_cluster_has_members_of_its_own() -> None:
     text = Fleet(frozenset({"raft_peer_name"})).text("/faulty/n1/c49")
     assert [line for line in text.splitlines() if not line.startswith("#")] == [
@@ -147,6 +148,7 @@ def test_each_cluster_has_members_of_its_own() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_the_number_of_series_is_that_of_all_clusters() -> None:
     served = Fleet(frozenset({"raft_up"}))
     exported, loaded = served.exported(100)

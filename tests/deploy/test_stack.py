@@ -11,6 +11,8 @@ from tests.deploy.stack import services
 from tests.lab.network import Network
 
 RUN = [service for name, service in services().items() if name != "grafana"]
+pytestmark = pytest.mark.slow
+
 SIDECARS = ("sidecar1", "sidecar2", "sidecar3")
 MEMBERS = {"n1", "n2", "n3"}
 
