@@ -2,7 +2,9 @@
 
 The runs have three or five voters, writes, maintenances with clocks that differ, sidecars without reports,
 and firewalls. A fifth of them have an incident of about two minutes, in which sidecars die, pause and
-restart, and hosts reboot. The sidecars run the product's code. The alert rules are a model.
+restart, and hosts reboot. Some others have a restart time of 45 s, and restarts that nobody has announced.
+The sidecars run the product's code. The rules of their checks are a model, and so is Alertmanager, which
+reads the shipped file. The alerts that only Prometheus raises are missing.
 
 Each sidecar is asked twice per second. Its answer may be about the last 5 s, because it needs that long to
 notice a change. The rules:
@@ -12,6 +14,9 @@ notice a change. The rules:
 * If writes fail for 30 s, or the next failure would stop them for a minute without a maintenance, a page
   follows within 30 s. It fires without a gap until that is over, and no sidecar reports ``ok``. If a voter
   restarts in that minute and its main loop stays silent, the time to catch up replaces the minute.
+  The restart time is added to both.
+* Each notification needs a person, as in the examination: none in routine work, none about a healthy member,
+  no second one unless the effect got worse, and none after the repair. Each ends within 90 s of the repair.
 * While a leader commits, no sidecar has a ``peers.json``, or reports the quorum as lost.
 * Sidecars that receive the reports of the same sidecars agree on leader, writes and problems within 4 s.
   They are not compared while one of them still counts a late report.

@@ -26,6 +26,7 @@ from bench.shared.simulator.script import MAJORITY, NODES
 from bench.shared.simulator.world import World
 from bench.shared.summary import finish, table
 from bench.simulation.advice import wrong_advice
+from bench.simulation.needed import needless_notifications
 from bench.simulation.operators import Answers, ask
 from bench.simulation.pager import missing_pages
 from bench.simulation.random_faults import Fault, end_of, random_faults, script_of
@@ -63,7 +64,8 @@ def run(seed: int, faults: Sequence[Fault], until: float) -> tuple[World, Answer
 
 def check(world: World, history: Answers) -> list[Violation]:
     """Return all broken invariants."""
-    return [*_wrong_states(world, history), *wrong_advice(world, history), *missing_pages(world, history)]
+    judges = _wrong_states, wrong_advice, missing_pages, needless_notifications
+    return [violation for judge in judges for violation in judge(world, history)]
 
 
 def _wrong_states(world: World, history: Answers) -> Iterator[Violation]:

@@ -36,14 +36,21 @@ INTERVAL: Final = 0.5
 SCRAPE_INTERVAL: Final = 5.0
 
 
-class Scrape(NamedTuple):
-    """What the alert rules read from one sidecar at the time ``at``."""
+class Series(NamedTuple):
+    """The labels of a series of ``raft_cluster_alert``."""
 
-    at: float
+    check: str
+    peer: str
+    missing: str
+    texts: tuple[str, ...]
+
+
+class Scrape(NamedTuple):
+    """What the alert rules read from one sidecar."""
+
     witness: float
     node: str
-    weights: dict[tuple[str, ...], float]
-    """``raft_cluster_alert`` of each critical problem, by its labels. The first label is the check."""
+    weights: dict[Series, float]
 
 
 class Answer(NamedTuple):
@@ -81,7 +88,8 @@ class Answers(StateHistory):
     def __init__(self, committing: list[str]) -> None:
         super().__init__()
         self.answers: dict[str, list[Answer]] = defaultdict(list)
-        self.scrapes: list[Scrape] = []
+        self.scrapes: dict[float, list[Scrape]] = {}
+        """By time, even if no sidecar answered."""
         self.committing = committing
 
 
@@ -91,11 +99,15 @@ def ask(world: World) -> Answers:
     simulation.history = answers = Answers(simulation.raft.committing)
 
     def ask_all(now: float) -> None:
-        for node, sidecar in simulation.sidecars.items():
-            if now not in world.not_running(node) and isinstance(sidecar, _Sidecar):
-                answers.answers[node].append(sidecar.answer(now))
-                if now % SCRAPE_INTERVAL == 0:
-                    answers.scrapes.append(sidecar.scrape(now))
+        running = [
+            sidecar
+            for node, sidecar in simulation.sidecars.items()
+            if now not in world.not_running(node) and isinstance(sidecar, _Sidecar)
+        ]
+        for sidecar in running:
+            answers.answers[sidecar.node].append(sidecar.answer(now))
+        if now % SCRAPE_INTERVAL == 0:
+            answers.scrapes[now] = [sidecar.scrape(now) for sidecar in running]
         simulation.at(now + INTERVAL, ask_all)
 
     simulation.at(INTERVAL, ask_all)
@@ -121,7 +133,8 @@ class _Sidecar(Sidecar):
         self._unserved_since: float | None = None
         super().__init__(simulation, node, now, ends, kept)
         self._metrics = VerdictMetrics(self.state, self._health)
-        self._settings = SidecarStatus(uses_reports=self.world.script.uses_reports)
+        script = self.world.script
+        self._settings = SidecarStatus(uses_reports=script.uses_reports, restart_time=script.restart_time)
         self._now, self._planned = now, simulation.planned
         events = EventRecorder(EventLog(1), self._wall, lambda _: None)
         self.overrides: OverrideService = OverrideService(self.state, events, self._wall, lambda: self._now)
@@ -133,9 +146,11 @@ class _Sidecar(Sidecar):
         observed = self._time(now)
         samples = dict(self._metrics.collect(self._health.verdict(self.state, observed), None, "", observed))
         ((_, witness),) = samples[metrics.WITNESS]
-        alerts = samples[metrics.ALERT]
-        weights = {labels: cast("float", weight) for labels, weight in alerts if "critical" in labels}
-        return Scrape(now, cast("float", witness), self.node, weights)
+        weights = {
+            Series(check, peer, missing, tuple(texts)): cast("float", weight)
+            for (check, peer, *texts, missing, _), weight in samples[metrics.ALERT]
+        }
+        return Scrape(cast("float", witness), self.node, weights)
 
     def report(self, now: float) -> Report | None:
         report = self._health.report(self.state, self._time(now))

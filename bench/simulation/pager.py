@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Iterator, Sequence
 from typing import Final
 
@@ -10,10 +9,8 @@ from bench.shared.simulator.invariants import Invariant, Violation
 from bench.shared.simulator.raft import STEP
 from bench.shared.simulator.spans import Spans
 from bench.shared.simulator.world import World
-from bench.simulation.operators import SCRAPE_INTERVAL, Answers, Scrape
-from raft_exporter.health.checks import BY_NAME
-from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
-from raft_exporter.health.checks.quorum import QUORUM_LOST
+from bench.simulation.alerts import firing
+from bench.simulation.operators import Answers
 
 WRITES_FAIL: Final = 30.0
 AT_RISK: Final = 60.0
@@ -22,19 +19,14 @@ TIME_TO_CATCH_UP: Final = 90.0
 """The same if a restarted voter is still busy, as with a snapshot (docs/operations.md)."""
 FOLLOWS_WITHIN: Final = 30.0
 """Seconds until a page that is due must fire."""
-_RANGE: Final = 210.0
-"""Seconds for which a page counts the last sample of a series that has vanished."""
-_CONFIRMED: Final = 2
-"""The lowest ``raft_cluster_alert`` that is more than a suspicion."""
-_HAS_VERDICT: Final = 3
-"""The lowest ``raft_cluster_witness`` of a sidecar that can judge its cluster."""
 
 
 def missing_pages(world: World, history: Answers) -> Iterator[Violation]:
     """Yield each time in which a page had to fire, but did not, or in which a sidecar said ok."""
-    firing = pages(history.scrapes)
+    alerts = firing(history.scrapes)
+    pages = Spans(span for labels, spans in alerts.items() if labels.severity == "critical" for span in spans)
     for start, end in page_is_due(world, history.committing):
-        for gap_start, gap_end in Spans([(start, end)]).without(firing):
+        for gap_start, gap_end in Spans([(start, end)]).without(pages):
             yield Violation(Invariant.NO_PAGE, f"{gap_start:.1f} to {gap_end:.1f} s")
         for node, answers in history.answers.items():
             if times := [
@@ -68,34 +60,4 @@ def _tolerated(world: World, since: float) -> float:
         for node, downtimes in world.script.process_down.items()
         for _, started in downtimes
     )
-    return TIME_TO_CATCH_UP if may_restore else AT_RISK
-
-
-def pages(scrapes: Sequence[Scrape]) -> Spans:
-    """Return when the critical alert of a check fires, by a model of rules/raft.alerts.yml."""
-    spans = []
-    last_samples: dict[tuple[str, ...], tuple[float, float]] = {}
-    fires_until: dict[str, float] = {}
-    for now, group in itertools.groupby(scrapes, key=lambda scrape: scrape.at):
-        answering = list(group)
-        witness = max(scrape.witness for scrape in answering)
-        for scrape in answering:
-            last_samples |= {
-                (*labels, scrape.node): (now, weight) for labels, weight in scrape.weights.items()
-            }
-        for (check, *_), (scraped_at, weight) in last_samples.items():
-            if _raises(check, weight, now - scraped_at, witness, fires=now <= fires_until.get(check, -1)):
-                fires_until[check] = now + SCRAPE_INTERVAL + BY_NAME[check].keep_firing
-                spans.append((now, fires_until[check]))
-    return Spans(spans)
-
-
-def _raises(check: str, weight: float, age: float, witness: float, *, fires: bool) -> bool:
-    """Return whether the last sample of a series matches the rule of its check."""
-    is_present, is_overruled = age == 0, witness >= _HAS_VERDICT
-    is_suspected = is_present and weight > 1 and not is_overruled
-    if check == QUORUM_LOST.name:
-        return (is_present and weight >= _CONFIRMED) or is_suspected or (fires and not is_overruled)
-    if check == WRITES_UNKNOWN.name:
-        return weight > witness if is_present else fires and weight > 0 and age < _RANGE
-    return (weight >= _CONFIRMED and age < _RANGE) or (check == NO_LEADER.name and is_suspected)
+    return world.script.restart_time + (TIME_TO_CATCH_UP if may_restore else AT_RISK)

@@ -11,6 +11,8 @@ from msgspec import Struct
 
 from bench.shared.simulator.script import BOOT, NODES, Firewall, Script, Service
 from bench.shared.simulator.spans import Span
+from bench.simulation.needed import ENDED
+from tests.exam.needed import RESTART_TIME
 
 _START: Final = 4.0
 """Seconds until the first fault."""
@@ -51,6 +53,7 @@ class FaultKind(StrEnum):
     SHARED_OVERRIDES = "the sidecars share their overrides"
     NO_STORE = "the sidecars have no store"
     REQUESTS_FAIL = "serves no requests"
+    RESTART_TIME = "the sidecars have a restart time"
 
 
 _FAILURES: Final = list(FaultKind)[: list(FaultKind).index(FaultKind.FIREWALL)]
@@ -73,6 +76,12 @@ _LASTING: Final = (
     *(FaultKind.CUT_LINK, FaultKind.FIREWALL, FaultKind.FIREWALL, FaultKind.REQUESTS_FAIL),
 )
 _INTERRUPTIONS: Final = (FaultKind.KILL_SIDECAR, FaultKind.FREEZE_SIDECAR, FaultKind.POWER_OFF)
+
+_ROUTINE: Final = 0.1
+"""The share of the simulations with restarts that nobody has announced."""
+_AWAY: Final = (5.0, 28.0)
+_BETWEEN: Final = (6.0, 30.0)
+"""The seconds that such a restart takes, and those until the next one."""
 
 _FIELDS: Final = {
     FaultKind.KILL: "process_down",
@@ -109,12 +118,14 @@ class Fault(Struct, frozen=True):
 
 
 def random_faults(seed: int) -> list[Fault]:
-    """Return a long incident, or one to three short failures and the circumstances in which they happen.
+    """Return a long incident, routine work, or one to three short failures and their circumstances.
 
     The other failures start during the first one, or soon after it. Half of them hit the same node.
     """
     if (rng := random.Random(f"incident {seed}")).random() < _LONG_INCIDENTS:
         return list(_long_incident(rng))
+    if (rng := random.Random(f"routine {seed}")).random() < _ROUTINE:
+        return list(_routine_work(rng))
     rng = random.Random(f"faults {seed}")
     nodes = rng.choice((NODES[:3], NODES))
     victim = rng.choice(nodes)
@@ -136,6 +147,21 @@ def _long_incident(rng: random.Random) -> Iterator[Fault]:
         yield Fault(rng.choice(_INTERRUPTIONS), (rng.choice(nodes),), span)
     if rng.random() < 0.5:
         yield Fault(FaultKind.KILL_SIDECAR, (rng.choice(nodes),), (round(rng.uniform(40, 60), 2), end))
+    yield from (Fault(kind, ()) for kind in (FaultKind.NO_STORE, FaultKind.WRITES) if rng.random() < 0.5)
+    if nodes != NODES:
+        yield Fault(FaultKind.THREE_VOTERS, ())
+
+
+def _routine_work(rng: random.Random) -> Iterator[Fault]:
+    """Yield a restart of three servers, hosts or sidecars in turn. The last one can take too long."""
+    nodes, start = rng.choice((NODES[:3], NODES[:3], NODES)), 5 * _START
+    times = [_AWAY, _AWAY, rng.choice((_AWAY, _LONG_INCIDENT))]
+    for node, away in zip(rng.sample(nodes, len(times)), times, strict=True):
+        kind = rng.choice((FaultKind.KILL, FaultKind.POWER_OFF, FaultKind.POWER_OFF, FaultKind.KILL_SIDECAR))
+        end = round(start + rng.uniform(*away), 2)
+        yield Fault(kind, (node,), (start, end))
+        start = round(end + rng.uniform(*_BETWEEN), 2)
+    yield Fault(FaultKind.RESTART_TIME, ())
     yield from (Fault(kind, ()) for kind in (FaultKind.NO_STORE, FaultKind.WRITES) if rng.random() < 0.5)
     if nodes != NODES:
         yield Fault(FaultKind.THREE_VOTERS, ())
@@ -189,8 +215,9 @@ def script_of(faults: Sequence[Fault], until: float, seed: int) -> Script:
 
 def end_of(faults: Sequence[Fault]) -> float:
     """Return when a simulation with these faults ends, in seconds."""
-    slow = any(fault.kind in _ALWAYS for fault in faults)
-    return max(fault.span[1] for fault in faults) + BOOT + (_LONG_REST if slow else _REST)
+    kinds = {fault.kind for fault in faults}
+    rest = (_LONG_REST if kinds & _ALWAYS else _REST) + (ENDED if FaultKind.RESTART_TIME in kinds else 0.0)
+    return max(fault.span[1] for fault in faults) + BOOT + rest
 
 
 def _fault(rng: random.Random, nodes: Sequence[str], victim: str, earliest: float, latest: float) -> Fault:
@@ -230,6 +257,8 @@ def _add_circumstance(script: Script, fault: Fault) -> None:
             script.writes = True
         case FaultKind.NO_STORE:
             script.has_store = False
+        case FaultKind.RESTART_TIME:
+            script.restart_time = RESTART_TIME
         case FaultKind.REQUESTS_FAIL:
             script.requests_fail[fault.nodes[0]].append(fault.span)
         case _:

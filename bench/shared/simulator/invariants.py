@@ -30,6 +30,10 @@ class Invariant(StrEnum):
     NO_PERMISSION = "a healthy cluster gets no yes for a restart"
     NO_PAGE = "no page fires while writes fail, or while the next failure would stop them"
     FALSE_OK = "a sidecar says ok at such a time"
+    NEEDLESS = "a notification needs no action, or blames a healthy member"
+    SECOND_NOTIFICATION = "one cause notifies twice"
+    LATE_NOTIFICATION = "a first notification comes after the repair"
+    ENDLESS = "a notification does not end"
 
 
 class Violation(NamedTuple):

@@ -103,6 +103,8 @@ class Script:
     """Whether the sidecars have the same ``web.token_file``."""
     has_store: bool = True
     """Whether a sidecar that restarts finds its saved state."""
+    restart_time: float = 0.0
+    """``cluster.restart_time`` of all sidecars."""
 
     @property
     def majority(self) -> int:
