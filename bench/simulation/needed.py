@@ -48,8 +48,8 @@ def _title(alert: Alert) -> str:
 
 
 def _alert(sent: Notification) -> Alert:
-    name, severity, peer, _ = sent.labels
-    return Alert(name, *sent.span, severity=severity, peer=peer, member=peer, notified=sent.at)
+    name, severity, peer, missing = sent.labels
+    return Alert(name, *sent.span, severity=severity, peer=peer or missing, member=peer, notified=sent.at)
 
 
 def _writes(world: World, committing: Sequence[str]) -> list[Write]:

@@ -97,6 +97,13 @@ inhibit_rules:
   - source_matchers: [alertname = RaftTwoClusters]
     target_matchers: [alertname = RaftStaleLeader]
     equal: [cluster, namespace, external_cluster, peer]
+  # One network fault looks different from each side.
+  - source_matchers: [alertname = RaftPeerOffline]
+    target_matchers: [alertname = RaftNodeIsolated]
+    equal: [cluster, namespace, external_cluster, peer]
+  - source_matchers: [alertname = RaftPartialPartition]
+    target_matchers: [alertname =~ "RaftReplicationStalled|RaftFollowerLagging"]
+    equal: [cluster, namespace, external_cluster, peer]
   # Notify once if all sidecars are down.
   - source_matchers: [alertname = RaftNoReporters]
     target_matchers: [alertname = RaftExporterDown]

@@ -69,6 +69,19 @@ def test_each_notification_needs_a_person(away, problems, broken):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    ("kind", "nodes", "ticket"),
+    [
+        (FaultKind.ISOLATE, ("n1",), "RaftPeerOffline"),
+        (FaultKind.CUT_LINK, ("n1", "n3"), "RaftPartialPartition"),
+    ],
+)
+def test_a_network_fault_in_a_cluster_of_five_opens_one_ticket(kind, nodes, ticket):
+    _, history = run(720066, [Fault(FaultKind.WRITES, ()), Fault(kind, nodes, (6.63, 80))], until=80)
+    assert [each.labels.alertname for each in notifications(firing(history.scrapes))] == [ticket]
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize(("settings", "sent"), [([RESTART_TIME], []), ([], ["n2", "n3"])])
 def test_only_the_restart_time_makes_reboots_silent(settings, sent):
     reboots = [Fault(FaultKind.POWER_OFF, ("n2",), (20, 48)), Fault(FaultKind.POWER_OFF, ("n3",), (60, 88))]

@@ -43,6 +43,7 @@ class Alert(Span):
 
     severity: str = "warning"
     peer: str = ""
+    """The id of its member. Several are separated by commas."""
     member: str = ""
     """The name of the server with the id ``peer``."""
     summary: str = ""

@@ -69,6 +69,6 @@ def _repeats(history, first, second):
     if first.notified == second.notified and (_effect(first), first.name) <= (_effect(second), second.name):
         return False
     is_same_step = history.step_at(first.began) is history.step_at(second.began)
-    is_same_member = len({first.peer, second.peer} - {""}) <= 1
+    is_same_member = not first.peer or set(second.peer.split(",")) <= {"", *first.peer.split(",")}
     new_faults = [each for each in history.absences if first.began < each.began < second.notified]
     return is_same_step and is_same_member and not new_faults

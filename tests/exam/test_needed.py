@@ -16,6 +16,10 @@ def about(member, name, began):
     return Alert(name, began, inf, peer=f"id of {member}", member=member, notified=began + 1)
 
 
+def at_risk(missing, began):
+    return Alert(AT_RISK, began, severity="critical", peer=missing, notified=began + 1)
+
+
 @examples(
     "routine, away, alerts, broken",
     {
@@ -43,6 +47,8 @@ def about(member, name, began):
         ),
         "the first has ended": (False, DOWN, [page(LOST, 70, 110), page(AT_RISK, 120)], []),
         "a new fault": (False, [*DOWN, Span("n2", 110, 190)], [page(AT_RISK, 105), page(AT_RISK, 160)], []),
+        "one more member": (False, DOWN, [at_risk("n1", 105), at_risk("n1,n2", 120)], []),
+        "one member fewer": (False, DOWN, [at_risk("n1,n2", 105), at_risk("n1", 120)], [Rule.ONLY_ONCE]),
         "just after the repair": (False, DOWN, [ticket(OFFLINE, 200)], []),
         "long after the repair": (False, DOWN, [ticket(OFFLINE, 215)], [Rule.NOT_AFTER_THE_REPAIR]),
         "the right member": (False, DOWN, [about("n1", OFFLINE, 100)], []),

@@ -123,6 +123,20 @@ def test_offline_member_inhibits_consequences_for_the_same_member():
     )
 
 
+@pytest.mark.parametrize(
+    ("cause", "effect"),
+    [
+        ("RaftPeerOffline", "RaftNodeIsolated"),
+        ("RaftPartialPartition", "RaftReplicationStalled"),
+        ("RaftPartialPartition", "RaftFollowerLagging"),
+    ],
+)
+def test_a_network_fault_opens_one_ticket_for_its_member(cause, effect):
+    assert inhibits(labels_of(cause), labels_of(effect))
+    assert not inhibits(labels_of(effect), labels_of(cause))
+    assert not inhibits(labels_of(cause), labels_of(effect, peer="n2"))
+
+
 def test_each_member_has_its_own_ticket():
     """Prometheus repeats resolved alerts, and Alertmanager then sends their whole group again."""
     shared, route = (each for each in SETTINGS["route"]["routes"] if each["receiver"] == "ticket")
