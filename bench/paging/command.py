@@ -38,7 +38,7 @@ ALONE: Final = "without Prometheus"
 
 _HOLD: Final = Thresholds.of(1.0).join_grace
 _PATIENCE: Final = 180.0
-_LATEST_START: Final = 15.0
+_LONGEST_INTERVAL: Final = 15.0
 
 
 class Trial:
@@ -63,6 +63,7 @@ class Trial:
                     until(what, partial(notified_at, observer, name, page), _PATIENCE)
                 notified = partial(notified_at, direct, name, page)
                 until(f"{name}: {page.alert}, from the sidecars", notified, _PATIENCE)
+            time.sleep(_LONGEST_INTERVAL)  # one sidecar raises an alert before all have been scraped
 
     def moments(self, name: str, observer: Observer, page: Page) -> Moments:
         """Return the time of each step."""
@@ -105,7 +106,7 @@ def measure(n: int, seed: int, home: Path) -> dict[tuple[str, str, str], list[di
             for observer in observers:
                 until("all clusters healthy", partial(observer.sees_whole, *clusters), _PATIENCE)
             plays = [
-                threads.submit(trial.play, name, observers, direct, rng.uniform(0, _LATEST_START))
+                threads.submit(trial.play, name, observers, direct, rng.uniform(0, _LONGEST_INTERVAL))
                 for name, trial in trials.items()
             ]
             for play in plays:

@@ -161,6 +161,13 @@ def test_a_page_without_its_cause_is_false() -> None:
     assert rules(verdict.pages(killed(3, 20.0), [page("RaftSplitBrain")], END)) == ["false page"]
 
 
+def test_a_broken_link_can_cost_one_voter() -> None:
+    cut, at_risk = Fault(Kind.ONE_WAY_CUT, "n2", "n5", 1.0, 15.0), [page("RaftQuorumAtRisk")]
+    assert rules(verdict.pages([cut], at_risk, END)) == ["false page"]
+    assert rules(verdict.pages(killed(1, 20.0), at_risk, END)) == ["false page"]
+    assert rules(verdict.pages([cut, *killed(1, 20.0)], at_risk, END)) == []
+
+
 def test_a_cluster_whose_nodes_are_all_isolated_has_lost_its_quorum() -> None:
     faults = [Fault(Kind.KILL, "n5", "", 1.0, 9.0), Fault(Kind.PARTITION, "n1", "n3", 2.0, 7.0)]
     assert rules(verdict.pages(faults, [page("RaftQuorumLost")], END)) == []

@@ -207,8 +207,8 @@ def pages(faults: Sequence[Fault], notifications: Iterable[Notification], end: f
         if each.status == "firing":
             sent[each.alerts[0].name].append(each)
     worlds = [World(faults, fault.began) for fault in faults]
-    spare = min((_spare_voters(world, _possibly_down) for world in worlds), default=2)
     for name, notified in sent.items():
+        spare = min((_fewest_spare_voters(world, name) for world in worlds), default=2)
         incidents = len({alert.labels.get("peer", "") for each in notified for alert in each.alerts})
         if len(notified) > incidents:
             yield Violation("duplicate page", end, f"{len(notified)} pages {name} for {incidents} incidents")
@@ -217,6 +217,12 @@ def pages(faults: Sequence[Fault], notifications: Iterable[Notification], end: f
     lost = _longest_quorum_loss(faults, end)
     if lost > _PAGED_AFTER and not sent:
         yield Violation("missing page", end, f"the quorum was lost for {lost:.0f} s")
+
+
+def _fewest_spare_voters(world: World, alert: str) -> int:
+    """One end of a broken link can be the leader. The other end is then online, but stores no entries."""
+    is_unfed = alert == "RaftQuorumAtRisk" and any(map(world.broken_link, world.voters))
+    return _spare_voters(world, _possibly_down) - is_unfed
 
 
 def _spare_voters(world: World, is_down: Callable[[frozenset[str]], bool]) -> int:
