@@ -24,6 +24,10 @@ _SECONDS: Final = 10.0
 _RETRY: Final = 60.0
 _LONGEST_RETRY: Final = 3600.0
 """Time after a failure. It doubles with each status 500: Consul logs an error if a value is not a number."""
+_AFTER_TIMEOUT: Final = (1.0, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0)
+"""Seconds after each of several late answers in a row. A server whose disk begins to hang is often slow."""
+_SAME_INTERVAL: Final = 3
+"""After so many late answers, the next one is still about the interval that was due."""
 _HEARTBEATS: Final = 10
 """A leader with two followers sends more per interval, even with a HeartbeatTimeout of 10 s."""
 _TAKEOVER: Final = 5.0
@@ -76,7 +80,7 @@ class Intervals:
         self._main_loop = MainLoop()
         self._timestamp = ""
         self._had_hung_leader = False
-        self._retry = _RETRY
+        self._retry, self._timeouts = _RETRY, 0
         self._asked_at = self._ended_at = self._due = self._hurry_until = NEVER
         self._ended_by = float("inf")
         """The latest time at which the last interval can have ended."""
@@ -86,7 +90,8 @@ class Intervals:
 
         A hang is detected sooner if an earlier response had a sign of the main loop.
         """
-        self._due, self._hurry_until, self._retry = NEVER, now + _TAKEOVER, _RETRY
+        self._due, self._hurry_until = NEVER, now + _TAKEOVER
+        self._retry, self._timeouts = _RETRY, 0
 
     async def ask(self, api: Api, path: str, now: float, *, is_needed: bool = True) -> list[Evidence]:
         """Return the evidence of a new interval. It is empty if there is none, or if the request fails."""
@@ -94,21 +99,18 @@ class Intervals:
             self.reset()
         if not is_needed or now < self._due:
             return []
-        status = 0
+        status, is_late = 0, False
         try:
             async with asyncio.timeout(OPTIONAL_SHARE * api.timeout):
                 answer = await api.get(path)
             status = answer.status
             interval = _INTERVAL.decode(answer.body) if status == 200 else None
-        except (TimeoutError, NodeError, msgspec.DecodeError, UnicodeDecodeError):
-            interval = None
+        except (TimeoutError, NodeError, msgspec.DecodeError, UnicodeDecodeError) as error:
+            interval, is_late = None, isinstance(error, TimeoutError)
         if interval is None:
-            self._asked_at = NEVER
-            if now >= self._hurry_until:
-                self._due = now + self._retry
-                self._retry = min(2 * self._retry, _LONGEST_RETRY) if status == 500 else _RETRY
+            self._pause(now, status, is_late=is_late)
             return []
-        self._retry = _RETRY
+        self._retry, self._timeouts = _RETRY, 0
         before, self._asked_at = self._asked_at, now
         if interval.timestamp == self._timestamp:
             return []
@@ -122,6 +124,17 @@ class Intervals:
         self._ended_at = min(max(before, self._ended_at + _SECONDS), now)
         self._main_loop.add(interval.signs, self._ended_at)
         return self._evidence(interval, now - self._ended_at)
+
+    def _pause(self, now: float, status: int, *, is_late: bool) -> None:
+        """Decide when to repeat a request that has failed."""
+        if not is_late or self._timeouts >= _SAME_INTERVAL:
+            self._asked_at = NEVER
+        if is_late and self._timeouts < len(_AFTER_TIMEOUT):
+            self._due = now + _AFTER_TIMEOUT[self._timeouts]
+            self._timeouts += 1
+        elif now >= self._hurry_until:
+            self._due = now + self._retry
+            self._retry = min(2 * self._retry, _LONGEST_RETRY) if status == 500 else _RETRY
 
     def _evidence(self, interval: _Interval, age: float) -> list[Evidence]:
         hung_before, self._had_hung_leader = self._had_hung_leader, interval.has_hung_leader

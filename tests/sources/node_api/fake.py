@@ -118,7 +118,7 @@ async def stop_patient_requests():
 
 
 class Direct(Api):
-    """Answers at once and without a network, by path: with a body, an Answer or a NodeError.
+    """Answers at once and without a network, by path: with a body, an Answer or an error.
 
     No timeout expires before an answer, however busy the machine is. Requests for other paths hang, until the
     test completes their future in ``requests``.
@@ -137,7 +137,7 @@ class Direct(Api):
         if path not in self._answers:
             return await self.requests[-1]
         answer = self._answers[path]
-        if isinstance(answer, NodeError):
+        if isinstance(answer, NodeError | TimeoutError):
             raise answer
         return (
             answer if isinstance(answer, HttpAnswer) else HttpAnswer(200, "application/json", encoded(answer))

@@ -93,6 +93,24 @@ async def test_failed_requests_are_repeated_at_once_for_five_seconds_after_a_nod
     assert len(api.requests) == 1 + 6
 
 
+@pytest.mark.parametrize(("late", "known_at"), [(1, 21), (3, 24), (4, 30)])
+async def test_late_answers_delay_the_evidence_of_a_hang_only_by_seconds(late, known_at):
+    intervals, heard = Intervals(), []
+    for now in range(35):
+        body = interval(now // 10, **(HEALTHY if now < 20 else {"heartbeat": 28}))
+        api = Direct({"/metrics": TimeoutError() if now >= 20 and late else body})
+        heard += [now] * bool(await intervals.ask(api, "/metrics", now))
+        late -= len(api.requests) if now >= 20 and late else 0
+    assert heard[:2] == [10, known_at]
+
+
+async def test_a_server_that_is_always_late_soon_gets_one_request_a_minute():
+    api, intervals = Direct({"/metrics": TimeoutError()}), Intervals()
+    for now in range(200):
+        await intervals.ask(api, "/metrics", now)
+    assert len(api.requests) == len([0, 1, 2, 4, 8, 16, 32, 64, 124, 184])
+
+
 async def test_an_endpoint_that_logs_an_error_each_time_gets_fewer_and_fewer_requests():
     api, intervals = (
         Direct({"/metrics": HttpAnswer(500, "text/plain", b"unsupported value: NaN")}),
