@@ -2,14 +2,9 @@
 
 from __future__ import annotations
 
-import re
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from functools import cache
-from pathlib import Path
-from typing import Any, Final, NamedTuple
-
-import yaml
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final, NamedTuple
 
 from bench.shared.simulator.spans import Span, Spans
 from bench.simulation.operators import SCRAPE_INTERVAL, Scrape, Series
@@ -18,8 +13,8 @@ from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
 from raft_exporter.health.checks.quorum import QUORUM_LOST
+from tests.lab.alertmanager_example import SETTINGS, inhibits, matches
 
-_ALERTMANAGER: Final = Path(__file__).parents[2] / "deploy/alertmanager/alertmanager.yml"
 _RANGE: Final = {Severity.CRITICAL: 210.0, Severity.WARNING: 150.0}
 """Seconds for which a rule counts the last sample of a series that has vanished."""
 _CONFIRMED: Final = 2
@@ -77,33 +72,14 @@ def _raises(check: str, weight: float, age: float, witness: float, *, fires: boo
 def notifications(alerts: Mapping[Labels, Spans]) -> Iterator[Notification]:
     """Yield the first notification for each time that an alert fires, unless it is inhibited to its end."""
     for labels, spans in alerts.items():
-        route = next(each for each in _settings()["route"]["routes"] if _matches(labels, each["matchers"]))
+        target = labels._asdict()
+        route = next(each for each in SETTINGS["route"]["routes"] if matches(each["matchers"], target))
         wait, interval = parse_duration(route["group_wait"]), parse_duration(route["group_interval"])
-        inhibited = Spans(span for other in alerts if _inhibits(other, labels) for span in alerts[other])
+        sources = (other for other in alerts if other != labels and inhibits(other._asdict(), target))
+        inhibited = Spans(span for other in sources for span in alerts[other])
         for began, ended in spans:
             at = began + wait
             while at in inhibited:
                 at += interval
             if at < ended:
                 yield Notification(labels, (began, ended), at)
-
-
-def _inhibits(source: Labels, target: Labels) -> bool:
-    return source != target and any(
-        _matches(source, rule["source_matchers"])
-        and _matches(target, rule["target_matchers"])
-        and all(getattr(source, name, "") == getattr(target, name, "") for name in rule["equal"])
-        for rule in _settings()["inhibit_rules"]
-    )
-
-
-def _matches(labels: Labels, matchers: Iterable[str]) -> bool:
-    return all(
-        bool(re.fullmatch(pattern.strip('"'), getattr(labels, name))) != operator.startswith("!")
-        for name, operator, pattern in map(str.split, matchers)
-    )
-
-
-@cache
-def _settings() -> dict[str, Any]:
-    return dict(yaml.safe_load(_ALERTMANAGER.read_text()))

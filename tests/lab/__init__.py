@@ -8,4 +8,5 @@
 | cause a fault | ``faults`` |
 | write through each server | ``writer`` |
 | receive notifications | ``monitoring.Alerting`` |
+| ask what the example for Alertmanager inhibits | ``alertmanager_example`` |
 """

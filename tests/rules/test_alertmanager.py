@@ -1,22 +1,17 @@
 """Routes and inhibitions of the example configuration for Alertmanager."""
 
-import re
 import subprocess
-from pathlib import Path
 
 import pytest
-import yaml
 
 from raft_exporter.health.alerts.prometheus_series import HELD, OUTAGE_HELD
 from raft_exporter.health.checks import BY_NAME
+from tests.lab.alertmanager_example import CONFIG, MATCHER, SETTINGS, inhibits, matches
 from tests.lab.programs import find
 from tests.rules import rulebook
 
-CONFIG = Path(__file__).parents[2] / "deploy" / "alertmanager" / "alertmanager.yml"
 RECEIVERS = {"critical": "pager", "warning": "ticket", "info": "none"}
 ALERTS = {name: rule.source for name, rule in rulebook.ALERTS.items()}
-SETTINGS = yaml.safe_load(CONFIG.read_text())
-MATCHER = re.compile(r'(\w+) (=~|!~|=) "?([^"]+)"?')
 
 every_alert = pytest.mark.parametrize("name", ALERTS)
 
@@ -45,26 +40,6 @@ def labels_of(name, *, cluster="orders", peer="n1"):
         "cluster": cluster,
         "peer": peer,
     }
-
-
-def matches(matchers, labels):
-    found = [MATCHER.fullmatch(matcher) for matcher in matchers]
-    assert all(found), matchers
-    return all(
-        bool(re.fullmatch(re.escape(value) if sign == "=" else value, labels.get(label, "")))
-        != (sign == "!~")
-        for label, sign, value in (match.groups() for match in found if match)
-    )
-
-
-def inhibits(source, target):
-    """Return whether the first alert inhibits the second (Alertmanager's inhibit.go)."""
-    return any(
-        matches(rule["source_matchers"], source)
-        and matches(rule["target_matchers"], target)
-        and all(source.get(label, "") == target.get(label, "") for label in rule["equal"])
-        for rule in SETTINGS["inhibit_rules"]
-    )
 
 
 def inhibited_by(name):
