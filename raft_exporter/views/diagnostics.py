@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from msgspec import Struct
 
 from raft_exporter.cluster.addresses import host_of
-from raft_exporter.cluster.evidence import Sign, expires_soon
+from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.facts import probe_unanswered
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.member import Member, age
@@ -112,7 +112,7 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
 
 def _certificates(around: DiagnosticsInput) -> Iterator[Check]:
     for file in around.certificate_files:
-        is_due = expires_soon(file.certificate.unix_end - around.unix_time, file.certificate.lifetime)
+        is_due = file.is_due(around.unix_time)
         hint = "renew the file, on each host with a copy; the sidecar picks it up by itself" if is_due else ""
         yield Check("certificate", not is_due, file.when(around.unix_time).removesuffix("."), hint)
 

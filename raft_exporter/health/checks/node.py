@@ -8,7 +8,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from raft_exporter.cluster.addresses import differ
-from raft_exporter.cluster.evidence import Role, Sign, expires_soon
+from raft_exporter.cluster.evidence import Role, Sign
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import DOWN, Reason, State
 from raft_exporter.health.checks import causes
@@ -23,7 +23,7 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.checks.needs import DISK, SNAPSHOTS, has_disk, has_status
-from raft_exporter.health.inputs.durations import in_words
+from raft_exporter.health.inputs.durations import expiry
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.health.voters.standing import Absence
 
@@ -311,8 +311,7 @@ TOKEN_REFUSED: Final = HealthCheck(
 def _token_expiring(seen: CheckInput) -> Iterator[Finding]:
     left = seen.sidecar.token_ends_in
     if left is not None:
-        when = f"expires in {in_words(left)}" if left > 0 else "has expired"
-        yield Finding(detail=f"Its token {when}, and can't be renewed.{_token_file(seen)}")
+        yield Finding(detail=f"Its token {expiry(left)}, and can't be renewed.{_token_file(seen)}")
 
 
 TOKEN_EXPIRING: Final = HealthCheck(
@@ -330,9 +329,8 @@ TOKEN_EXPIRING: Final = HealthCheck(
 
 
 def _sidecar_certificate(seen: CheckInput) -> Iterator[Finding]:
-    files, now = seen.sidecar.certificate_files, seen.sidecar.unix_time
-    due = [file for file in files if expires_soon(file.certificate.unix_end - now, file.certificate.lifetime)]
-    if due:
+    now = seen.sidecar.unix_time
+    if due := [file for file in seen.sidecar.certificate_files if file.is_due(now)]:
         yield Finding(detail=min(due, key=lambda file: file.certificate.unix_end).when(now))
 
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from msgspec import Struct
 
-from raft_exporter.cluster.evidence import Sign
-from raft_exporter.health.inputs.durations import in_words
+from raft_exporter.cluster.evidence import Sign, expires_soon
+from raft_exporter.health.inputs.durations import expiry
 
 
 class Certificate(Struct, frozen=True):
@@ -31,8 +31,11 @@ class CertificateFile(Struct, frozen=True):
 
     def when(self, unix_time: float) -> str:
         """Return a sentence with the file and its expiry."""
-        left = self.certificate.unix_end - unix_time
-        return f"{self.path} ({self.key}) {f'expires in {in_words(left)}' if left > 0 else 'has expired'}."
+        return f"{self.path} ({self.key}) {expiry(self.certificate.unix_end - unix_time)}."
+
+    def is_due(self, unix_time: float) -> bool:
+        """Return whether the file is due for renewal."""
+        return expires_soon(self.certificate.unix_end - unix_time, self.certificate.lifetime)
 
 
 class CertificateHistory:

@@ -9,3 +9,8 @@ def in_words(seconds: float) -> str:
         if seconds >= 2 * length:
             return f"{seconds / length:.0f} {unit}"
     return "a minute"
+
+
+def expiry(seconds_left: float) -> str:
+    """Return the end of a sentence about a token or a certificate."""
+    return f"expires in {in_words(seconds_left)}" if seconds_left > 0 else "has expired"
