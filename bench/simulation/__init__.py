@@ -2,7 +2,7 @@
 
 The runs have three or five voters, writes, maintenances with clocks that differ, sidecars without reports,
 and firewalls. A fifth of them have an incident of about two minutes, in which sidecars die, pause and
-restart, and hosts reboot. Some others have a restart time of 45 s, and restarts that nobody has announced.
+restart, and hosts reboot. Some others have unannounced restarts, with a restart time of 45 s.
 The sidecars run the product's code. The rules of their checks are a model, and so is Alertmanager, which
 reads the shipped file. The alerts that only Prometheus raises are missing.
 

@@ -78,7 +78,7 @@ _LASTING: Final = (
 _INTERRUPTIONS: Final = (FaultKind.KILL_SIDECAR, FaultKind.FREEZE_SIDECAR, FaultKind.POWER_OFF)
 
 _ROUTINE: Final = 0.1
-"""The share of the simulations with restarts that nobody has announced."""
+"""The share of the simulations with unannounced restarts."""
 _AWAY: Final = (5.0, 28.0)
 _BETWEEN: Final = (6.0, 30.0)
 """The seconds that such a restart takes, and those until the next one."""

@@ -176,7 +176,7 @@ class Members(dict[str, Member]):
         return [seats[each] for each in self.voters], [seat for each, seat in seats.items() if each.removed]
 
     def drop_removed(self, roster: Roster) -> None:
-        """Drop each removed member that is online again, or whose seat is filled or no longer wanted."""
+        """Drop each removed member that is online again, or that has no seat in the roster."""
         for peer, member in list(self.items()):
             if member.removed and (member.detected.state is State.ONLINE or not roster.has_seat(peer)):
                 self._forget(peer)

@@ -293,6 +293,7 @@ class HealthChecks:
         reasons = (
             dict.fromkeys(BY_NAME, WhyCantTell.WARMING_UP) if has_just_woken else findings.cant_tell.checks
         )
+        at_risk = findings.firing.get((QUORUM_AT_RISK.name, ""))
         return Assessment(
             leader=known.leader.id or "",
             leaderless=known.leader.exists is False,
@@ -316,9 +317,7 @@ class HealthChecks:
             uptime=now - state.started_at,
             signs=tuple(own_signs(known, self.sidecar, self._trends)),
             applies_nothing=applies_nothing(known, self._trends),
-            at_risk=tuple(at_risk.members)
-            if (at_risk := findings.firing.get((QUORUM_AT_RISK.name, "")))
-            else (),
+            at_risk=tuple(at_risk.members) if at_risk else (),
             absences=self.absences.report(now),
             waiting=tuple(
                 (*key, seconds)

@@ -43,8 +43,11 @@ def unannounced_restarts(exam):
             exam.stop(server, allowed=False)
             if number == 1:
                 cluster.power_off(server)
-            time.sleep(_AWAY)
-            cluster.power_on(server) if number == 1 else exam.start(server)
+                time.sleep(_AWAY)
+                cluster.power_on(server)
+            else:
+                time.sleep(_AWAY)
+                exam.start(server)
         exam.until_healthy()
         time.sleep(CATCH_UP)
 

@@ -81,7 +81,7 @@ class AlertSeries(NamedTuple):
     covered_at: float = NEVER
     """When Alertmanager last inhibited it."""
     has_notified: bool = False
-    """Only then is it held. Otherwise, its first notification could come after the repair."""
+    """Only such a series is held. Otherwise, its first notification could come after the repair."""
     yields: bool = False
     """Another page waits for its end."""
 

@@ -187,7 +187,7 @@ def _unexplained_risks(state: ClusterState, verdict: Verdict, now: float) -> Ite
 
 
 def _too_few_voters(state: ClusterState, sidecar: SidecarStatus) -> Iterator[Doubt]:
-    """Yield a doubt if voters are missing, and no check says so yet."""
+    """Yield a doubt if too few voters remain to tolerate a failure. The checks wait longer."""
     voters, expected = len(state.members.voters), state.roster.size
     if voters < FAULT_TOLERANT <= expected and VOTERS_MISSING.name not in sidecar.disabled:
         yield Doubt(

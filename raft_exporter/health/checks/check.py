@@ -264,7 +264,7 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     caused_by_restart: bool = False
     """It can fail while a server stops, starts, joins or catches up. So a maintenance mutes it."""
     counts_restarts: bool = False
-    """It says that a member restarts too often, so the restart time can't excuse it."""
+    """It reports a member that restarts too often, so it does not wait for the restart time."""
     means_no_majority: bool = False
     """It says that no majority works. To a node that is cut off, it always looks like that."""
     about_voters: bool = False

@@ -27,7 +27,7 @@ _LONGEST_RETRY: Final = 3600.0
 _AFTER_TIMEOUT: Final = (1.0, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0)
 """Seconds after each of several late answers in a row. A server whose disk begins to hang is often slow."""
 _SAME_INTERVAL: Final = 3
-"""After so many late answers, the next one is still about the interval that was due."""
+"""The number of late answers in a row after which the server still returns the interval that was due."""
 _HEARTBEATS: Final = 10
 """A leader with two followers sends more per interval, even with a HeartbeatTimeout of 10 s."""
 _TAKEOVER: Final = 5.0
