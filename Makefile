@@ -58,7 +58,8 @@ chaos: setup build/raftnode ## Run random faults on a real cluster and check all
 exam: setup $(call conda,servers) ## Examine routine work and faults on a secured cluster (root): SYSTEM=vault SEED=1 SECONDS=900
 	$(PYTHON_BIN) -m tests.exam $(if $(SYSTEM),--system $(SYSTEM)) $(if $(SEED),--seed $(SEED)) \
 		$(if $(SECONDS),--seconds $(SECONDS)) $(if $(VARIANT),--variant $(VARIANT)) $(if $(STEPS),--steps "$(STEPS)") \
-		$(if $(EXPORTER),--exporter "$(EXPORTER)") $(if $(LOGS),--logs "$(LOGS)")
+		$(if $(EXPORTER),--exporter "$(EXPORTER)") $(if $(LOGS),--logs "$(LOGS)") \
+		$(if $(MONTH),--month) $(if $(RESTART_TIME),--restart-time $(RESTART_TIME))
 
 .PHONY: exam-short
 exam-short: setup $(call conda,servers) ## Examine the main faults on Vault, OpenBao and Nomad (root; ten minutes)

@@ -19,11 +19,10 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.runtime.errors import DemoError
-from tests.exam import judge, steps
+from tests.exam import judge, month, steps
 from tests.exam.examination import Examination, require_examination
-from tests.exam.history import History, Step
+from tests.exam.history import RESTART_TIME, History, Step
 from tests.exam.monitor import Monitor
-from tests.exam.needed import RESTART_TIME
 from tests.exam.other_rules.cases import INCIDENTS
 from tests.exam.other_rules.server_metrics import CONSUL_EXPORTER
 from tests.exam.other_rules.trial import Trial
@@ -44,13 +43,14 @@ class Run:
     """Runs steps, and reports each violation once. ``options`` are those of ``make exam`` without STEPS."""
 
     def __init__(self, options, timeline):
-        self.options, self.timeline, self.history = options, timeline, History()
+        self.options, self.timeline = options, timeline
+        self.history = History(restart_time=options["RESTART_TIME"])
         self.violations, self.errors = [], []
 
     def step(self, exam, name):
         """Run one step. Routine work begins while the tickets of the last fault end."""
         kind, history = steps.STEPS[name], self.history
-        exam.rest(pages_only=kind.routine)
+        exam.rest(pages_only=kind.routine and not self.options["MONTH"])
         self.judge(time.time())
         voters = 3 if kind.shrinks else len(exam.cluster.servers)
         step = Step(
@@ -92,14 +92,19 @@ class Run:
         options = self.options | {"STEPS": ",".join(each.name for each in self.history.steps)}
         return shlex.join(["make", "exam", *(f"{key}={value}" for key, value in options.items() if value)])
 
+    def _sent(self, step):
+        messages = self.history.messages_of(step)
+        return ", ".join(f"{each.alert} ({each.receiver}, {each.at - step.began:.0f} s)" for each in messages)
+
     def summary(self):
         done = [each.name for each in self.history.steps if each.ended < inf]
         acknowledged = sum(each.acknowledged for each in self.history.writes)
-        notified = sum(each.notified < inf for each in self.history.alerts)
+        notified = len(self.history.messages)
         return "\n".join(
             [
                 f"SUMMARY: {len(done)} steps, {len(self.violations)} violations, {len(self.errors)} errors",
                 f"{acknowledged} of {len(self.history.writes)} writes acknowledged, {notified} notifications",
+                *(f"{each.name}: {self._sent(each) or 'nothing'}" for each in self.history.steps),
                 *(f'violation of "{each.rule}": {each.text}' for each in self.violations),
                 *(f"error in {each}" for each in self.errors),
                 self.command(),
@@ -118,7 +123,7 @@ def _schedule(exam, seed, seconds):
 def _examine(run, home, chosen, seconds, against):
     options, history, timeline = run.options, run.history, run.timeline
     exporter = shlex.split(options["EXPORTER"]) or THIS_CHECKOUT
-    restart_time = 0.0 if options["EXPORTER"] or against else RESTART_TIME
+    restart_time = 0.0 if options["EXPORTER"] else history.restart_time
     system = options["SYSTEM"]
     variant = replace(VARIANTS[options["VARIANT"]], scraped=bool(against), restart_time=restart_time)
     with ExitStack() as stack:
@@ -134,13 +139,15 @@ def _examine(run, home, chosen, seconds, against):
             trial = Trial(cluster, writer, monitor, history, timeline)
             trial.compare(lambda: run.step(trial, *chosen), against)
             return
-        exam = Examination(cluster, writer, monitor, history, timeline)
+        exam = (month.Month if options["MONTH"] else Examination)(cluster, writer, monitor, history, timeline)
         exam.until_reported()
         exam.expect_clean_doctor()
         for name in chosen or _schedule(exam, options["SEED"], seconds):
             run.step(exam, name)
         compare_report(exam)
         exam.rest()
+        for name in month.miscounted(history) if options["MONTH"] else ():
+            exam.complain(f"{name} sends a wrong number of notifications")
 
 
 def _ignore_stop_signals():
@@ -172,16 +179,21 @@ def _exit_if_impossible(system, against):
 @click.option("--seconds", default=900, show_default=True, help="No step begins after this time.")
 @click.option("--variant", type=click.Choice(list(VARIANTS)), help="Default: the first that the system has.")
 @click.option("--steps", "names", default="", help=f"Run these, with commas: {', '.join(steps.STEPS)}.")
+@click.option(
+    "--month", "is_month", is_flag=True, help="Run a month's routine work and incidents, and count."
+)
+@click.option("--restart-time", default=RESTART_TIME, show_default=True, help="Seconds, for the sidecars.")
 @click.option("--exporter", default="", help="The raft-exporter command to examine. Default: this checkout.")
 @click.option("--logs", type=click.Path(path_type=Path), help="Always keep the logs, in this new directory.")
 @click.option(
     "--against", type=click.Path(path_type=Path), help="Published rules. tests.exam.other_rules sets it."
 )
-def main(*, system, seed, seconds, variant, names, exporter, logs, against):
+def main(*, system, seed, seconds, variant, names, is_month, restart_time, exporter, logs, against):
     variant = chosen_variant(system, variant)
     chosen, possible = names.replace(",", " ").split(), steps.possible(SYSTEMS[system], VARIANTS[variant])
     if unknown := [each for each in chosen if each not in possible]:
         raise click.UsageError(f"--steps: expected some of {', '.join(possible)}, got {', '.join(unknown)}")
+    chosen = chosen or (month.events(possible, random.Random(seed)) if is_month else [])
     if against and not (
         system in INCIDENTS and variant == variants_of(system)[0] and len(chosen) == 1 and logs
     ):
@@ -194,6 +206,7 @@ def main(*, system, seed, seconds, variant, names, exporter, logs, against):
     home = (logs or Path(tempfile.mkdtemp(prefix=f"exam-{system}-"))).resolve()
     home.mkdir(parents=True, exist_ok=True)
     options = {"SYSTEM": system, "SEED": seed, "VARIANT": variant, "EXPORTER": exporter}
+    options |= {"MONTH": int(is_month), "RESTART_TIME": restart_time}
     run = Run(options, Timeline(home / "timeline.log"))
     run.timeline.say(f"examination of {system} ({variant}), seed {seed}, logs in {home}")
     for number in _STOP_SIGNALS:

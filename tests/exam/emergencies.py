@@ -20,6 +20,7 @@ DELIVERY = 30.0
 """Seconds for the vote, a scrape, the rules and Alertmanager."""
 RESOLUTION = 5.0
 """Seconds by which the writer and the readings of the logs can be late."""
+NO_WRITES = "writes failed"
 
 
 @dataclass(kw_only=True)
@@ -33,7 +34,7 @@ class Emergency(Span):
 def emergencies(history):
     """Return all emergencies, also the short ones. One that continues ends with its latest evidence."""
     outages = [
-        Emergency("writes failed", span.began, span.ended, serious=_outage_is_serious_at(history, span))
+        Emergency(NO_WRITES, span.began, span.ended, serious=_outage_is_serious_at(history, span))
         for span in _while_initialized(history, history.blocked())
         if span.ended - span.began >= RESOLUTION
     ]
@@ -52,12 +53,13 @@ def ongoing(history, now):
 
 def page_needed_from(history, emergency):
     """Return from when it needs a page. For a minute, time in which no sidecar can tell is added."""
-    needed_from, latest = emergency.serious, inf
+    wait = 0.0 if emergency.name == NO_WRITES else history.longer_wait
+    needed_from, latest = emergency.serious + wait, inf
     for previous, poll in pairwise(history.polls):
         if emergency.began <= poll.began <= needed_from and set(poll.statuses.values()) <= {"unknown"}:
             latest = min(latest, poll.ended + UNKNOWN_FOR + RESOLUTION)
             needed_from += poll.ended - previous.ended
-    return max(emergency.serious, min(needed_from, latest))
+    return max(emergency.serious + wait, min(needed_from, latest))
 
 
 def _without_tolerance(history):

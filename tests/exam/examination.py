@@ -30,6 +30,7 @@ class Examination:
     """Records each action in the history, so that the judge knows what was promised."""
 
     has_disturbances = True
+    """During a fault, sidecars and hosts also fail, and the operator takes the risks that are allowed."""
 
     def __init__(self, cluster, writer, monitor, history, timeline):
         self.cluster, self.writer, self.monitor = cluster, writer, monitor
@@ -136,7 +137,7 @@ class Examination:
         def all_can_be_judged():
             return all(map(can_be_judged, emergencies.ongoing(self.history, time.time())))
 
-        within(PATIENCE, all_can_be_judged, interval=2)
+        within(PATIENCE + self.history.longer_wait, all_can_be_judged, interval=2)
 
     def is_safe(self, server, seconds=judge.YES_WITHIN, asked=None):
         """Ask ``safe-to-restart`` on a host, by default on a random one that works."""

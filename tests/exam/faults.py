@@ -67,7 +67,8 @@ def suffer(exam, what, fault, impaired, cure, *, visible=True, raises=()):
                 _follow_first_step(exam, span, cure, stack.close)
             elif impaired:
                 exam.ask_the_wrong_side(impaired)
-                _take_risks(exam, impaired)
+                if exam.has_disturbances:
+                    _take_risks(exam, impaired)
             exam.say("end the fault")
         if ended := exam.cluster.repair():
             exam.say(f"start {', '.join(ended)}")
@@ -77,7 +78,7 @@ def suffer(exam, what, fault, impaired, cure, *, visible=True, raises=()):
 
 def await_notification(exam, fault, *, visible=True):
     within(
-        _NOTIFIED_WITHIN if visible else _UNSEEN_FOR,
+        _NOTIFIED_WITHIN + exam.history.longer_wait if visible else _UNSEEN_FOR,
         lambda: judge.new_notifications(exam.history, fault.began),
     )
     fault.ended = time.time()

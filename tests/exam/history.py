@@ -8,6 +8,9 @@ from math import inf
 from tests.lab.timeline import Span
 from tests.lab.writer import WRITE_INTERVAL, WRITE_TIMEOUT, Write
 
+RESTART_TIME = 45.0
+"""Seconds. By default, the examination sets this in place of the five minutes of the docs."""
+
 
 class Rule(StrEnum):
     NO_FALSE_PAGE = "No false page"
@@ -51,6 +54,15 @@ class Alert(Span):
     notified: float = inf
     latest_text: str = ""
     """Its present summary and description. A repeated notification has them."""
+
+
+@dataclass
+class Message:
+    """A notification that the receiver got about firing alerts."""
+
+    at: float
+    receiver: str
+    alert: str
 
 
 @dataclass
@@ -99,6 +111,7 @@ class History:
     """In the order of their ends."""
     steps: list[Step] = field(default_factory=list)
     alerts: list[Alert] = field(default_factory=list)
+    messages: list[Message] = field(default_factory=list)
     promises: list[Promise] = field(default_factory=list)
     readbacks: list[Readback] = field(default_factory=list)
     absences: list[Span] = field(default_factory=list)
@@ -129,10 +142,20 @@ class History:
     replication: list[Replication] = field(default_factory=list)
     uninitialized: list[Span] = field(default_factory=list)
     """The times in which no server had the data of a cluster."""
+    restart_time: float = RESTART_TIME
 
     def step_at(self, time):
         """Return the last step that began before this time. It includes the wait after it."""
         return next((each for each in reversed(self.steps) if each.began <= time), Step("start", -inf))
+
+    def messages_of(self, step):
+        """Return the notifications of a step, and of the wait after it."""
+        return [each for each in self.messages if self.step_at(each.at) is step]
+
+    @property
+    def longer_wait(self):
+        """Seconds that the restart time adds to the limits of the rules. They allow for the default one."""
+        return max(self.restart_time - RESTART_TIME, 0.0)
 
     def writes_since(self, time):
         """Return the writes that began after this time."""

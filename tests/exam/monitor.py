@@ -15,7 +15,7 @@ import yaml
 
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.runtime.errors import DemoError
-from tests.exam.history import Alert, Poll
+from tests.exam.history import Alert, Message, Poll
 from tests.exam.raft_logs import RaftLogs
 from tests.lab.monitoring import Alerting
 from tests.lab.programs import ENDS_WITH_PARENT
@@ -159,6 +159,9 @@ class Monitor:
     def _read_notifications(self):
         for notification in self._programs.notifications[self._read :]:
             self._read += 1
+            if notification.status == "firing":
+                name = notification.alerts[0].name
+                self._history.messages.append(Message(notification.at, notification.receiver, name))
             for alert in notification.alerts:
                 key = frozenset(alert.labels.items())
                 self._open.add(key) if alert.status == "firing" else self._open.discard(key)

@@ -6,8 +6,6 @@ from math import inf
 from raft_exporter.health.checks import CHECKS
 from tests.exam.history import Rule
 
-RESTART_TIME = 45.0
-"""Seconds. The examination sets this in place of the five minutes of the docs."""
 PAUSE = 15.0
 """Seconds for which writes can pause in routine work."""
 LATE = 20.0
@@ -45,7 +43,7 @@ def needless(history, away):
 
 def _exceeds_routine(history, step, alert, faults):
     blocked = [each for each in history.blocked() if each.overlaps(step.began, alert.notified)]
-    return any(each.ended - each.began > RESTART_TIME - _CATCHING_UP for each in faults) or any(
+    return any(each.ended - each.began > history.restart_time - _CATCHING_UP for each in faults) or any(
         each.ended - each.began > PAUSE for each in blocked
     )
 

@@ -20,8 +20,6 @@ from tests.lab.writer import fill, importing
 _LARGE = 50_000
 """Bytes of a large value. Nomad allows 64 KiB."""
 _IMPORT_SECONDS = 40
-_AWAY = 22
-"""Seconds. Without a restart time, this pages."""
 
 
 def restart_by_hand(exam):
@@ -33,23 +31,6 @@ def restart_by_hand(exam):
             exam.stop(server, allowed=allowed)
             exam.start(server)
         exam.until_healthy()
-
-
-def unannounced_restarts(exam):
-    """Restart two servers and reboot a host, as a team does that knows none of our commands."""
-    cluster = exam.cluster
-    for number, server in enumerate(exam.random.sample(cluster.servers, 3)):
-        with exam.away(server):
-            exam.stop(server, allowed=False)
-            if number == 1:
-                cluster.power_off(server)
-                time.sleep(_AWAY)
-                cluster.power_on(server)
-            else:
-                time.sleep(_AWAY)
-                exam.start(server)
-        exam.until_healthy()
-        time.sleep(CATCH_UP)
 
 
 def transfer(exam):

@@ -17,6 +17,7 @@ from tests.exam import (
     outages,
     recovery,
     routine,
+    unannounced,
 )
 from tests.exam.patch_day import patch_day
 from tests.exam.rolling_restart import rolling_restart
@@ -56,7 +57,12 @@ def _any(fault):
 STEPS = {
     "rolling-restart": Kind(rolling_restart, routine=True, needs="reads_api"),
     "restart-by-hand": Kind(routine.restart_by_hand, routine=True),
-    "unannounced-restarts": Kind(routine.unannounced_restarts, routine=True),
+    "unannounced-restarts": Kind(unannounced.restarts, routine=True),
+    "follower-crashes-once": Kind(_follower(unannounced.crash), routine=True),
+    "leader-crashes-once": Kind(_leader(unannounced.crash), routine=True),
+    "host-migrates": Kind(_follower(unannounced.migrate_host), routine=True),
+    "sidecars-restart": Kind(unannounced.restart_sidecars, routine=True, stops=0),
+    "instance-refresh": Kind(_follower(unannounced.refresh_instance), routine=True, stops=0, shrinks=True),
     "transfer": Kind(routine.transfer, routine=True, stops=0),
     "grow-and-shrink": Kind(routine.grow_and_shrink, routine=True, stops=0, shrinks=True),
     "replace-hosts": Kind(routine.replace_hosts, routine=True, stops=0),

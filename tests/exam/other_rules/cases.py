@@ -19,4 +19,11 @@ INCIDENTS = {
     "vault": (*_INCIDENTS_OF_BOTH, "leader-sealed", "audit-log-full"),
     "consul": (*_INCIDENTS_OF_BOTH, "certificate-lacks-name", "gossip-blocked"),
 }
-ROUTINE = ("rolling-restart", "restart-by-hand", "transfer", "snapshot-restore", "slow-import")
+ROUTINE = (
+    "unannounced-restarts",
+    "rolling-restart",
+    "restart-by-hand",
+    "transfer",
+    "snapshot-restore",
+    "slow-import",
+)

@@ -3,8 +3,8 @@
 import yaml
 
 LABEL = "rule_set"
-_DELAYS = ("15s", "1m")
-"""The first is the time for which our rules let a server be away. The second is common in published rules."""
+_DELAYS = ("15s", "1m", "5m")
+"""Our wait without a restart time, a common one of published rules, and the restart time of the guide."""
 
 # A former leader keeps exporting its last autopilot values, so only those of the leader count.
 SIMPLE = {

@@ -4,7 +4,7 @@ from statistics import median
 
 from msgspec import Struct
 
-from tests.exam.emergencies import emergencies
+from tests.exam.emergencies import NO_WRITES, emergencies
 
 OURS = "raft-exporter"
 
@@ -23,6 +23,7 @@ class Result(Struct, frozen=True):
     """Why the step needs a page. It is empty if it needs none."""
     rule_sets: list[str]
     pages: list[Page]
+    tickets: list[Page] = []
     standing: list[str] = []
     """The alerts that also fire in the healthy cluster. They count neither as right nor as wrong."""
 
@@ -41,10 +42,19 @@ def emergency_in(history, span):
 
 def our_pages(history, span):
     """Return the pages that the webhook received in a span."""
+    return _received(history, span, "pager")
+
+
+def our_tickets(history, span):
+    """Return the tickets that the webhook received in a span."""
+    return _received(history, span, "ticket")
+
+
+def _received(history, span, receiver):
     return [
-        Page(OURS, alert.name, round(alert.notified - span.began))
-        for alert in history.alerts
-        if alert.severity == "critical" and span.began <= alert.notified <= span.ended
+        Page(OURS, each.alert, round(each.at - span.began))
+        for each in history.messages
+        if each.receiver == receiver and span.began <= each.at <= span.ended
     ]
 
 
@@ -55,15 +65,26 @@ def missed_only_by_us(results):
 
 def totals(results):
     """Return a table with one row for each set of rules. The first row has the titles."""
-    needed = [each for each in results if each.emergency]
+    blocked = [each for each in results if each.emergency == NO_WRITES]
+    missing = [each for each in results if each.emergency not in {"", NO_WRITES}]
     harmless = [each for each in results if not each.emergency and not each.routine]
     routine = [each for each in results if not each.emergency and each.routine]
-    rows = [["rules", "needed pages", "median delay", "pages for other incidents", "pages for routine work"]]
-    for name in results[0].rule_sets:
-        delays = _delays(needed, name)
-        delay = _seconds(median(delays) if delays else None)
-        rows.append([name, _share(needed, name), delay, _share(harmless, name), _share(routine, name)])
-    return rows
+    titles = [
+        "rules",
+        *("pages for blocked writes", "median delay", "pages for a missing member", "median delay"),
+        *("pages for other incidents", "pages for routine work", "all pages", "all tickets"),
+    ]
+    rows = [
+        [
+            name,
+            *(_share(blocked, name), _median(blocked, name), _share(missing, name), _median(missing, name)),
+            *(_share(harmless, name), _share(routine, name)),
+            str(sum(page.rule_set == name for each in results for page in each.pages)),
+            str(sum(ticket.rule_set == name for each in results for ticket in each.tickets)),
+        ]
+        for name in results[0].rule_sets
+    ]
+    return [titles, *rows]
 
 
 def details(results):
@@ -77,6 +98,11 @@ def details(results):
 
 def _delays(results, rule_set):
     return [delay for each in results if (delay := each.first_page(rule_set)) is not None]
+
+
+def _median(results, rule_set):
+    delays = _delays(results, rule_set)
+    return _seconds(median(delays) if delays else None)
 
 
 def _share(results, rule_set):

@@ -69,21 +69,27 @@ class ServerMetrics(Monitoring):
 
     def pages(self, span):
         """Return the critical alerts that became pending, and then fired, in this span."""
+        return self._new(span, "critical")
+
+    def tickets(self, span):
+        """Return the same for the warnings."""
+        return self._new(span, "warning")
+
+    def standing(self, span):
+        """Return the names of the critical alerts that the healthy cluster before this span has caused."""
+        firing = self._firing(span, "critical", pending_since=f"< {span.began:.0f}")
+        return sorted(labels["alertname"] for labels, _ in firing)
+
+    def _new(self, span, severity):
         if failing := self.failing_rules():
             raise DemoError(f"expected that Prometheus evaluates all rules: {failing[0]}")
         return [
             Page(labels[LABEL], labels["alertname"], round(times[0] - span.began))
-            for labels, times in self._firing(span, pending_since=f">= {span.began:.0f}")
+            for labels, times in self._firing(span, severity, pending_since=f">= {span.began:.0f}")
         ]
 
-    def standing(self, span):
-        """Return the names of the critical alerts that the healthy cluster before this span has caused."""
-        return sorted(
-            labels["alertname"] for labels, _ in self._firing(span, pending_since=f"< {span.began:.0f}")
-        )
-
-    def _firing(self, span, pending_since):
-        alerts = 'ALERTS{alertstate="firing", severity="critical"}'
+    def _firing(self, span, severity, pending_since):
+        alerts = f'ALERTS{{alertstate="firing", severity="{severity}"}}'
         selected = f"{alerts} and ignoring (alertstate) ALERTS_FOR_STATE {pending_since}"
         return self.query_range(f"group by ({LABEL}, alertname) ({selected})", span.began, span.ended, 1)
 

@@ -4,13 +4,12 @@ import pytest
 import yaml
 
 from tests.exam import steps
-from tests.exam.history import Alert
+from tests.exam.history import History, Message
 from tests.exam.other_rules import score
 from tests.exam.other_rules.cases import INCIDENTS, ROUTINE
 from tests.exam.other_rules.rule_sets import LABEL, rule_file, rule_sets
 from tests.exam.other_rules.score import OURS, Page, Result
 from tests.exam.test_emergencies import outage
-from tests.exam.test_judge import page, ticket
 from tests.lab.servers.systems import SYSTEMS
 from tests.lab.servers.variants import VARIANTS
 from tests.lab.timeline import Span
@@ -18,23 +17,23 @@ from tests.lab.timeline import Span
 STEP = Span("step", 100, 280)
 
 
-def result(step, emergency, *pages, routine=False):
-    return Result(
-        step, routine, emergency, [OURS, "other"], [Page(name, "A", after) for name, after in pages]
-    )
+def result(step, emergency, *pages, routine=False, tickets=()):
+    pages, tickets = ([Page(name, "A", after) for name, after in each] for each in (pages, tickets))
+    return Result(step, routine, emergency, [OURS, "other"], pages, tickets)
 
 
-def test_only_the_first_page_of_each_set_counts():
+def test_the_delay_is_that_of_the_first_page_of_each_set():
     results = [
         result("both", "writes failed", (OURS, 20), ("other", 70), ("other", 10)),
         result("theirs", "writes failed", ("other", 30)),
         result("nobody", "writes failed"),
-        result("harmless", "", ("other", 5)),
+        result("member", "no tolerance", (OURS, 300), ("other", 60)),
+        result("harmless", "", ("other", 5), tickets=[(OURS, 50)]),
         result("restart", "", (OURS, 0), routine=True),
     ]
     assert score.totals(results)[1:] == [
-        [OURS, "1 of 3", "20 s", "0 of 1", "1 of 1"],
-        ["other", "2 of 3", "20 s", "1 of 1", "0 of 1"],
+        [OURS, "1 of 3", "20 s", "1 of 1", "300 s", "0 of 1", "1 of 1", "3", "1"],
+        ["other", "2 of 3", "20 s", "1 of 1", "60 s", "1 of 1", "0 of 1", "5", "0"],
     ]
     assert score.missed_only_by_us(results) == ["theirs"]
 
@@ -45,8 +44,9 @@ def test_the_writer_decides_whether_a_step_needs_a_page(ended, emergency):
 
 
 def test_our_page_counts_only_if_it_is_delivered_during_the_fault():
-    alerts = [page("A", 120), page("Late", 290), ticket("T", 120), Alert("Unsent", 120, severity="critical")]
-    assert [each.alert for each in score.our_pages(outage(alerts=alerts), STEP)] == ["A"]
+    sent = [Message(120, "pager", "A"), Message(290, "pager", "Late"), Message(120, "ticket", "T")]
+    assert [each.alert for each in score.our_pages(History(messages=sent), STEP)] == ["A"]
+    assert [each.alert for each in score.our_tickets(History(messages=sent), STEP)] == ["T"]
 
 
 def test_a_published_rule_only_gets_a_label(tmp_path):

@@ -11,8 +11,9 @@ from tests.exam.other_rules.server_metrics import ServerMetrics
 from tests.lab.timeline import Span
 
 RESULT = "pages.json"
-_FAULT_LASTS = 180.0
-"""Seconds. That is enough for a rule with ``for: 2m``."""
+RESTART_TIME = 300.0
+"""Seconds, as in Getting started."""
+_FAULT_LASTS = RESTART_TIME + 180.0
 
 
 class Trial(Examination):
@@ -25,7 +26,7 @@ class Trial(Examination):
         super().prolong_emergency()
 
     def compare(self, run_step, published):
-        """Run one step, and write the pages of all rules to the logs."""
+        """Run one step, and write the notifications of all rules to the logs."""
         sets = rule_sets(self.cluster.kind.system, published)
         with ServerMetrics(self.cluster, sets) as metrics:
             metrics.until_healthy()
@@ -41,6 +42,7 @@ class Trial(Examination):
                 emergency=score.emergency_in(self.history, span),
                 rule_sets=[score.OURS, *sets],
                 pages=score.our_pages(self.history, span) + metrics.pages(span),
+                tickets=score.our_tickets(self.history, span) + metrics.tickets(span),
                 standing=metrics.standing(span),
             )
         (self.cluster.home / RESULT).write_bytes(msgspec.json.encode(result))

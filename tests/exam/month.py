@@ -1,0 +1,45 @@
+"""A month in an hour: routine work sends nothing, and each incident sends one notification."""
+
+from tests.exam.examination import Examination
+
+_ROUTINE = (
+    "unannounced-restarts",
+    "rolling-restart",
+    "follower-crashes-once",
+    "leader-crashes-once",
+    "host-migrates",
+    "sidecars-restart",
+    "instance-refresh",
+    "replace-hosts",
+    "grow-and-shrink",
+    "wipe-and-rejoin",
+    "new-certificates",
+    "new-token",
+    "snapshot-restore",
+)
+_INCIDENTS = (
+    ("follower-killed", "leader-killed", "power-off", "leader-sealed", "follower-isolated"),
+    ("follower-frozen", "leader-frozen", "follower-disk-hangs", "follower-disk-full"),
+    ("majority-killed", "majority-sealed", "raft-ports-cut"),
+    ("leader-disk-hangs", "audit-log-full", "audit-log-hangs"),
+    ("sidecar-killed", "sidecar-frozen", "token-revoked"),
+)
+"""A month has one of each kind: a missing member, a hung one, no quorum, a hung leader, broken monitoring."""
+
+
+class Month(Examination):
+    """Only one thing happens at a time."""
+
+    has_disturbances = False
+
+
+def events(possible, random):
+    """Return the steps of a month in a random order."""
+    incidents = [random.choice([name for name in kind if name in possible]) for kind in _INCIDENTS]
+    names = [*(name for name in _ROUTINE if name in possible), *incidents]
+    return random.sample(names, len(names))
+
+
+def miscounted(history):
+    """Return the names of the steps that have sent too many notifications, or too few."""
+    return [step.name for step in history.steps if len(history.messages_of(step)) != (not step.routine)]
