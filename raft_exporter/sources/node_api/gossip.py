@@ -117,6 +117,12 @@ class Gossip:
     def _needs(self) -> str:
         return OptionalHint(f"a token with {self._permission} shows failures of gossip, and a second cluster")
 
+    @property
+    def names(self) -> dict[str, str]:
+        """The name of each server, by id. A server that has failed stays in the gossip."""
+        named = (member for member in self._members if is_text(member.name, _MAX_NAME))
+        return {member.known_tags.id: member.name for member in named if member.known_tags.id}
+
     def opinion(self, own: GossipMember, servers: Sequence[Server]) -> ServerOpinion:
         """Return what the gossip says about the cluster of ``own``, whose Raft has these ``servers``."""
         own_tags = own.known_tags

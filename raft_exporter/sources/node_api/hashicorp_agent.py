@@ -294,8 +294,8 @@ class Agent(Adapter):
             self.hints[CONFIGURATION] = OptionalHint(self.hints[CONFIGURATION])
 
     def _with_names(self, members: Configuration, own: OwnServer | None) -> Configuration:
-        if own is not None and own.id in self._names:
-            self._names[own.id] = self._names[own.id] or own.name
+        others = self._gossip.names | ({own.id: own.name} if own and own.id and own.name else {})
+        self._names = {peer: name or others.get(peer, "") for peer, name in self._names.items()}
         servers = (replace(server, name=self._names[server.id]) for server in members.servers)
         return Configuration(tuple(servers), members.index)
 

@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import ServerOpinion
+from raft_exporter.cluster.evidence import Configuration, ServerOpinion
 from raft_exporter.sources.node_api.adapter import EVERY, OptionalHint
 from raft_exporter.sources.node_api.gossip import MEMBERS
 from tests.sources.node_api.fake import asking, denied, returns
@@ -85,6 +85,16 @@ async def test_the_gossip_is_requested_rarely_while_all_is_well(answers, request
     async with asking(node, NOMAD.adapter()) as turns:
         await turns(2 * EVERY)
     assert node.paths().count(MEMBERS) == requests
+
+
+async def test_the_gossip_names_a_dead_server_if_the_token_may_not_read_the_names():
+    (before,) = (await NOMAD.turn({CONFIGURATION: denied()})).of(Configuration)
+    dead = next(server.id for server in before.servers if not server.name)
+    node = NOMAD.node({CONFIGURATION: denied()} | gossip(NOMAD, ("m9.global", False, {"id": dead})))
+    async with asking(node, NOMAD.adapter()) as turns:
+        await turns(1)
+        (after,) = (await turns(1)).of(Configuration)
+    assert {server.id: server.name for server in after.servers}[dead] == "m9.global"
 
 
 @both
