@@ -277,7 +277,7 @@ def shrink_to_one(exam):
 
 
 def voters_leave(exam):
-    with outage(exam, "the cluster shrinks", "is 1 voter, but.*Add the missing voters") as named:
+    with outage(exam, "the cluster shrinks", "left the cluster.*Add a voter.*expected_voters") as named:
         shrink_to_one(exam)
         named()
         exam.add_servers(exam.cluster.variant.voters - 1)
