@@ -54,7 +54,8 @@ def _classified(rows: str) -> str:
 
 
 def _of_verdict() -> str:
-    rows = _classified(f"topk by (cluster, raft_check, raft_peer) (1, {promql.problems()})")
+    same, parts = "(cluster, raft_check, raft_peer)", promql.problems('raft_part_of!=""')
+    rows = _classified(f"topk by {same} (1, {promql.problems()}) unless on {same} {parts}")
     rows = copied(f'label_join({rows}, "problem", " ", "raft_check", "member")', "raft_text", "problem")
     rows = copied(rows, "raft_title", "problem")  # older sidecars have only the text
     # One column: Grafana measures only one wrapped cell of a row, and cuts off the others.
@@ -114,7 +115,9 @@ def _unknown() -> str:
 
 def _away() -> str:
     """Return the members that are within the restart time. Their problems are not in the verdict's series."""
-    rows = _row(of("raft_cluster_wait_seconds"), "warning", "restarts", "")
+    names = "|".join(check.name for check in CHECKS if check.affects_writes)
+    outages = promql.problems(f'raft_check=~"{names}"')
+    rows = _row(f"{of('raft_cluster_wait_seconds')} unless on (cluster) {outages}", "warning", "restarts", "")
     text = "$1 is away, or has just returned. It notifies if it is not back within the restart time."
     return f'label_replace({rows}, "problem", "{text}", "raft_member", "(.+)")'
 

@@ -25,6 +25,8 @@ def rules() -> Iterator[str]:
             yield _rule(whole, whole.inhibits, "" if covers_all_members(whole.name) else ", peer")
         if whole.covers:
             yield _rule(whole, whole.covers, "")
+        if whole.covers_of_member:
+            yield _rule(whole, whole.covers_of_member, ", peer")
 
 
 def _rule(source: HealthCheck, targets: Iterable[str], labels: str) -> str:

@@ -29,8 +29,15 @@ groups:
         and on (instance, raft_peer, raft_url)
         (raft_cluster_witness > 0 and time() - timestamp(raft_cluster_witness) < 75)
       )
+      or
+      (
+        # The alert stays for the first 75 s of a new sidecar, which needs a minute to find the problems again.
+        group by (cluster, namespace) (ALERTS{alertname="RaftNoReporters", alertstate="firing"})
+        and on (cluster, namespace) (raft_cluster_witness unless raft_cluster_witness offset 75s)
+        # A lost quorum stays by itself. It inhibits this alert, which must end first.
+        unless on (cluster, namespace) last_over_time(ALERTS{alertname="RaftQuorumLost"}[2m])
+      )
     for: 1m
-    keep_firing_for: 75s  # a new sidecar needs a minute to find the problems again
     labels:
       severity: critical
       external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"

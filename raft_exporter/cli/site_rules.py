@@ -19,7 +19,7 @@ _PART: Final = re.compile(
 )
 """A list of labels, or a metric of a target."""
 _OWN_ALERT: Final = re.compile(r"last_over_time\(ALERTS\{.*?\}\[\w+\]\)|ALERTS\{.*?\}")
-"""The part of an expression that reads its own alert."""
+"""The part of an expression that reads an alert."""
 
 TEXT_LABELS: Final = ("raft_title", "raft_text", "raft_step", "raft_more", "raft_url")
 """The labels that can change during an incident."""

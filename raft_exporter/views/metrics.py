@@ -174,10 +174,11 @@ ALERT: Final = Metric(
     "After a problem that has notified, it stays for 20 s to a minute, "
     "and is then 0 for five minutes. raft_title and raft_text say what is wrong. raft_step is the first "
     "step, which continues in raft_more. raft_section is the anchor in the runbook. The texts can change in "
-    "any version. For quorum_at_risk, raft_missing has the ids of the missing voters.",
+    "any version. For quorum_at_risk, raft_missing has the ids of the missing voters. "
+    "raft_part_of is the check that stands for the same incident, if that is another one.",
     (
         *("raft_check", "raft_peer", "raft_member", "raft_severity", "raft_section"),
-        *("raft_title", "raft_text", "raft_step", "raft_more", "raft_missing", "raft_url"),
+        *("raft_title", "raft_text", "raft_step", "raft_more", "raft_missing", "raft_part_of", "raft_url"),
     ),
 )
 WITNESS: Final = Metric(

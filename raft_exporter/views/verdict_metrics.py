@@ -13,6 +13,8 @@ from raft_exporter.health.alerts.prometheus_series import Witness
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Subject
 from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.health.problems.inhibition import main_problem
+from raft_exporter.health.problems.problem import Phase
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.views import metrics
 from raft_exporter.views.problem_labels import LENGTH, EndedSeries, SteadyTexts, missing_label, short
@@ -47,7 +49,7 @@ class VerdictMetrics:
         if witness <= Witness.ALONE:  # a 0 would say that the problem is solved
             self._ended_alerts.keep(lambda labels: BY_NAME[labels[0]].subject is Subject.NODE)
         for metric, samples in (
-            (metrics.ALERT, self._ended_alerts.added_to(self._alerts(witness, now), now)),
+            (metrics.ALERT, self._ended_alerts.added_to(self._alerts(verdict, witness, now), now)),
             (metrics.WITNESS, [(node, int(witness))]),
             (metrics.PEER, peers),
             (metrics.LEADER_TERM, self._ended_terms.added_to(terms, now)),
@@ -60,16 +62,19 @@ class VerdictMetrics:
         yield metrics.VETO, [((), int(witness))]
         yield metrics.SHARE, [((), 1 / len(present) if present and state.knows_members else 0)]
 
-    def _alerts(self, witness: Witness, now: float) -> Iterator[Sample]:
+    def _alerts(self, verdict: Verdict, witness: Witness, now: float) -> Iterator[Sample]:
         published = self._health.published.series
         titles = self._titles.of({key: series.problem.title for key, series in published.items()}, now)
         texts = self._texts.of({key: series.problem.text for key, series in published.items()}, now)
+        current = [key for key, series in published.items() if series.problem.phase is not Phase.RESOLVED]
         for key, (problem, weight, *_) in published.items():
-            words = titles[key], texts[key], *_in_two_labels(problem.step), missing_label(problem)
-            yield (*_about(problem.check, problem.peer, short(problem.name)), *words), weight
+            main = main_problem(key, current, verdict.missing)
+            words = titles[key], texts[key], *_in_two_labels(problem.step)
+            incident = missing_label(problem), "" if main == key else main[0]
+            yield (*_about(problem.check, problem.peer, short(problem.name)), *words, *incident), weight
         for problem in self._health.outvoted(now) if witness >= Witness.FEW_REPORTS else ():
             name = short(problem.peer and self._state.name_of(problem.peer))
-            yield (*_about(problem.check, problem.peer, name), "", "", "", "", ""), _DISSENT
+            yield (*_about(problem.check, problem.peer, name), "", "", "", "", "", ""), _DISSENT
 
     def _override(self, peer: str) -> str:
         override = self._state.overrides.get(peer)

@@ -282,6 +282,19 @@ def test_a_problem_of_an_earlier_release_has_a_severity_and_a_text(ask, labels, 
     assert (found["severity"], found["problem"], found["runbook"]) == (*row, "alerts")
 
 
+def test_an_incident_has_one_row(ask):
+    part = of_n1(
+        "raft_cluster_alert", 'raft_check="peer_offline", raft_peer="n3", raft_part_of="quorum_at_risk"'
+    )
+    checks = (("quorum_at_risk", ""), ("peer_offline", "n3"), ("peer_offline", "n2"))
+    found = ask.problems(Cluster("orders", checks=checks, values={part: 4.1}))
+    assert sorted(sections(found)) == ["raftpeeroffline", "raftquorumatrisk"]
+    away = of_n1("raft_cluster_wait_seconds", 'raft_peer="n3", raft_member="n3"')
+    assert sections(ask.problems(Cluster("orders", more=(away,)))) == ["restarts"]
+    outage = Cluster("orders", checks=(("quorum_lost", ""),), more=(away,))
+    assert sections(ask.problems(outage)) == ["raftquorumlost"]
+
+
 NO_LINK = "none"
 AT_RISK = (("quorum_at_risk", ""),)
 

@@ -74,8 +74,7 @@ def test_lost_quorum_inhibits_consequences_in_the_same_cluster():
     of_members = {
         name
         for name in ALERTS
-        if name
-        not in {"RaftQuorumLost", "RaftSplitBrain", "RaftTwoClusters", "RaftNoReporters", "RaftTestAlert"}
+        if name not in {"RaftQuorumLost", "RaftSplitBrain", "RaftTwoClusters", "RaftTestAlert"}
     }
     notifying = {name for name in of_members if ALERTS[name]["labels"]["severity"] != "info"}
     causes = {"RaftPeerFlapping", "RaftAddressChanged", "RaftSealFailing"}

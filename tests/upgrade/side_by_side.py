@@ -43,7 +43,7 @@ _CAUSED = {"peer_offline", "quorum_at_risk", "quorum_lost"}
 """Those metrics are compared only for the problems that the tests cause. A busy machine adds others."""
 _CAN_CHANGE = {"version", "cause"}
 """The labels whose values no release has promised. ``cause`` is a sentence for people."""
-_ADDED = {"raft_missing"}
+_ADDED = {"raft_missing", "raft_part_of"}
 """The labels that a later version has added to a released series."""
 _SENTENCES = {"raft_title", "raft_text", "raft_step"}
 """The labels that must stay, but whose wording can change."""

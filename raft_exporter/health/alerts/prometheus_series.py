@@ -152,7 +152,8 @@ class Published:
         if problem.waits_for or problem.cause is SIDECAR_STOPPED:
             return None
         if known and set(problem.missing_ids) <= set(known.problem.missing_ids):
-            problem = replace(problem, missing_ids=known.problem.missing_ids)  # the alert keeps its labels
+            # The alert keeps its labels.
+            problem = replace(problem, missing_ids=known.problem.missing_ids, name=known.problem.name)
             return known._replace(problem=problem, weight=weight, at=now)
         ends_outage = problem.is_mending and now - self._outage_at < _MENDING
         if problem.notifies and problem.key not in self._muted_at and not ends_outage:

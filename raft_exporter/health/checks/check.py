@@ -281,6 +281,8 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     """The names of its parts: the checks that are its consequences or milder forms, and do not notify."""
     covers: tuple[str, ...] = ()
     """The checks whose alerts still fire beside its own, but which Alertmanager inhibits in its cluster."""
+    covers_of_member: tuple[str, ...] = ()
+    """The same for the alerts about the same member."""
     states_effect: bool = False
     """Its summary would contradict or repeat a sentence about the writes."""
     is_held: bool = True

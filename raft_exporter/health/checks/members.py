@@ -121,6 +121,7 @@ PEER_OFFLINE: Final = HealthCheck(
         "source_down",
     ),
     covers=("voters_missing",),
+    covers_of_member=("node_isolated",),
     lowers_tolerance=True,
     caused_by_restart=True,
     is_outage=True,
@@ -351,6 +352,7 @@ PEER_UNREACHABLE: Final = HealthCheck(
     can_tell=connections.can_tell,
     causes=(*connections.CAUSES, *causes.OBSERVED, causes.MOVED, causes.NOT_FOLLOWING),
     inhibits=("source_down",),
+    covers_of_member=("replication_stalled", "follower_lagging"),
     lowers_tolerance=True,
     caused_by_restart=True,
 )

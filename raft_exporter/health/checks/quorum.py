@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from math import inf
 from typing import Final
 
 from msgspec.structs import replace
@@ -229,7 +230,8 @@ def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tol
         Absence.NOT_FOLLOWING: REJOIN_TIME,
         Absence.CATCHING_UP: CATCH_UP_TIME,
     }
-    waits = sorted((holds.get(absence, 0.0) for absence in missing.values()), reverse=True)
+    waits = [inf if _is_next(seen, peer) else holds.get(absence, 0.0) for peer, absence in missing.items()]
+    waits.sort(reverse=True)
     is_removed = any(seen.state.members[peer].removed for peer in missing)
     repeats = Absence.REPEATED in missing.values()
     return Finding(
@@ -241,6 +243,16 @@ def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tol
         members=tuple(missing),
         detail=f"{causes.details(seen, missing)} {causes.ACCEPT_SIZE if is_removed else ''}".strip(),
     )
+
+
+def _is_next(seen: CheckInput, peer: str) -> bool:
+    """Return whether a voter has just stopped, soon after another one returned. Their times do not add up."""
+    member = seen.state.members[peer]
+    away_for = member.without_contact(seen.now)
+    if member.detected.state is not State.OFFLINE or away_for >= seen.state.thresholds.join_grace:
+        return False
+    others = (other for other in seen.state.members.voters if other is not member)
+    return any(seen.now - other.returned_at < CATCH_UP_TIME for other in others)
 
 
 def _separated_voters(seen: CheckInput, voters: set[str], quorum: int) -> Iterator[Finding]:

@@ -31,7 +31,9 @@ def is_covered(problem: Key, other: Key) -> bool:
     """Return whether Alertmanager inhibits the alert of a problem while the other one fires."""
     if other[0] == QUORUM_LOST.name and BY_NAME[problem[0]].severity is Severity.WARNING:
         return True
-    return is_part(problem, other) or problem[0] in BY_NAME[other[0]].covers
+    check = BY_NAME[other[0]]
+    covered = (*check.covers, *check.covers_of_member) if problem[1] == other[1] else check.covers
+    return is_part(problem, other) or problem[0] in covered
 
 
 def is_form(part: Key, whole: Key) -> bool:

@@ -50,6 +50,11 @@ class Verdict(Struct, frozen=True, kw_only=True):
     """``quorum`` and ``writes`` for the metrics. While the sidecar is ``alone``, they are its own view."""
     vote: Vote
 
+    @property
+    def missing(self) -> set[str]:
+        """The voters that do not count for the failure tolerance."""
+        return {peer for peer, voter in self.voters.items() if voter.standing is not Standing.COUNTS}
+
     def if_it_fails(self, state: ClusterState, peer: str) -> str:
         """Return the effect in one sentence. It is empty if the member has failed, or if it is unknown."""
         member, quorum = state.members[peer], self.quorum

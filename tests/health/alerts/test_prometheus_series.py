@@ -1,6 +1,7 @@
 """What Prometheus gets from each sidecar, and which of it raises an alert."""
 
 import pytest
+from msgspec.structs import replace
 
 from raft_exporter.health.alerts.prometheus_series import Published, Witness
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
@@ -53,6 +54,24 @@ def test_the_page_about_the_next_voter_has_another_label():
     sidecars.dead = set()
     sidecars.run(10).dead = {"n3"}
     assert (page(sidecars.run(18)).missing_ids, page(sidecars).title[:11]) == (("n3",), "n3 is down.")
+
+
+def test_a_voter_that_stops_soon_after_another_one_has_returned_gets_its_own_wait():
+    sidecars = Sidecars(writes=True)
+    sidecars.dead = {"n2"}
+    sidecars.run(2).dead = set()
+    sidecars.status["n2"], sidecars.answers_with["n2"] = None, {"last_log_index": None}
+    sidecars.run(10).dead = {"n3"}
+    assert firing(sidecars.run(14)) == set()
+    assert page(sidecars.run(2)).title == "n3 is down. One more failure stops writes."
+
+
+def test_a_ticket_keeps_the_name_of_its_member_and_its_title_follows():
+    sidecars = Sidecars()
+    sidecars.dead = {"n3"}
+    sidecars.run(18)["n1"].table.members.add_server_names([replace(N3, name="n3.global")])
+    ticket = sidecars.run(1)["n1"].health.published.series["peer_offline", "n3"].problem
+    assert (ticket.name, ticket.title) == ("n3", "n3.global is down.")
 
 
 @pytest.mark.slow
