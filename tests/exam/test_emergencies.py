@@ -53,6 +53,12 @@ def test_failing_writes_need_a_page_without_a_gap(ended, alerts, rules):
     assert broken(outage(ended, alerts=alerts)) == rules
 
 
+def test_a_longer_restart_time_delays_only_the_page_for_a_missing_member():
+    assert broken(history(replication=readings(), restart_time=300)) == []
+    assert broken(history(replication=readings(), restart_time=100)) == NO_PAGE
+    assert broken(outage(135, restart_time=300)) == NO_PAGE
+
+
 def test_a_page_is_missing_only_when_it_is_due_and_then_stays_the_same_violation():
     assert broken(outage(140), now=150) == []
     assert violations(outage(170), 170) == violations(outage(300), END)

@@ -34,6 +34,7 @@ class Settings(Struct, frozen=True):
     telemetry: bool = False
     alertmanager: str = ""
     name: str = ""
+    restart_time: str = ""
 
     def node_flags(self, data: Path) -> list[str]:
         """Return the flags of a raftnode. A store on disk is in ``data``."""
@@ -103,10 +104,13 @@ class Cluster(RaftCluster[DemoNode]):
     def _sidecar_config(self) -> dict[str, Any]:
         """Return the settings for which there is no flag."""
         s = self.settings
+        cluster = {
+            key: value for key, value in {"name": s.name, "restart_time": s.restart_time}.items() if value
+        }
         return {
             **({"observer": {"listen": []}} if s.telemetry else {}),
             **({"alertmanager": {"urls": [s.alertmanager]}} if s.alertmanager else {}),
-            **({"cluster": {"name": s.name}} if s.name else {}),
+            **({"cluster": cluster} if cluster else {}),
         }
 
     def _telemetry_flags(self, node: DemoNode, statsd: str) -> list[str]:

@@ -1,0 +1,1 @@
+"""Whether the restart time delays the pages that must not wait."""

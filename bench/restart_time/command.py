@@ -1,0 +1,127 @@
+"""Compare the time from a fault to its page with that of a version without the restart time.
+
+Each version has its own real nodes, sidecars, rules, Prometheus and Alertmanager. Both get each fault at the
+same moment. Prometheus scrapes every 5 s.
+"""
+
+from __future__ import annotations
+
+import statistics
+import tempfile
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+from typing import Final
+
+import click
+from msgspec import Struct
+
+from bench.paging.pages import FAULTS
+from bench.shared.checkout import ROOT, baseline_source
+from bench.shared.summary import finish, table
+from raft_exporter.demo.cluster import until
+from raft_exporter.demo.monitoring import Watch
+from raft_exporter.demo.receiver import Receiver
+from tests.lab.monitoring import WHOLE, Monitoring
+from tests.lab.raftnodes.cluster import Cluster, Settings
+
+_PATIENCE: Final = 120.0
+_IN_RESTART: Final = 30.0
+"""Seconds for which a follower is away before the fault."""
+_AT_RISK: Final = "RaftQuorumAtRisk"
+
+
+class Case(Struct, frozen=True):
+    """A fault of ``bench.paging``. The current sidecars have the ``restart_time``."""
+
+    fault: str
+    restart_time: str = "5m"
+    in_restart: bool = False
+
+
+CASES: Final = {
+    "lost quorum": Case("loss of quorum"),
+    "lost quorum, in a restart": Case("loss of quorum", in_restart=True),
+    "hung leader": Case("stalled leader store"),
+    "hung leader, in a restart": Case("stalled leader store", in_restart=True),
+    "dead follower, no restart time": Case("kill of a follower", restart_time=""),
+}
+
+
+@contextmanager
+def _watched(source: Path, home: Path) -> Iterator[tuple[dict[str, Cluster], Receiver]]:
+    """Run a cluster for each case, with the sidecars and the files of the checkout ``source``."""
+    clusters = {}
+    for number, (name, case) in enumerate(CASES.items()):
+        (home / str(number)).mkdir(parents=True)
+        settings = Settings(store="bolt", restart_time=case.restart_time if source == ROOT else "")
+        clusters[name] = Cluster(home / str(number), settings=settings)
+        for sidecar in clusters[name].sidecars.values():
+            sidecar.env |= {"PYTHONPATH": str(source), "PYTHONSAFEPATH": "1"}
+    with ExitStack() as stack:
+        receiver = stack.enter_context(Receiver())
+        routes = (source / "deploy/alertmanager/alertmanager.yml").read_text()
+        watch = Watch(
+            {name: cluster.targets for name, cluster in clusters.items()},
+            sorted(source.glob("rules/*.yml")),
+            "5s",
+            routes.replace("http://127.0.0.1:9099", receiver.url),
+        )
+        monitoring = stack.enter_context(Monitoring(home, watch))
+        for cluster in clusters.values():
+            stack.enter_context(cluster)
+        until("Prometheus answers", monitoring.ready, _PATIENCE)
+        until("all clusters healthy", lambda: len(monitoring.query(WHOLE)) == len(CASES), _PATIENCE)
+        yield clusters, receiver
+
+
+def _seconds_to_page(name: str, cluster: Cluster, receiver: Receiver) -> float:
+    case = CASES[name]
+    if case.in_restart:
+        cluster.followers()[0].kill()
+    time.sleep(_IN_RESTART)
+    fault = FAULTS[case.fault]
+    victims, began = fault.victims(cluster), time.time()
+
+    def paged_at() -> float | None:
+        pages = (each for each in receiver.notifications if each.receiver == "pager" and each.at > began)
+        for page in pages:
+            alert = page.alerts[0]
+            if alert.labels["cluster"] == name and not (case.in_restart and alert.name == _AT_RISK):
+                return page.at
+        return None
+
+    with fault.cause(*victims):
+        return until(f"a page for: {name}", paged_at, _PATIENCE) - began
+
+
+def measure(baseline: Path, home: Path) -> dict[str, list[float]]:
+    """Return the seconds of each case, for this checkout and for the baseline."""
+    with (
+        _watched(ROOT, home / "current") as current,
+        _watched(baseline, home / "baseline") as older,
+        ThreadPoolExecutor(2 * len(CASES)) as threads,
+    ):
+        trials = {
+            name: [threads.submit(_seconds_to_page, name, each[name], at) for each, at in (current, older)]
+            for name in CASES
+        }
+        return {name: [trial.result() for trial in pair] for name, pair in trials.items()}
+
+
+@click.command(help=__doc__)
+@click.option("--n", default=5, show_default=True, type=click.IntRange(1), help="Number of measurements.")
+@click.option("--baseline", default="f4fbe21a", show_default=True, metavar="COMMIT", help="The older commit.")
+def main(n: int, baseline: str) -> None:
+    """Run the benchmark and print the results."""
+    with tempfile.TemporaryDirectory(prefix="raft-exporter-") as home:
+        source = baseline_source(baseline, Path(home))
+        rounds = [measure(source, Path(home, str(number))) for number in range(n)]
+    rows, result = [], {}
+    for name in CASES:
+        ours, theirs = result[name] = [[round(each[name][side], 1) for each in rounds] for side in (0, 1)]
+        cells = (f"{statistics.median(each):.1f} ({min(each)} to {max(each)})" for each in (ours, theirs))
+        rows.append([name, *cells, f"{statistics.median(ours) / statistics.median(theirs):.2f}"])
+    finish(table(["seconds to the page", "current", baseline, "ratio"], rows), {"seconds": result})

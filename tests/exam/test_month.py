@@ -1,0 +1,28 @@
+"""The events of a month, and the count of their notifications."""
+
+import random
+
+import pytest
+
+from tests.exam import month
+from tests.exam.history import History, Message, Step
+from tests.exam.steps import STEPS, possible
+from tests.lab.servers.systems import SYSTEMS
+from tests.lab.servers.variants import VARIANTS
+
+
+@pytest.mark.parametrize("system", ["vault", "consul", "nomad"])
+def test_a_month_has_twelve_routine_events_and_five_incidents(system):
+    steps = possible(SYSTEMS[system], VARIANTS["getting-started"])
+    events = month.events(steps, random.Random(1))
+    routine = [name for name in events if STEPS[name].routine]
+    assert len(routine) >= 12
+    assert len(events) - len(routine) == 5
+    assert events != month.events(steps, random.Random(2))
+
+
+def test_routine_work_sends_nothing_and_an_incident_one_notification():
+    names = "silent", "noisy", "missed", "once", "twice"
+    steps = [Step(name, 100 * number, routine=number < 2) for number, name in enumerate(names)]
+    messages = [Message(at, "pager", "RaftQuorumAtRisk") for at in (150, 350, 410, 900)]
+    assert month.miscounted(History(steps=steps, messages=messages)) == ["noisy", "missed", "twice"]
