@@ -32,7 +32,7 @@ demo: setup ## Run a small Raft cluster with its sidecars; ARGS="--for 30s --che
 # Tests of one file run in one process.
 PYTEST = $(PYTHON_BIN) -m pytest --numprocesses 4 --dist loadfile
 # A step of the examination mostly waits, and the steps take different times.
-EXAMINE = $(PYTHON_BIN) -m pytest tests/exam --numprocesses 6 --maxschedchunk 1
+EXAMINE = $(PYTHON_BIN) -m pytest tests/exam --numprocesses 7 --maxschedchunk 1
 # Without micromamba, the tests that need these programs are skipped. With CI=true, they fail.
 conda = $(if $(shell command -v micromamba),$(addprefix build/,$(1)))
 

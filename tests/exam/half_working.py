@@ -89,7 +89,7 @@ def no_file_descriptors(exam):
 
 
 @contextmanager
-def _hosts_file(exam):
+def hosts_file(exam):
     """Yield the file /etc/hosts of all hosts. The examination has its own mounts."""
     file = exam.cluster.home / "hosts"
     file.write_text("")
@@ -105,7 +105,7 @@ def name_does_not_resolve(exam):
     server = exam.follower()
     name, address = f"{server.name}.raft.invalid", server.settings["cluster_addr"]
     words = rf"{name} does not resolve on .*getent hosts"
-    with _hosts_file(exam) as hosts, outage(exam, f"{server.name} rejoins as {name}", words, server) as named:
+    with hosts_file(exam) as hosts, outage(exam, f"{server.name} rejoins as {name}", words, server) as named:
         hosts.write_text(f"{server.host} {name}\n")
         server.settings["cluster_addr"] = f"https://{name}:{server.raft_port}"
         rejoin(exam, server)

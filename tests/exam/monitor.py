@@ -75,8 +75,15 @@ class Monitor:
         """Edit the /sd job only if it names none of these servers. Seeds that are gone stay until then."""
         if not set(members) & set(self._seeds):
             self._timeline.say(f"  the seeds of Prometheus become {', '.join(each.name for each in members)}")
-            self._write_job(members)
-            os.kill(self._programs.prometheus.pid, signal.SIGHUP)
+            self._reload(members)
+
+    def scrape_only(self, addresses):
+        """Replace the /sd job with these targets, as Kubernetes lists only the pods that have an address."""
+        self._reload((), addresses)
+
+    def scrape_all(self):
+        """Return to the /sd job."""
+        self._reload(self._cluster.servers)
 
     def active(self):
         """Return the alerts that fire now."""
@@ -118,7 +125,11 @@ class Monitor:
                 return time.time() + 1 + (scraped - time.time() - 1) % group["interval"]
         raise DemoError(f"Prometheus does not scrape the sidecar of {server.name}")
 
-    def _write_job(self, seeds):
+    def _reload(self, seeds, targets=()):
+        self._write_job(seeds, targets)
+        os.kill(self._programs.prometheus.pid, signal.SIGHUP)
+
+    def _write_job(self, seeds, targets=()):
         self._seeds = list(seeds)
         home, config = self._cluster.home, yaml.safe_load((EXAMPLES / "prometheus.yml").read_text())
         (job,) = config["scrape_configs"]
@@ -126,6 +137,7 @@ class Monitor:
         job["http_sd_configs"] = [
             seed | {"url": f"{self._cluster.sidecars[each.id].url}/sd"} for each in seeds
         ]
+        job["static_configs"] = [{"targets": list(targets)}]
         config["rule_files"] = [f"{home}/rules/*.yml"]
         alertmanager = self._programs.alertmanager_url.removeprefix("http://")
         config["alerting"] = {"alertmanagers": [{"static_configs": [{"targets": [alertmanager]}]}]}

@@ -8,11 +8,11 @@ SHORT = [
     (system, "getting-started", steps)
     for steps in ("rolling-restart,leader-disk-hangs", "follower-killed,majority-killed")
     for system in ("vault", "openbao", "nomad")
-]
+] + [("vault", "getting-started", "new-pod")]
 """Two steps share a cluster, so that all run at the same time."""
 _IN_SHORT = {(system, variant, step) for system, variant, steps in SHORT for step in steps.split(",")}
 PER_PART = 30
-"""A step takes about five minutes. Six run at the same time."""
+"""A step takes about five minutes. Seven run at the same time."""
 
 
 def cases_of(system):

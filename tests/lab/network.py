@@ -143,6 +143,16 @@ class Network:
         self._run("-netns", self.outside, "link", "set", self._port(host), *master)
 
     @contextmanager
+    def alias(self, host, number):
+        """Give a host one more address, and yield it."""
+        address = f"{self.address(number)}/24 dev eth0"
+        self._execute(self.namespace(host), f"ip address add {address}")
+        try:
+            yield self.address(number)
+        finally:
+            self._execute(self.namespace(host), f"ip address del {address}")
+
+    @contextmanager
     def cut(self, links, packets="", action="DROP"):
         """Drop the packets on these (source, target) links. ``packets`` is a match of iptables."""
         with ExitStack() as stack:

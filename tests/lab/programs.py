@@ -2,6 +2,7 @@
 
 import os
 import shutil
+from collections.abc import Sequence
 from pathlib import Path
 
 from raft_exporter.demo.cluster import raftnode
@@ -60,3 +61,8 @@ def find(name):
         if path := shutil.which(each, path=os.pathsep.join(folders)):
             return path
     raise MissingError(f"{name} {hint}", is_packaged=name not in _NOT_PACKAGED)
+
+
+def with_host_name(name: str, command: Sequence[str]) -> list[str]:
+    """Return a command line for which the host has another name. It needs root."""
+    return ["unshare", "--uts", "sh", "-c", 'hostname "$0" && exec "$@"', name, *command]

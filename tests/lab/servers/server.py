@@ -17,7 +17,7 @@ from raft_exporter.runtime.errors import DemoError
 from tests.lab.certificates import Certificates
 from tests.lab.disk import Disk
 from tests.lab.faults import SERVERS_GROUP
-from tests.lab.programs import ENDS_WITH_PARENT, find
+from tests.lab.programs import ENDS_WITH_PARENT, find, with_host_name
 from tests.lab.servers import getting_started
 from tests.lab.servers.variants import EXAMPLES, Variant
 
@@ -176,8 +176,8 @@ class Server(RaftNode):
 
     def start(self) -> None:
         """Start the server with its current settings."""
-        named = ("unshare", "--uts", "sh", "-c", 'hostname "$0" && exec "$@"', self.host_name)
-        self._command = [*self._before, *(named if self.host_name else ()), *self.command()]
+        command = with_host_name(self.host_name, self.command()) if self.host_name else self.command()
+        self._command = [*self._before, *command]
         super().start()
 
     def join(self, member: Self) -> None:
