@@ -241,7 +241,7 @@ def test_the_template_creates_the_sidecar_of_the_example(helm, service):
     _, in_chart = pod["spec"]["containers"]
     example = yaml.safe_load((ROOT / "deploy/kubernetes/example/statefulset.yaml").read_text())
     _, in_example = example["spec"]["template"]["spec"]["containers"]
-    same = ("name", "command", "args", "ports", "lifecycle", "resources")
+    same = ("name", "command", "args", "env", "ports", "resources")
     assert {key: in_chart[key] for key in same} == {key: in_example[key] for key in same}
     assert [mount["mountPath"] for mount in in_chart["volumeMounts"]] == [
         "/run/raft-exporter",
@@ -252,6 +252,13 @@ def test_the_template_creates_the_sidecar_of_the_example(helm, service):
     assert in_chart.keys() - set(same) == in_example.keys() - set(same)
     volumes = {volume["name"] for volume in pod["spec"]["volumes"]}
     assert {mount["name"] for mount in in_chart["volumeMounts"]} <= volumes
+
+
+@pytest.mark.parametrize(("parameters", "value"), [({}, "5m"), ({"restartTime": "20m"}, "20m")])
+def test_the_sidecar_has_a_restart_time_and_no_hook(helm, service, parameters, value):
+    _, sidecar = sidecar_pod(helm, service, config="orders", **parameters)["spec"]["containers"]
+    assert sidecar["env"] == [{"name": "RAFT_EXPORTER_RUN_RESTART_TIME", "value": value}]
+    assert "lifecycle" not in sidecar
 
 
 def test_a_sidecar_with_args_needs_no_configuration(helm, service):

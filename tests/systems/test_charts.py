@@ -61,7 +61,7 @@ def rendered(system, values, own):
 
 
 def check_pod(system, servers):
-    """Check the label, the volumes, the grace period, and that the sidecar measures the server's disk."""
+    """Check the label, the volumes, and that the sidecar measures the server's disk."""
     assert servers["spec"]["template"]["metadata"]["labels"]["raft-cluster"] == system
     server, sidecar = pod_of(servers)["containers"]
     assert sidecar["name"] == "raft-exporter"
@@ -70,20 +70,6 @@ def check_pod(system, servers):
     assert own.keys() <= {data, *(each["name"] for each in pod_of(servers)["volumes"])}
     assert (own[data]["mountPath"], own[data]["readOnly"]) == (its[data]["mountPath"], True)
     assert own[data]["subPath"] != its[data].get("subPath")
-    check_hook(sidecar, pod_of(servers).get("terminationGracePeriodSeconds", 30))
-
-
-def check_hook(sidecar, grace_period):
-    """Check that the hook leaves ten seconds for its own start and for the sidecar's stop."""
-    hook = sidecar["lifecycle"]["preStop"]["exec"]["command"]
-    assert int(hook[hook.index("--wait") + 1].removesuffix("s")) + 10 <= grace_period
-
-
-@pytest.mark.parametrize("system", ["vault", "openbao"])
-def test_the_hook_fits_the_grace_period(system):
-    check_hook(
-        sidecar_of(system, "values"), example(system, "values")["server"]["terminationGracePeriodSeconds"]
-    )
 
 
 @pytest.mark.parametrize("system", ["vault", "openbao", "consul"])
@@ -115,10 +101,11 @@ def test_the_values_for_tls_only_change_the_address_and_add_the_ca(system, monke
 
 
 @pytest.mark.parametrize(("system", "name"), [*VALUES, ("rqlite", "sidecar")])
-def test_the_sidecar_has_the_restart_loop_and_the_hook_of_the_example_and_no_probe(system, name):
+def test_the_sidecar_has_the_restart_loop_and_the_restart_time_but_no_hook_and_no_probe(system, name):
     sidecar = sidecar_of(system, name)
-    assert (sidecar["command"], sidecar["lifecycle"]) == (CONTAINER["command"], CONTAINER["lifecycle"])
-    assert not [key for key in (*sidecar, *CONTAINER) if key.endswith("Probe")]
+    assert sidecar["command"] == CONTAINER["command"]
+    assert {"name": "RAFT_EXPORTER_RUN_RESTART_TIME", "value": "5m"} in sidecar["env"]
+    assert not [key for key in (*sidecar, *CONTAINER) if key.endswith("Probe") or key == "lifecycle"]
 
 
 def test_a_missing_secret_does_not_keep_the_server_from_starting():

@@ -11,12 +11,11 @@ server:
         - raft-exporter
       args: [run, --node, "http://127.0.0.1:8500"]
       env:
+        # A pod that is back within this time sends no notification. It includes scheduling and catching up.
+        - {name: RAFT_EXPORTER_RUN_RESTART_TIME, value: 5m}
         - name: RAFT_EXPORTER_TOKEN # lets the sidecars share overrides, so that a maintenance survives its pod
           valueFrom: {secretKeyRef: {name: raft-exporter-token, key: token, optional: true}}
       ports: [{name: raft-exporter, containerPort: 19641}]
-      lifecycle:
-        preStop: # mute the alerts about this server until its new pod is online, for at most 10 minutes
-          exec: {command: [raft-exporter, maintenance, start, --wait, 20s, --for, 10m, --author, kubernetes]}
       resources: # no CPU limit: a throttled sidecar reports healthy members as unreachable
         requests: {cpu: 50m, memory: 64Mi}
         limits: {memory: 256Mi}

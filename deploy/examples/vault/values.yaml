@@ -1,7 +1,6 @@
 # Values for the official Helm chart hashicorp/vault: a sidecar in each pod. See docs/kubernetes.md.
 server:
   extraLabels: {raft-cluster: vault}
-  terminationGracePeriodSeconds: 30 # the chart's 10 s are too short for the preStop hook
   extraContainers:
     - name: raft-exporter
       image: registry.example.org/raft-exporter:0.5.0
@@ -12,12 +11,11 @@ server:
         - raft-exporter
       args: [run, --node, "http://127.0.0.1:8200", --node-role, raft-exporter, --data-dir, /vault/data, --telemetry, "udp:127.0.0.1:8125"]
       env:
+        # A pod that is back within this time sends no notification. It includes scheduling, unsealing and catching up.
+        - {name: RAFT_EXPORTER_RUN_RESTART_TIME, value: 5m}
         - name: RAFT_EXPORTER_TOKEN # lets the sidecars share overrides, so that a maintenance survives its pod
           valueFrom: {secretKeyRef: {name: raft-exporter-token, key: token, optional: true}}
       ports: [{name: raft-exporter, containerPort: 19641}]
-      lifecycle:
-        preStop: # mute the alerts about this server until its new pod is online, for at most 10 minutes
-          exec: {command: [raft-exporter, maintenance, start, --wait, 20s, --for, 10m, --author, kubernetes]}
       resources: # no CPU limit: a throttled sidecar reports healthy members as unreachable
         requests: {cpu: 50m, memory: 64Mi}
         limits: {memory: 256Mi}

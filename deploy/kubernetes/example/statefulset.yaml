@@ -75,13 +75,12 @@ spec:
             - trap 'kill $!; wait; exit 0' TERM; while :; do raft-exporter "$@" & wait $!; echo "exit code $?"; sleep 180 & wait $!; done
             - raft-exporter
           args: [run, --config, /etc/raft-exporter/config/raft-exporter.yml]
+          env:
+            # A pod that is back within this time sends no notification. It includes scheduling and catching up.
+            - {name: RAFT_EXPORTER_RUN_RESTART_TIME, value: 5m}
           ports:
             - {name: raft-exporter, containerPort: 19641}
           # No probes: one that fails makes the pod unready.
-          lifecycle:
-            preStop: # mute the alerts about this node until its new pod is online, for at most 10 minutes
-              exec:
-                command: [raft-exporter, maintenance, start, --wait, 20s, --for, 10m, --author, kubernetes]
           resources:
             requests: {cpu: 50m, memory: 64Mi}
             # No CPU limit: a throttled sidecar reports healthy members as unreachable.

@@ -5,6 +5,7 @@ The container of the sidecar, for the pod of a node. Parameters:
   config        the ConfigMap with raft-exporter.yml (required without args)
   secret        a Secret with the tokens, mounted at /etc/raft-exporter/secrets
   store         the name of a volume for the database, mounted at /var/lib/raft-exporter
+  restartTime   how long a pod may be away without a notification; default: 5m. It overrides the configuration file.
   resources     the resources of the container
 The pod also needs the volumes of raft-exporter.sidecarVolumes, with the same parameters, and the label raft-cluster.
 */}}
@@ -24,15 +25,13 @@ The pod also needs the volumes of raft-exporter.sidecarVolumes, with the same pa
     - --config
     - /etc/raft-exporter/config/raft-exporter.yml
     {{- end }}
+  env:
+    - name: RAFT_EXPORTER_RUN_RESTART_TIME # a pod that is back within this time sends no notification
+      value: {{ .restartTime | default "5m" | quote }}
   ports:
     - name: raft-exporter
       containerPort: 19641
   {{- /* No probes: one that fails makes the pod unready. */}}
-  {{- /* Mute the alerts about this node until its new pod is online, for at most 10 minutes. */}}
-  lifecycle:
-    preStop:
-      exec:
-        command: [raft-exporter, maintenance, start, --wait, 20s, --for, 10m, --author, kubernetes]
   resources:
     {{- if .resources }}
     {{- toYaml .resources | nindent 4 }}
