@@ -10,6 +10,7 @@ from typing import Any, Final, TypeAlias
 from msgspec.structs import replace
 
 from raft_exporter.cli import main
+from raft_exporter.cluster.roster import MAX_VOTERS
 from raft_exporter.config import Config, SidecarConfig, check, parse_peer, parse_sidecar, without_own_peer
 from raft_exporter.config.addresses import (
     parse_address,
@@ -23,6 +24,7 @@ from raft_exporter.config.programs import PROGRAMS, with_defaults
 from raft_exporter.config.schema import WITHOUT_EFFECT
 from raft_exporter.config.urls import parse_api_url, parse_node_url
 from raft_exporter.runtime.errors import ConfigError
+from raft_exporter.runtime.text import unexpected
 
 TOKEN: Final = "RAFT_EXPORTER_TOKEN"  # noqa: S105 - the name of the variable
 """The environment variable with the bearer token, for the sidecar and for the commands that query it."""
@@ -54,6 +56,12 @@ def _checked(parse: Callable[[str], object]) -> Callable[[str], str]:
     return parse_text
 
 
+def _parse_voters(text: str) -> int:
+    if not re.fullmatch("[0-9]{1,2}", text.strip()) or not 1 <= int(text) <= MAX_VOTERS:
+        raise unexpected(f"a number from 1 to {MAX_VOTERS}", text)
+    return int(text)
+
+
 FLAGS: Final[Mapping[str, tuple[str, Callable[[str], object]]]] = {
     "system": ("node.system", str),
     "id": ("node.id", parse_server_id),
@@ -70,6 +78,7 @@ FLAGS: Final[Mapping[str, tuple[str, Callable[[str], object]]]] = {
     "probe_port": ("probe.port", str),
     "heartbeat_timeout": ("node.heartbeat_timeout", parse_duration),
     "restart_time": ("cluster.restart_time", parse_duration),
+    "expected_voters": ("cluster.expected_voters", _parse_voters),
     "sidecars": ("reports.sidecars", parse_sidecar),
     "web_config": ("web.config_file", parse_file_path),
     "store": ("store.path", parse_file_path),

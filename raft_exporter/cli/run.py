@@ -104,6 +104,11 @@ _M_ARENA_MAX: Final = -8
     help="How long a server may be away without a notification, such as 5m.",
 )
 @click.option(
+    "--expected-voters",
+    metavar="NUMBER",
+    help="Number of voters that the cluster should have. Set it to accept a smaller cluster.",
+)
+@click.option(
     "--sidecars",
     multiple=True,
     metavar="URL",

@@ -32,6 +32,7 @@ FLAGS: dict[str, str | tuple[str, ...]] = {
     "telemetry": ("udp:127.0.0.1:9999",),
     "heartbeat_timeout": "3s",
     "restart_time": "7m",
+    "expected_voters": "5",
     "sidecars": ("http://{host}:1", "n8=http://10.0.0.8:1"),
     "web_config": "/web.yml",
     "store": "/a.db",
