@@ -24,6 +24,7 @@ from raft_exporter.config.reloader import Reloader
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.config.web_file import WebSettings
 from raft_exporter.health.advice.restart import RestartAdvice, restart_advice
+from raft_exporter.health.inputs.introduction import Introduction
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.verdict.write_history import WriteHistory
@@ -38,6 +39,7 @@ from raft_exporter.sources.disk import DataDirectory
 from raft_exporter.sources.node_sources import NodeSources, check_tls
 from raft_exporter.sources.observer.source import ObserverSource
 from raft_exporter.sources.probe.source import ProbeSource
+from raft_exporter.sources.sidecars.introductions import Introductions
 from raft_exporter.sources.sidecars.others import OtherSidecars
 from raft_exporter.sources.sidecars.trust import ReportTrust
 from raft_exporter.storage.database import Stored
@@ -110,6 +112,7 @@ class Sidecar:
         self.overrides = OverrideService(self.state, self._events, self._wall)
         self._access = Access(self._rejected)
         self._others = OtherSidecars(self.state, self._take, self.overrides.take, lambda: self._access.token)
+        self._introductions = Introductions()
         self._node = NodeSources(self.state, self._take, self._now, lambda: self._stored_node)
         self._probing = ProbeSource(
             self.state, self._take, lambda: self._node.kind, lambda: self._node.raft_requires_tls
@@ -215,6 +218,7 @@ class Sidecar:
             silent_sidecars=self._others.hints(),
             missing_sources=self.health.missing_sources,
             store=config.store.path,
+            is_in_pod=bool(self._namespace),
             store_errors=self.health.recent_store_errors,
             lag=self._lag,
             certificate_files=self._certificates.files,
@@ -342,6 +346,7 @@ class Sidecar:
             profile=self._node.profile,
             auto_unseal=self._node.auto_unseal,
             host=self._host,
+            introduction=Introduction() if self.state.node.id else self._introductions.current(self._now()),
             booted_at=self._booted_at,
             uses_reports=self._config.reports.enabled,
             api_may_wait=self._node.may_wait,
@@ -420,6 +425,7 @@ class Sidecar:
                 self.health.report(self.state, self._now()), self.overrides.entries()
             ),
             sealed=lambda: self.state.is_own_node_sealed(self._now()),
+            introduce=lambda header: self._introductions.take(header, self._now()),
             evidence=self._evidence.export,
             checkup=self.checkup,
             restart_advice=self._restart_advice,

@@ -9,7 +9,7 @@ from raft_exporter.cli.site_rules import EXTERNAL, PLACE, TEXT_LABELS
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
 from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
-from raft_exporter.health.checks.node import TEST_ALERT
+from raft_exporter.health.checks.node import STATE_UNKNOWN, TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
 from raft_exporter.views.discovery import RUNBOOK_PATH
 
@@ -74,7 +74,19 @@ or
   {firing}
 )"""
 
-_WITH_SUSPICION: Final = {QUORUM_LOST: _QUORUM_LOST, NO_LEADER: _NO_LEADER, WRITES_UNKNOWN: _WRITES_UNKNOWN}
+_STATE_UNKNOWN: Final = (
+    _TICKET
+    + """
+# If a sidecar is down, the others miss its reports. Its own alert names the host to repair.
+unless on (cluster, namespace) ALERTS{{alertname="RaftExporterDown"}}"""
+)
+
+_WITH_SUSPICION: Final = {
+    QUORUM_LOST: _QUORUM_LOST,
+    NO_LEADER: _NO_LEADER,
+    WRITES_UNKNOWN: _WRITES_UNKNOWN,
+    STATE_UNKNOWN: _STATE_UNKNOWN,
+}
 """A sidecar can't distinguish "I am cut off" from "the others are dead". Prometheus can."""
 
 _ALERT: Final = """

@@ -1277,6 +1277,8 @@ groups:
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="state_unknown"}[150s]) >= 2
+          # If a sidecar is down, the others miss its reports. Its own alert names the host to repair.
+          unless on (cluster, namespace) ALERTS{alertname="RaftExporterDown"}
         )
       )
     labels:

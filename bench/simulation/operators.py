@@ -148,7 +148,7 @@ class _Sidecar(Sidecar):
         ((_, witness),) = samples[metrics.WITNESS]
         weights = {
             Series(check, peer, missing, tuple(texts)): cast("float", weight)
-            for (check, peer, *texts, missing, _), weight in samples[metrics.ALERT]
+            for (check, peer, *texts, missing, _part_of, _url), weight in samples[metrics.ALERT]
         }
         return Scrape(cast("float", witness), self.node, weights)
 

@@ -14,8 +14,8 @@ route:
       group_wait: 1s
       group_interval: 10s
       repeat_interval: 4h
-    # The sidecars share their token and their certificate, so one ticket covers all hosts.
-    - matchers: [alertname =~ "RaftTokenRefused|RaftTokenExpiring|RaftExporterCertificateExpiring|RaftSourceDown", severity = warning]
+    # The sidecars share their token, certificate and settings, so one ticket covers all hosts.
+    - matchers: [alertname =~ "RaftTokenRefused|RaftTokenExpiring|RaftExporterCertificateExpiring|RaftSourceDown|RaftStateUnknown", severity = warning]
       receiver: ticket
       group_by: [cluster, namespace, external_cluster, alertname]
       group_wait: 30s
@@ -39,7 +39,7 @@ inhibit_rules:
     target_matchers: [alertname =~ "RaftCommitStalled|RaftLeaderChurn"]
     equal: [cluster, namespace, external_cluster]
   - source_matchers: [alertname = RaftNoLeader]
-    target_matchers: [alertname =~ "RaftQuorumAtRisk|RaftPeerOffline|RaftNodeStalled|RaftPeerFlapping|RaftPartialPartition|RaftReplicationStalled|RaftFollowerLagging|RaftTermRunaway|RaftVotersMissing|RaftNodeIsolated|RaftNotInConfiguration|RaftAddressChanged|RaftDiskFull|RaftSourceDown|RaftStateUnknown"]
+    target_matchers: [alertname =~ "RaftLeaderUnresponsive|RaftQuorumAtRisk|RaftPeerOffline|RaftNodeStalled|RaftPeerFlapping|RaftPartialPartition|RaftReplicationStalled|RaftFollowerLagging|RaftTermRunaway|RaftVotersMissing|RaftNodeIsolated|RaftNotInConfiguration|RaftAddressChanged|RaftDiskFull|RaftSourceDown|RaftStateUnknown"]
     equal: [cluster, namespace, external_cluster]
   - source_matchers: [alertname = RaftLeaderStalled]
     target_matchers: [alertname =~ "RaftQuorumAtRisk|RaftLeaderUnresponsive|RaftCommitStalled|RaftNodeStalled|RaftReplicationStalled|RaftFollowerLagging"]

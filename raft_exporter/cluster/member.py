@@ -143,8 +143,8 @@ class Member:
         """The id of another node that answers at its address."""
         self.sidecar_at = NEVER
         """The last report of the member's own sidecar."""
-        self.has_stopped_sidecar = False
-        """Whether that sidecar has reported before, and its port is closed now."""
+        self.has_silent_sidecar = False
+        """Whether that sidecar has reported before, and does not answer now."""
         self.answered_id = ""
         """The id in the answer to a probe, if the member is only known by its address."""
         self.own_log_at = NEVER
@@ -311,7 +311,8 @@ class Member:
             self.evidence.sidecar_host_at = max(self.evidence.sidecar_host_at, host_at)
             if result.outcome is Outcome.OK:
                 self.sidecar_at = at
-            self.has_stopped_sidecar = result.outcome is Outcome.REFUSED and self.sidecar_at > NEVER
+            is_silent = result.outcome in {Outcome.REFUSED, Outcome.TIMEOUT}
+            self.has_silent_sidecar = is_silent and self.sidecar_at > NEVER
             self.sealed_at = at if result.sealed else NEVER
             return
         self.evidence.host_at = max(self.evidence.host_at, host_at)

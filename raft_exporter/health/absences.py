@@ -40,6 +40,8 @@ class Absences:
         self._seen_back: set[str] = set()
         self._notify_at: dict[str, float] = {}
         """When the wait of each member ends, if a restart explains its state."""
+        self._unnamed_until = NEVER
+        """When the wait of this node ends, if it is sealed or starting, and has not reported its id yet."""
         self._notifying: set[tuple[Key, frozenset[str]]] = set()
         """The problems that have fired without a wait. A restart of their member does not silence them."""
 
@@ -55,6 +57,7 @@ class Absences:
                     self._adopt(row, received.at)
         self._clocks = {peer: each for peer, each in self._clocks.items() if now - each.away_at < _SETTLED}
         self._notify_at = {peer: _notify_at(seen, peer, clock) for peer, clock in self._clocks.items()}
+        self._unnamed_until = seen.state.started_at + seen.sidecar.restart_time if _is_new(seen) else NEVER
         self._notifying = {_identity(each) for each in firing.values() if not self.wait_of(each, now)}
 
     def waiting(self, now: float) -> dict[str, float]:
@@ -66,7 +69,8 @@ class Absences:
         check = problem.check
         if not check.waits_for_restart or _identity(problem) in self._notifying:
             return 0.0
-        return max(min((self._notify_at.get(peer, now) for peer in problem.members), default=now) - now, 0.0)
+        ends = (self._notify_at.get(peer, now) if peer else self._unnamed_until for peer in problem.members)
+        return max(min(ends, default=now) - now, 0.0)
 
     def report(self, now: float) -> tuple[ReportedAbsence, ...]:
         """Return the absences of known age, for the other sidecars."""
@@ -100,6 +104,11 @@ class Absences:
 
 def _identity(problem: Problem) -> tuple[Key, frozenset[str]]:
     return problem.key, frozenset(problem.members)
+
+
+def _is_new(seen: CheckInput) -> bool:
+    """Return whether the server has not been ready since this sidecar started, as in a new pod."""
+    return seen.state.node.id is None and (seen.sidecar.is_sealed or seen.sidecar.node_failure == "refused")
 
 
 def _is_out(seen: CheckInput, peer: str) -> bool:

@@ -77,6 +77,7 @@ class DiagnosticsInput(Struct, frozen=True):
     """How to meet a need on this system, by its name, if that is not the usual way."""
     certificate_files: Sequence[CertificateFile] = ()
     unix_time: float = 0.0
+    is_in_pod: bool = False
 
 
 _ADD_OBSERVER = "if it is your own Go service, embed the observer (observer/README.md)"
@@ -336,7 +337,8 @@ def _missing_sources(
 
 def _sidecar(around: DiagnosticsInput) -> Iterator[Check]:
     if around.store is None:
-        yield Check("store", None, NOT_USED, "add --store PATH to keep state and events across restarts")
+        hint = "" if around.is_in_pod else "add --store PATH to keep state and events across restarts"
+        yield Check("store", None, NOT_USED, hint)
     elif around.store_errors:
         yield Check("store", False, f"{around.store_errors} errors: {around.store}", "see the log")
     else:

@@ -217,8 +217,8 @@ VETO: Final = Metric(
 SHARE: Final = Metric(
     "raft_cluster_share",
     _G,
-    "1 divided by the number of members, or 0 if this node is not one or does not know them. If the sum of a "
-    "cluster is above 1, it has too many sidecars.",
+    "1 divided by the number of members, or 0 if this node is not one or does not know them. Removed members "
+    "count until they are replaced. If the sum of a cluster is above 1, it has too many sidecars.",
 )
 
 CLUSTER_MEMBERS: Final = Metric(

@@ -36,7 +36,8 @@ class VerdictMetrics:
         """Yield the metrics. ``term`` is that of the node, ``url`` the address that the scraper has used."""
         state, witness = self._state, self._health.witness(self._state, verdict)
         own, names = state.node.id or "", state.names()
-        node = own, short(names.get(own, own))
+        introduced = self._health.sidecar.introduction
+        node = (own, short(names.get(own, own))) if own else (introduced.id, short(introduced.name))
         members = {} if witness is Witness.NO_MEMBER else state.members
         present = [peer for peer, member in members.items() if not member.removed]
         waiting = self._health.absences.waiting(now)
@@ -60,7 +61,7 @@ class VerdictMetrics:
             [((peer, short(state.name_of(peer))), round(left)) for peer, left in waiting.items()],
         )
         yield metrics.VETO, [((), int(witness))]
-        yield metrics.SHARE, [((), 1 / len(present) if present and state.knows_members else 0)]
+        yield metrics.SHARE, [((), 1 / len(members) if present and state.knows_members else 0)]
 
     def _alerts(self, verdict: Verdict, witness: Witness, now: float) -> Iterator[Sample]:
         published = self._health.published.series
@@ -71,7 +72,7 @@ class VerdictMetrics:
             main = main_problem(key, current, verdict.missing)
             words = titles[key], texts[key], *_in_two_labels(problem.step)
             incident = missing_label(problem), "" if main == key else main[0]
-            yield (*_about(problem.check, problem.peer, short(problem.name)), *words, *incident), weight
+            yield (*_about(problem.check, problem.peer_label, short(problem.name)), *words, *incident), weight
         for problem in self._health.outvoted(now) if witness >= Witness.FEW_REPORTS else ():
             name = short(problem.peer and self._state.name_of(problem.peer))
             yield (*_about(problem.check, problem.peer, name), "", "", "", "", "", ""), _DISSENT

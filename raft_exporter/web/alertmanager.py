@@ -98,7 +98,7 @@ def alert(problem: Problem, origin: Origin, age: float, wall: float) -> dict[str
         "check": check.name,
         "missing": missing_label(problem),
         "name": problem.name or problem.peer,
-        "peer": problem.peer,
+        "peer": problem.peer_label or problem.peer,
         "severity": check.severity,
     }
     return _alert(labels, problem.title, f"{problem.text} {problem.step}".strip(), origin, age=age, wall=wall)

@@ -19,6 +19,7 @@ from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.health.verdict.write_history import WritePeriod
 from raft_exporter.runtime.errors import RaftExporterError, StoreError
 from raft_exporter.runtime.text import is_text, one_line, shown
+from raft_exporter.sources.sidecars import introductions
 from raft_exporter.sources.sidecars.report import SEALED_WITHOUT_ID, WITHOUT_ID
 from raft_exporter.storage import database
 from raft_exporter.storage.events import Entry, EventLog
@@ -70,6 +71,8 @@ class Parts(Struct, frozen=True, kw_only=True):
     wall: Callable[[], float]
     store_error: Callable[[], str] = str
     sealed: Callable[[], bool] = bool
+    introduce: Callable[[str], object] = str
+    """Takes the header in which another sidecar names the member that it asks about."""
     writes: Callable[[], Sequence[WritePeriod]] = tuple
     mutes: Callable[[], Sequence[Override]] = tuple
     """Returns the overrides that only other sidecars have."""
@@ -147,9 +150,10 @@ class Handlers:
             groups = with_own_address(groups, own, config, f"{request.scheme}://{request.host}")
         return _json(groups)
 
-    async def _report(self, _: web.Request) -> web.Response:
+    async def _report(self, request: web.Request) -> web.Response:
         body = self._parts.report()
         if body is None:
+            self._parts.introduce(request.headers.get(introductions.HEADER, ""))
             raise web.HTTPServiceUnavailable(reason=SEALED_WITHOUT_ID if self._parts.sealed() else WITHOUT_ID)
         return web.Response(body=body, content_type="application/json")
 

@@ -1,6 +1,7 @@
 """A month in an hour: routine work sends nothing, and each incident sends one notification."""
 
 from tests.exam.examination import Examination
+from tests.exam.needed import COUNTING
 
 _ROUTINE = (
     "unannounced-restarts",
@@ -41,5 +42,12 @@ def events(possible, random):
 
 
 def miscounted(history):
-    """Return the names of the steps that have sent too many notifications, or too few."""
-    return [step.name for step in history.steps if len(history.messages_of(step)) != (not step.routine)]
+    """Return the names of the steps that have sent too many notifications, or too few.
+
+    Alerts that count the events of several steps are left out: a real month has days between them.
+    """
+
+    def count(step):
+        return sum(message.alert not in COUNTING for message in history.messages_of(step))
+
+    return [step.name for step in history.steps if count(step) != (0 if step.routine else 1)]

@@ -15,7 +15,7 @@ _CATCHING_UP = 15.0
 
 _OUTAGES = {check.alert for check in CHECKS if check.affects_writes}
 _BLAMING = {check.alert for check in CHECKS if check.lowers_tolerance} | {"RaftStateUnknown"}
-_COUNTING = {"RaftLeaderChurn", "RaftPeerFlapping"}
+COUNTING = {"RaftLeaderChurn", "RaftPeerFlapping"}
 """These count the events of several steps. "Everything ends" judges them."""
 
 
@@ -24,7 +24,7 @@ def needless(history, away):
 
     ``away`` are the times in which a server was stopped or impaired, or in which writes through it failed.
     """
-    sent = [each for each in history.alerts if each.notified < inf and each.name not in _COUNTING]
+    sent = [each for each in history.alerts if each.notified < inf and each.name not in COUNTING]
     for alert in sent:
         step = history.step_at(alert.began)
         faults = [

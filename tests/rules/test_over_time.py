@@ -140,6 +140,20 @@ def test_with_an_agent_on_each_host_the_last_samples_of_dead_hosts_expire(run):
     run(scenario)
 
 
+def test_a_sidecar_that_is_down_opens_no_tickets_about_the_others(run):
+    scenario = Scenario()
+    stopped, behind_firewall = scenario.cluster("stopped"), scenario.cluster("firewall", port=2)
+    stopped.stop("n3", range(30, NEVER))
+    for cluster in (stopped, behind_firewall):
+        cluster.report("state_unknown", "n1", n1={90: 1})
+    for at in (90, 300):
+        scenario.query(
+            at, 'group by (cluster) (ALERTS{alertname="RaftStateUnknown"})', each_cluster("firewall")
+        )
+    scenario.query(300, 'group by (cluster) (ALERTS{alertname="RaftExporterDown"})', each_cluster("stopped"))
+    run(scenario)
+
+
 def test_a_sidecar_that_never_answered_is_named_by_its_pod(run):
     scenario = Scenario(step=60)
     scenario.cluster(pod="vault-{node}").stop("n2", range(NEVER))

@@ -8,7 +8,7 @@ from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.views import metrics
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.views.problem_labels import LENGTH, SteadyTexts
-from tests.cluster.story import N1, Server, Story, names_all, unreachable
+from tests.cluster.story import N1, N2, Configuration, Server, Story, names_all, unreachable
 from tests.health.sidecars import Sidecars
 
 URL = "http://sidecar:19641"
@@ -59,6 +59,24 @@ def test_the_gauges_have_the_node_the_members_their_overrides_and_the_leader():
     sidecars.leader = "n3"
     sidecars.run(1)
     assert set(leader(metrics.LEADER_TERM).values()) == {0}
+
+
+def test_the_ticket_about_a_missing_voter_is_a_part_of_its_page():
+    sidecars = Sidecars()
+    sidecars.dead = {"n3"}
+    found = scraper(sidecars.run(20), "n1")(metrics.ALERT)
+    assert {labels[0]: labels[-2] for labels in found} == {
+        "quorum_at_risk": "",
+        "peer_offline": "quorum_at_risk",
+    }
+
+
+def test_the_shares_total_1_while_the_sidecar_of_a_removed_member_is_cut_off():
+    sidecars = Sidecars()
+    sidecars.block("n3", unreachable, reports=True)
+    sidecars.run(20).evidence |= {node: [Configuration((N1, N2), 2)] for node in ("n1", "n2")}
+    sidecars.run(5)
+    assert sum(scraper(sidecars, node)(metrics.SHARE)[()] for node in sidecars.stories) == 1
 
 
 def test_a_sidecar_that_becomes_alone_calls_no_problem_solved_and_names_the_unreachable_members():

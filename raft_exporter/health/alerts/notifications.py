@@ -19,6 +19,7 @@ from raft_exporter.health.checks.check import NO_WRITES, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
 from raft_exporter.health.checks.members import VOTERS_MISSING
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
+from raft_exporter.health.inputs.introduction import Introduction
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.maintenance import all_overrides, muted_members
@@ -83,7 +84,7 @@ def notices_of(
                 found.append(
                     replace(
                         worded(problem, state, sidecar),
-                        muted=is_muted,
+                        muted=is_muted or _introduced(problem, sidecar).is_muted,
                         waits_for=wait_of(problem),
                         is_mending=_is_mending(problem, verdict),
                     )
@@ -102,14 +103,15 @@ def worded(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> Pro
     check, about = problem.check, TemplateContext.of(state.members, state.name_of, sidecar, problem.members)
     what = what_is_wrong(problem, about)
     step = check.step_for(problem.cause, about, abandoned=problem.abandoned)
-    detail, effect = problem.detail, check.effect
+    detail, effect, introduced = problem.detail, check.effect, _introduced(problem, sidecar)
     if problem.phase is Phase.UNVERIFIED:
         why, first = _why_unverified(problem, state)
         detail, effect = f"This is unverified. {why}", effect and _MAY_BE_BLOCKED
         step = f"{first} whether the problem persists. If it does: {step}"
     return replace(
         problem,
-        name=problem.peer and state.name_of(problem.peer),
+        peer_label=problem.peer or introduced.id,
+        name=state.name_of(problem.peer) if problem.peer else introduced.name,
         title=f"{what} {effect}".strip(),
         summary=f"{what} {detail}".strip(),
         text=detail,
@@ -117,6 +119,11 @@ def worded(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> Pro
         step=step,
         part_of=None,
     )
+
+
+def _introduced(problem: Problem, sidecar: SidecarStatus) -> Introduction:
+    """Return what the other sidecars know about the member of a problem, if this one lacks its id."""
+    return sidecar.introduction if problem.check.subject is Subject.NODE else Introduction()
 
 
 def _why_unverified(problem: Problem, state: ClusterState) -> tuple[str, str]:

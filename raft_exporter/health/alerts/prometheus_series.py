@@ -19,8 +19,7 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.alerts.notifications import Notices
 from raft_exporter.health.checks.check import Key, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
-from raft_exporter.health.checks.node import SIDECAR_STOPPED
-from raft_exporter.health.checks.quorum import QUORUM_LOST
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
 from raft_exporter.health.problems.inhibition import is_covered, is_part
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.verdict import Verdict
@@ -149,14 +148,13 @@ class Published:
         # The tenths let the rules take the text of the sidecar that knows most about the cause.
         weight = level + (1 + 2 * problem.own + (problem.cause is not None)) / 10
         known = self.series.get(problem.key)
-        if problem.waits_for or problem.cause is SIDECAR_STOPPED:
+        ends_outage = problem.is_mending and now - self._outage_at < _MENDING
+        is_over = ends_outage and not (known and known.has_notified)
+        if problem.waits_for or is_over:
             return None
         if known and set(problem.missing_ids) <= set(known.problem.missing_ids):
-            # The alert keeps its labels.
-            problem = replace(problem, missing_ids=known.problem.missing_ids, name=known.problem.name)
-            return known._replace(problem=problem, weight=weight, at=now)
-        ends_outage = problem.is_mending and now - self._outage_at < _MENDING
-        if problem.notifies and problem.key not in self._muted_at and not ends_outage:
+            return known._replace(problem=_with_labels_of(known.problem, problem), weight=weight, at=now)
+        if problem.notifies and problem.key not in self._muted_at:
             return AlertSeries(problem, weight, now, now, self._is_inherited(problem))
         return None
 
@@ -169,9 +167,16 @@ class Published:
             return series
         if any(is_covered(series.problem.key, other) for other in self.fires_until):
             return series._replace(covered_at=now)
-        wait = 0.0 if series.problem.pages and not series.is_inherited else GROUP_WAIT
+        # Prometheus needs some seconds to end the alert of an outage, which inhibits the next page.
+        follows_outage = series.problem.check is QUORUM_AT_RISK and now - self._outage_at < _MENDING
+        wait = 0.0 if series.problem.pages and not (series.is_inherited or follows_outage) else GROUP_WAIT
         is_sent = now - max(series.since, series.covered_at) >= wait
         return series._replace(has_notified=True) if is_sent else series
+
+
+def _with_labels_of(first: Problem, problem: Problem) -> Problem:
+    """An alert keeps its labels. With others, Alertmanager would send it again."""
+    return replace(problem, missing_ids=first.missing_ids, peer_label=first.peer_label, name=first.name)
 
 
 def _is_held(series: AlertSeries, witness: Witness, now: float) -> bool:

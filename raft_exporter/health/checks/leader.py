@@ -32,6 +32,8 @@ _STUCK: Final = 30.0
 
 _NEW_SIDECAR: Final = 35.0
 """Seconds until a sidecar that has never seen its cluster pages."""
+_NEEDS_KEYS: Final = 2.0
+"""The same if its server waits for the unseal keys. A sidecar that sees a leader overrules it."""
 
 
 _SLOW_ANSWER: Final = 2.0
@@ -116,7 +118,7 @@ NO_LEADER: Final = HealthCheck(
     restart=Restart.NO_OTHER,
     causes=(_NOT_ACTIVE, _NO_ELECTION_OR_AUDIT, *_PREVENT_ELECTIONS, causes.CRASHES, _SHORT_LIVED),
     inhibits=("commit_stalled", "leader_unstable"),
-    covers=("quorum_at_risk", *OF_MISSING_VOTER),
+    covers=("leader_unresponsive", "quorum_at_risk", *OF_MISSING_VOTER),
     means_no_majority=True,
 )
 
@@ -352,9 +354,9 @@ def _writes_unknown(seen: CheckInput) -> Iterator[Finding]:
     if seen.leader.exists or any(received.leader for received in reports) or _sees_enough(seen):
         return
     finding = _why_blind(seen.sidecar)
-    yield finding._replace(
-        raise_after=None if state.knows_members else _NEW_SIDECAR, members=(state.node.id or "",)
-    )
+    needs_keys = finding.cause is _ALL_SEALED and seen.sidecar.auto_unseal is False
+    wait = _NEEDS_KEYS if needs_keys else _NEW_SIDECAR
+    yield finding._replace(raise_after=None if state.knows_members else wait, members=(state.node.id or "",))
 
 
 def _why_blind(sidecar: SidecarStatus) -> Finding:

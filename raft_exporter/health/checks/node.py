@@ -252,8 +252,8 @@ _OWN_CERTIFICATE: Final = Cause(
 
 def _source_down(seen: CheckInput) -> Iterator[Finding]:
     own, down = seen.state.own, _down_sources(seen)
-    is_gone = seen.state.was_removed or (own is not None and own.detected.state in DOWN)
-    if is_gone:
+    is_down = seen.sidecar.introduction.is_down if own is None else own.detected.state in DOWN
+    if is_down or seen.state.was_removed:
         return  # that has an alert of its own
     if expired := seen.sidecar.expired_api_file:
         yield Finding(cause=_OWN_CERTIFICATE, detail=expired.when(seen.sidecar.unix_time))
@@ -348,12 +348,11 @@ SIDECAR_CERTIFICATE: Final = HealthCheck(
     may_lack_id=True,
 )
 
-SIDECAR_STOPPED: Final = Cause(
-    "sidecar_stopped",
-    "Start the sidecar that has stopped.",
-    "Another sidecar has stopped, so the one on {member} can't see all members.",
+_SIDECAR_SILENT: Final = Cause(
+    "sidecar_silent",
+    "Start the other sidecar if it has stopped. Otherwise, check the firewall between it and {member}.",
+    "The sidecar on {member} gets no reports from another one, so it can't see all members.",
 )
-"""Prometheus names the stopped sidecar itself. So only a direct notification has this cause."""
 
 
 def _is_unexplained(seen: CheckInput, peer: str) -> bool:
@@ -377,8 +376,8 @@ def _state_unknown(seen: CheckInput) -> Iterator[Finding]:
         yield Finding(detail="It does not know the members of the cluster.")
         return
     unknown = {peer: member for peer, member in seen.failing.items() if _is_unexplained(seen, peer)}
-    if unknown and all(member.has_stopped_sidecar for member in unknown.values()):
-        yield Finding(cause=SIDECAR_STOPPED, detail=f"It is the one on {seen.state.names_of(unknown)}.")
+    if unknown and all(member.has_silent_sidecar for member in unknown.values()):
+        yield Finding(cause=_SIDECAR_SILENT, detail=f"It is the one on {seen.state.names_of(unknown)}.")
     elif unknown:
         others = [
             f"{seen.name(peer)} answers as {member.other_id}"
@@ -403,10 +402,11 @@ STATE_UNKNOWN: Final = HealthCheck(
     solved="The sidecar on {member} could not see all members.",
     step="Run raft-exporter doctor on {member}. It names the missing or wrong setting.",
     condition=_state_unknown,
-    causes=(SIDECAR_STOPPED,),
+    causes=(_SIDECAR_SILENT,),
     subject=Subject.NODE,
     ends_with_sidecar=True,
     caused_by_restart=True,
+    is_held=False,  # otherwise, its alert would begin when RaftExporterDown ends
     may_lack_id=True,
 )
 

@@ -68,6 +68,8 @@ class Problem(Struct, frozen=True, kw_only=True):
     """Why this sidecar can't tell whether an unverified problem has ended."""
 
     # What ``alerts/notifications.py`` adds.
+    peer_label: str = ""
+    """``peer`` for its alert. Without an id, a node has the one that the other sidecars expect."""
     name: str = ""
     title: str = ""
     """The members, the cause and the effect: all that a locked phone shows."""

@@ -25,6 +25,7 @@ from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.http import read_body
+from raft_exporter.sources.sidecars import introductions
 from raft_exporter.sources.sidecars.addresses import SidecarPlace
 from raft_exporter.sources.sidecars.fetch_loop import FetchLoop, FetchTiming
 from raft_exporter.sources.sidecars.proof import HEADER, OutgoingRequest, Secrets
@@ -49,6 +50,7 @@ class Callbacks(Struct, frozen=True):
     ``evidence`` takes probe results and reports, ``message`` the whole message with its overrides,
     ``rejected`` one of ``refusals.REJECTIONS``, and ``clock`` the number of seconds by which the clock of the
     other sidecar is ahead. ``token`` returns the operators' token, which authenticates overrides.
+    ``introduction`` returns the header for a sidecar that does not know its node.
     """
 
     evidence: Callable[[ProbeResult | Report | OtherReport], None]
@@ -56,6 +58,7 @@ class Callbacks(Struct, frozen=True):
     rejected: Callable[[str], None]
     clock: Callable[[float], None]
     token: Callable[[], Secret | None] = lambda: None
+    introduction: Callable[[], str] = str
 
 
 class ReportFetcher(FetchLoop):
@@ -84,6 +87,8 @@ class ReportFetcher(FetchLoop):
         self._authenticates = trust.authenticates(place.url)
         self._names_member = False
         """Whether requests have the id of the member. The version of the other sidecar decides this."""
+        self._lacks_id = False
+        """Whether the other sidecar has last answered that it does not know its node."""
         self.hint = ""
         """How to fix the last failure. Empty without a failure, or if that is unknown."""
         self._wall = wall
@@ -102,7 +107,7 @@ class ReportFetcher(FetchLoop):
         except NoReportError as error:
             self._failed(error)
             return
-        self._is_host_known, self.hint = True, ""
+        self._is_host_known, self._lacks_id, self.hint = True, False, ""
         self._received(message.report, took)
         for _ in range(message.refused):
             self._callbacks.rejected("override")
@@ -129,7 +134,7 @@ class ReportFetcher(FetchLoop):
         question, required = self._question(), self._trust.secrets is not None
         async with self._session.get(
             self.place.url + PATH,
-            headers=_HEADERS if question is None else _HEADERS | {"Authorization": question.authorization},
+            headers=self._headers(question),
             allow_redirects=False,
             timeout=aiohttp.ClientTimeout(total=patience, sock_connect=self.timing.connect),
             ssl=self._context(),
@@ -153,6 +158,13 @@ class ReportFetcher(FetchLoop):
             if (date := _date(response)) is not None:
                 self._callbacks.clock(date - self._wall())
             return body, proved
+
+    def _headers(self, question: OutgoingRequest | None) -> dict[str, str]:
+        optional = {
+            "Authorization": question.authorization if question else "",
+            introductions.HEADER: self._callbacks.introduction() if self._lacks_id else "",
+        }
+        return _HEADERS | {name: value for name, value in optional.items() if value}
 
     def _question(self) -> OutgoingRequest | None:
         token = self._callbacks.token()
@@ -178,6 +190,7 @@ class ReportFetcher(FetchLoop):
         return message
 
     def _failed(self, error: NoReportError) -> None:
+        self._lacks_id = error.reason == "no_node"
         if error.reason == "wrong_node":
             self._is_host_known = False
         if error.reason == "unauthorized":

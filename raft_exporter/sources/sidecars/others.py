@@ -25,6 +25,7 @@ from raft_exporter.sources.member_tasks import PerMember
 from raft_exporter.sources.sidecars.addresses import SidecarPlace, sidecar_places
 from raft_exporter.sources.sidecars.fetch_loop import FetchTiming
 from raft_exporter.sources.sidecars.fetcher import Callbacks, ReportFetcher
+from raft_exporter.sources.sidecars.introductions import header_for
 from raft_exporter.sources.sidecars.proof import Secrets, exchange_token
 from raft_exporter.sources.sidecars.refusals import REJECTIONS
 from raft_exporter.sources.sidecars.report import Message, encode
@@ -73,6 +74,7 @@ class OtherSidecars:
         self._token: Callable[[], Secret | None] = lambda: exchange_token(token())
         self._session: aiohttp.ClientSession | None = None
         self._fetchers = PerMember(self._fetcher)
+        self._updated_at = state.started_at
         self.clocks: dict[str, float] = {}
         """The seconds by which the clock of each member's sidecar is ahead of the clock of this one."""
         for reason in REASONS:
@@ -84,6 +86,7 @@ class OtherSidecars:
 
     def update(self, now: float) -> None:
         """Start and stop fetchers, so that there is one for each member whose sidecar has a known address."""
+        self._updated_at = now
         if not self._config.enabled:
             self._fetchers.assign({})
             return
@@ -163,6 +166,7 @@ class OtherSidecars:
                 message=self._message,
                 rejected=self._rejected,
                 token=self._token,
+                introduction=lambda: header_for(self._state, peer, self._updated_at),
                 clock=partial(self.clocks.__setitem__, peer),
             ),
             trust=target.trust,

@@ -102,6 +102,16 @@ def test_a_voter_that_returns_just_after_an_outage_does_not_page():
     assert not any("quorum_at_risk" in firing(sidecars.run(0.5)) for _ in range(24))
 
 
+def test_a_page_that_the_outage_still_inhibits_ends_as_soon_as_its_voter_returns():
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
+    sidecars.run(6).dead, sidecars.leader = {"n3"}, "n1"
+    assert firing(sidecars.run(26)) == AT_RISK
+    sidecars.dead = set()
+    assert "quorum_at_risk" not in firing(sidecars.run(1))
+    assert "quorum_at_risk" in sidecars["n1"].agreed()
+
+
 def test_an_override_ends_the_ticket_before_its_page_and_they_return_only_if_they_last():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}

@@ -1,5 +1,7 @@
 """The sidecar's own certificates and token, and a stopped sidecar. The text names what to repair."""
 
+import pytest
+
 from raft_exporter.cluster.evidence import Outcome, StatusLost
 from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
@@ -58,11 +60,12 @@ def test_the_page_of_a_blind_sidecar_names_what_blinds_it(sidecar, title, text, 
         assert text in texts(story)[check][1]
 
 
-@examples("outcome, published", {"stopped": (Outcome.REFUSED, False), "firewall": (Outcome.TIMEOUT, True)})
-def test_prometheus_gets_no_ticket_about_the_hosts_beside_a_stopped_sidecar(outcome, published):
+@pytest.mark.parametrize("outcome", [Outcome.REFUSED, Outcome.TIMEOUT])
+def test_the_ticket_beside_a_silent_sidecar_names_it_and_ends_at_once(outcome):
     story, closes = Story(), probe("n3", Outcome.BAD_ANSWER)
     story.run(5.0, leading(), *ALL[:2], closes, fetched("n3"))
     story.run(130.0, leading(), *ALL[:2], closes, fetched("n3", outcome), every=1.0)
-    assert (("state_unknown", "n1") in story.health.published.series) is published
-    (direct,) = story.verdict().notifications
-    assert "n3" in direct.summary
+    (ticket,) = story.verdict().notifications
+    assert "It is the one on n3" in ticket.summary
+    story.run(135.0, leading(), *ALL)
+    assert not story.health.published.series

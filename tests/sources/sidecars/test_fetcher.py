@@ -104,6 +104,20 @@ def closed_port():
     return f"http://127.0.0.1:{free_ports(1)[0]}"
 
 
+async def test_only_a_sidecar_that_does_not_know_its_node_is_told_which_member_it_is():
+    answers, requests, heard = [GOOD, http(b"", status="503 Service Unavailable")], [], Heard()
+    heard.callbacks = replace(heard.callbacks, introduction=lambda: "id=n2")
+
+    async def answer(reader, writer):
+        while True:
+            requests.append(await reader.readuntil(b"\r\n\r\n"))
+            writer.write(answers.pop(0) if answers else GOOD)
+
+    async with serving(answer) as port, fetching(f"http://127.0.0.1:{port}", heard):
+        await until(lambda: len(requests) >= 4)
+    assert [b"Raft-Member: id=n2" in each for each in requests[:4]] == [False, False, True, False]
+
+
 async def test_a_report_is_evidence_and_its_age_is_the_duration_of_the_request():
     heard = await fetch(always(GOOD), 3)
     probe = heard.probes[0]

@@ -1,0 +1,55 @@
+"""The sidecar of a new pod has no database, and its sealed server reports neither an id nor the members."""
+
+import pytest
+
+from raft_exporter.cluster.evidence import StatusLost
+from raft_exporter.health.inputs.introduction import Introduction
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from tests.cluster.story import Story
+
+SEALED = {"node_failure": "sealed", "node_error": "the node is sealed", "host": "vault-2"}
+
+
+def new_pod(seconds, **status):
+    story = Story.without_node()
+    story.table.inputs.up["node"] = False
+    story.sidecar = SidecarStatus(**SEALED | status)
+    story.run(seconds, StatusLost(sealed=True), every=1)
+    return story
+
+
+def alerts(story):
+    problems = (series.problem for series in story.health.published.series.values())
+    return {(each.check.name, each.peer_label, each.name) for each in problems if not each.pages}
+
+
+def test_a_sealed_server_is_left_to_the_sidecars_that_report_it():
+    assert alerts(new_pod(70)) == {("source_down", "", "")}
+    assert alerts(new_pod(70, introduction=Introduction("n3", "vault-2", is_down=True))) == set()
+
+
+@pytest.mark.parametrize(("is_muted", "found"), [(False, {("disk_full", "n3", "vault-2")}), (True, set())])
+def test_its_alerts_name_the_member_and_an_override_mutes_them(is_muted, found):
+    introduction = Introduction("n3", "vault-2", is_down=True, is_muted=is_muted)
+    story = new_pod(70, introduction=introduction, free_disk=0)
+    assert alerts(story) == found
+    assert story.health.report(story.table, story.now) is None
+
+
+@pytest.mark.parametrize(("failure", "waits"), [("sealed", True), ("refused", True), ("tls", False)])
+def test_a_server_that_no_other_sidecar_knows_gets_the_restart_time(failure, waits):
+    story = new_pod(70, restart_time=80.0, node_failure=failure)
+    assert bool(alerts(story)) is not waits
+    story.run(82, every=1)
+    assert alerts(story) == {("source_down", "", "")}
+
+
+@pytest.mark.parametrize(("auto_unseal", "seconds"), [(False, 3), (True, 36), (None, 36)])
+def test_a_server_that_needs_the_keys_is_a_suspicion_at_once(auto_unseal, seconds):
+    story = new_pod(seconds - 1, auto_unseal=auto_unseal, restart_time=300.0)
+    assert not story.health.published.series
+    story.run(seconds, StatusLost(sealed=True), every=1)
+    (series,) = story.health.published.series.values()
+    assert series.problem.title.startswith("vault-2 is sealed, and all other servers may be sealed too.")
+    assert 2 < series.weight < 3
+    assert "sealed" in story.verdict().unknown

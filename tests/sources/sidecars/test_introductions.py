@@ -1,0 +1,60 @@
+"""A sidecar without a report learns from the others which member its node is."""
+
+import pytest
+
+from raft_exporter.cluster.evidence import Configuration, Server
+from raft_exporter.health.inputs.introduction import Introduction
+from raft_exporter.sources.sidecars.introductions import Introductions, header_for
+from tests.cluster.story import N1, N2, Story, leading, probe, refused
+
+POD = Server("id & more", "vault-2.vault-internal:8201")
+HEADER = "id=n3&name=vault-2&address=vault-2.vault-internal%3A8201&down=1&muted=1"
+
+
+def on_vault_2():
+    return Introductions(lambda host: host.startswith("vault-2."))
+
+
+def test_the_header_has_the_member_its_state_and_its_override():
+    story, pod = Story(N1, N2, POD), on_vault_2()
+    story.run(5, leading(), probe("n1"), probe("n2"), probe(POD.id))
+    pod.take(header_for(story.table, POD.id, story.now), 0)
+    assert pod.current(0) == Introduction(POD.id, POD.id)
+    story.run(30, leading(), probe("n1"), probe("n2"), refused(POD.id))
+    story.override(POD.id, "ignore")
+    pod.take(header_for(story.table, POD.id, story.now), 1)
+    assert pod.current(1) == Introduction(POD.id, POD.id, is_down=True, is_muted=True)
+    story.take(Configuration((N1, N2), 2))
+    assert header_for(story.table, POD.id, story.now) == header_for(story.table, "n9", story.now) == ""
+
+
+def test_the_id_stays_when_the_others_stop_to_ask_but_nothing_stays_muted():
+    pod = on_vault_2()
+    pod.take(HEADER, 0)
+    assert pod.current(14) == Introduction("n3", "vault-2", is_down=True, is_muted=True)
+    assert pod.current(15) == Introduction("n3", "vault-2")
+
+
+@pytest.mark.parametrize(
+    "header",
+    [
+        HEADER.replace("address=vault-2", "address=vault-1"),
+        HEADER.replace("n3", "n%0A3"),
+        HEADER.replace("n3", "n" * 300),
+        HEADER.replace("id=n3", ""),
+        "",
+        "%zz&&=\udcff",
+    ],
+    ids=["another pod had this IP address", "control character", "too long", "no id", "empty", "malformed"],
+)
+def test_a_header_that_does_not_fit_is_ignored(header):
+    pod = on_vault_2()
+    pod.take(header, 0)
+    assert pod.current(0) == Introduction()
+
+
+def test_another_id_does_not_replace_one_that_is_still_confirmed():
+    pod = on_vault_2()
+    for now, peer, expected in ((0, "n3", "n3"), (14, "n4", "n3"), (15, "n4", "n4")):
+        pod.take(HEADER.replace("n3", peer), now)
+        assert pod.current(now).id == expected
