@@ -84,6 +84,11 @@ def test_lost_quorum_inhibits_consequences_in_the_same_cluster():
     )
 
 
+def test_a_leader_whose_api_hangs_opens_no_ticket_about_its_sidecar():
+    assert "RaftSourceDown" in inhibited_by("RaftLeaderUnresponsive")
+    assert "RaftLeaderUnresponsive" in inhibited_by("RaftNoLeader")
+
+
 def test_offline_member_inhibits_consequences_for_the_same_member():
     inhibited = inhibited_by("RaftPeerOffline")
     assert {"RaftFollowerLagging", "RaftSourceDown", "RaftNodeStalled", "RaftPartialPartition"} <= inhibited
