@@ -1,7 +1,7 @@
 """A month in an hour: routine work sends nothing, and each incident sends one notification."""
 
 from tests.exam.examination import Examination
-from tests.exam.needed import COUNTING
+from tests.exam.needed import COUNTING, PAUSE
 
 _ROUTINE = (
     "unannounced-restarts",
@@ -42,12 +42,18 @@ def events(possible, random):
 
 
 def miscounted(history):
-    """Return the names of the steps that have sent too many notifications, or too few.
+    """Return the names of the steps that have sent too many notifications, or too few."""
+    return [step.name for step in history.steps if _count(history, step) not in _allowed(history, step)]
 
-    Alerts that count the events of several steps are left out: a real month has days between them.
-    """
 
-    def count(step):
-        return sum(message.alert not in COUNTING for message in history.messages_of(step))
+def _count(history, step):
+    """Alerts that count the events of several steps are left out: a real month has days between them."""
+    return sum(message.alert not in COUNTING for message in history.messages_of(step))
 
-    return [step.name for step in history.steps if count(step) != (0 if step.routine else 1)]
+
+def _allowed(history, step):
+    """Routine work can cause a real outage. A returning Consul server without pre-vote deposes the leader."""
+    pauses = (each.ended - each.began for each in history.blocked() if each.overlaps(step.began, step.ended))
+    if not step.routine:
+        return {1}
+    return {0, 1} if max(pauses, default=0.0) > PAUSE else {0}
