@@ -171,7 +171,7 @@ def _silent_outages(history, now):
         opinions = [each for each in history.opinions if failure.began <= each[0] <= failure.ended]
         for healthy, group in groupby(opinions, lambda each, name=failure.name: name in each[1]):
             times = [time for time, _ in group]
-            due = times[0] + OUTAGE + NOTIFIED_WITHIN
+            due = times[0] + OUTAGE + NOTIFIED_WITHIN + history.longer_wait
             if not healthy or times[-1] - times[0] < OUTAGE or now < due:
                 continue
             if not new_notifications(history, history.step_at(failure.began).began, due):

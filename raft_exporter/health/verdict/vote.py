@@ -204,6 +204,7 @@ class Vote:
             reporter not in sidecars
             and ballot(received, problem) is Ballot.PASSING
             and (problem.check.means_no_majority or name not in received.assessment.abstains)
+            and not (problem.check is NO_LEADER and self.is_down(reporter))  # it hears no leader anyway
             and not any(missed_removal(received, self.recent[other], problem) for other in sidecars)
             for reporter, received in self.credible.items()
         )

@@ -473,3 +473,10 @@ def test_a_firewall_before_one_follower_is_not_a_restart_of_the_leader():
     sidecars.block("n3")
     sidecars.run(10).stopped = {"n1"}
     assert {verdict.writes for verdict in sidecars.run(10).verdicts()} == {True}
+
+
+def test_the_sidecar_of_a_dead_server_does_not_outvote_a_missing_leader():
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.leader, sidecars.stopped = {"n1"}, "", {"n3"}
+    sidecars.blocked["n2", "n3"] = refused
+    assert "no_leader" in firing(sidecars.run(20))
