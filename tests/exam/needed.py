@@ -57,7 +57,8 @@ def _blames(alert):
 
 
 def _effect(alert):
-    return (alert.severity == "critical") + (alert.name in _OUTAGES)
+    """A lost quorum is worse than any other outage: no election can end it."""
+    return (alert.severity == "critical") + (alert.name in _OUTAGES) + (alert.name == "RaftQuorumLost")
 
 
 def _repeats(history, first, second):

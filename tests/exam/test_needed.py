@@ -45,6 +45,13 @@ def at_risk(missing, began):
             [ticket(OFFLINE, 80), page(AT_RISK, 105), page(LOST, 120)],
             [],
         ),
+        "a lost quorum after no leader": (False, DOWN, [page("RaftNoLeader", 80), page(LOST, 100)], []),
+        "no leader after a lost quorum": (
+            False,
+            DOWN,
+            [page(LOST, 80), page("RaftNoLeader", 100)],
+            [Rule.ONLY_ONCE],
+        ),
         "the first has ended": (False, DOWN, [page(LOST, 70, 110), page(AT_RISK, 120)], []),
         "a new fault": (False, [*DOWN, Span("n2", 110, 190)], [page(AT_RISK, 105), page(AT_RISK, 160)], []),
         "one more member": (False, DOWN, [at_risk("n1", 105), at_risk("n1,n2", 120)], []),

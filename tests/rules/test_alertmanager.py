@@ -84,8 +84,8 @@ def test_lost_quorum_inhibits_consequences_in_the_same_cluster():
     )
 
 
-def test_a_leader_whose_api_hangs_opens_no_ticket_about_its_sidecar():
-    assert "RaftSourceDown" in inhibited_by("RaftLeaderUnresponsive")
+def test_an_unresponsive_leader_is_one_notification():
+    assert {"RaftSourceDown", "RaftQuorumAtRisk"} <= inhibited_by("RaftLeaderUnresponsive")
     assert "RaftLeaderUnresponsive" in inhibited_by("RaftNoLeader")
 
 

@@ -284,6 +284,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     warm_up=20.0,
     is_warm=_serves_or_follows,
     inhibits=("commit_stalled", "peer_unreachable"),
+    covers=("quorum_at_risk",),  # a leader that gossip can't reach removes its followers
     covers_of_member=("source_down",),
     caused_by_restart=True,
 )

@@ -33,9 +33,15 @@ class Result(Struct, frozen=True):
 
 
 def emergency_in(history, span):
-    """Return the name of the worst emergency that became serious in a span, or an empty string."""
+    """Return the name of the worst emergency that became serious in a span, or an empty string.
+
+    A member that is back within the restart time is none.
+    """
     serious = (
-        each for each in emergencies(history) if span.began <= each.serious <= min(each.ended, span.ended)
+        each
+        for each in emergencies(history)
+        if span.began <= each.serious <= min(each.ended, span.ended)
+        and (each.name == NO_WRITES or each.ended - each.began > history.restart_time)
     )
     return next((each.name for each in serious), "")
 

@@ -9,7 +9,8 @@ from tests.exam.other_rules import score
 from tests.exam.other_rules.cases import INCIDENTS, ROUTINE
 from tests.exam.other_rules.rule_sets import LABEL, rule_file, rule_sets
 from tests.exam.other_rules.score import OURS, Page, Result
-from tests.exam.test_emergencies import outage
+from tests.exam.test_emergencies import outage, readings
+from tests.exam.test_judge import history
 from tests.lab.servers.systems import SYSTEMS
 from tests.lab.servers.variants import VARIANTS
 from tests.lab.timeline import Span
@@ -41,6 +42,12 @@ def test_the_delay_is_that_of_the_first_page_of_each_set():
 @pytest.mark.parametrize(("ended", "emergency"), [(120, ""), (200, "writes failed")])
 def test_the_writer_decides_whether_a_step_needs_a_page(ended, emergency):
     assert score.emergency_in(outage(ended), STEP) == emergency
+
+
+@pytest.mark.parametrize(("restart_time", "is_emergency"), [(100, True), (300, False)])
+def test_a_member_that_is_back_in_time_needs_no_page(restart_time, is_emergency):
+    found = history(replication=readings(250), restart_time=restart_time)
+    assert bool(score.emergency_in(found, STEP)) is is_emergency
 
 
 def test_our_page_counts_only_if_it_is_delivered_during_the_fault():
