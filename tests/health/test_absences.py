@@ -60,6 +60,14 @@ def test_a_reboot_is_silent_although_the_sidecar_returns_before_its_server(store
     assert not any(story.health.absences.report(sidecars.now) for story in sidecars.stories.values())
 
 
+def test_a_voter_that_is_slow_to_follow_the_next_leader_does_not_end_the_wait():
+    sidecars = waiting()
+    sidecars.dead, sidecars.leader = {"n1"}, "n2"
+    sidecars.run(10).not_following = {"n3"}
+    assert "quorum_at_risk" not in sent(sidecars, 10)
+    assert sidecars["n2"].verdict().voters["n3"].absence == "not_following"
+
+
 def test_the_clock_travels_in_the_reports():
     sidecars = waiting()
     sidecars.dead = {"n3"}

@@ -224,6 +224,11 @@ def _departed(seen: CheckInput, vacant: Sequence[Seat]) -> Finding:
 
 def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tolerance: int) -> Finding:
     """The page waits for voters that are on their way back, if their return restores the tolerance."""
+    late = [peer for peer, absence in missing.items() if absence is Absence.NOT_FOLLOWING]
+    if len(late) <= beyond_tolerance and len(late) < len(missing):
+        # Either they only need a moment after an election, or writes fail, and the outage pages.
+        missing = {peer: absence for peer, absence in missing.items() if peer not in late}
+        beyond_tolerance -= len(late)
     thresholds, by_cause = seen.state.thresholds, causes.why_lost(seen, missing)
     holds = {
         Absence.RECOVERING: recovery_time(thresholds),
