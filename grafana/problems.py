@@ -54,8 +54,8 @@ def _classified(rows: str) -> str:
 
 
 def _of_verdict() -> str:
-    same, parts = "(cluster, raft_check, raft_peer)", promql.problems('raft_part_of!=""')
-    rows = _classified(f"topk by {same} (1, {promql.problems()}) unless on {same} {parts}")
+    main = promql.problems('raft_part_of=""')
+    rows = _classified(f"topk by (cluster, raft_check, raft_peer) (1, {main})")
     rows = copied(f'label_join({rows}, "problem", " ", "raft_check", "member")', "raft_text", "problem")
     rows = copied(rows, "raft_title", "problem")  # older sidecars have only the text
     # One column: Grafana measures only one wrapped cell of a row, and cuts off the others.

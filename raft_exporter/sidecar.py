@@ -24,7 +24,7 @@ from raft_exporter.config.reloader import Reloader
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.config.web_file import WebSettings
 from raft_exporter.health.advice.restart import RestartAdvice, restart_advice
-from raft_exporter.health.inputs.introduction import Introduction
+from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.verdict.write_history import WriteHistory
@@ -346,7 +346,7 @@ class Sidecar:
             profile=self._node.profile,
             auto_unseal=self._node.auto_unseal,
             host=self._host,
-            introduction=Introduction() if self.state.node.id else self._introductions.current(self._now()),
+            introduction=PresumedMember() if self.state.node.id else self._introductions.current(self._now()),
             booted_at=self._booted_at,
             uses_reports=self._config.reports.enabled,
             api_may_wait=self._node.may_wait,

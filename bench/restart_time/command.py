@@ -9,21 +9,21 @@ from __future__ import annotations
 import statistics
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager
+from contextlib import AbstractContextManager, ExitStack, contextmanager
 from pathlib import Path
 from typing import Final
 
 import click
 from msgspec import Struct
 
-from bench.paging.pages import FAULTS
 from bench.shared.checkout import ROOT, baseline_source
 from bench.shared.summary import finish, table
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.monitoring import Watch
 from raft_exporter.demo.receiver import Receiver
+from tests.lab.faults import killed, stalled_leader
 from tests.lab.monitoring import WHOLE, Monitoring
 from tests.lab.raftnodes.cluster import Cluster, Settings
 
@@ -33,20 +33,32 @@ _IN_RESTART: Final = 30.0
 _AT_RISK: Final = "RaftQuorumAtRisk"
 
 
-class Case(Struct, frozen=True):
-    """A fault of ``bench.paging``. The current sidecars have the ``restart_time``."""
+def _lose_quorum(cluster: Cluster) -> AbstractContextManager[None]:
+    return killed(*cluster.followers())
 
-    fault: str
+
+def _hang_leader(cluster: Cluster) -> AbstractContextManager[None]:
+    return stalled_leader(cluster.leader())
+
+
+def _kill_follower(cluster: Cluster) -> AbstractContextManager[None]:
+    return killed(cluster.followers()[0])
+
+
+class Case(Struct, frozen=True):
+    """A fault. The current sidecars have the ``restart_time``."""
+
+    fault: Callable[[Cluster], AbstractContextManager[None]]
     restart_time: str = "5m"
     in_restart: bool = False
 
 
 CASES: Final = {
-    "lost quorum": Case("loss of quorum"),
-    "lost quorum, in a restart": Case("loss of quorum", in_restart=True),
-    "hung leader": Case("stalled leader store"),
-    "hung leader, in a restart": Case("stalled leader store", in_restart=True),
-    "dead follower, no restart time": Case("kill of a follower", restart_time=""),
+    "lost quorum": Case(_lose_quorum),
+    "lost quorum, in a restart": Case(_lose_quorum, in_restart=True),
+    "hung leader": Case(_hang_leader),
+    "hung leader, in a restart": Case(_hang_leader, in_restart=True),
+    "dead follower, no restart time": Case(_kill_follower, restart_time=""),
 }
 
 
@@ -82,8 +94,7 @@ def _seconds_to_page(name: str, cluster: Cluster, receiver: Receiver) -> float:
     if case.in_restart:
         cluster.followers()[0].kill()
     time.sleep(_IN_RESTART)
-    fault = FAULTS[case.fault]
-    victims, began = fault.victims(cluster), time.time()
+    fault, began = case.fault(cluster), time.time()
 
     def paged_at() -> float | None:
         pages = (each for each in receiver.notifications if each.receiver == "pager" and each.at > began)
@@ -93,7 +104,7 @@ def _seconds_to_page(name: str, cluster: Cluster, receiver: Receiver) -> float:
                 return page.at
         return None
 
-    with fault.cause(*victims):
+    with fault:
         return until(f"a page for: {name}", paged_at, _PATIENCE) - began
 
 

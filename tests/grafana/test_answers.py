@@ -286,7 +286,7 @@ def test_an_incident_has_one_row(ask):
     part = of_n1(
         "raft_cluster_alert", 'raft_check="peer_offline", raft_peer="n3", raft_part_of="quorum_at_risk"'
     )
-    checks = (("quorum_at_risk", ""), ("peer_offline", "n3"), ("peer_offline", "n2"))
+    checks = (("quorum_at_risk", ""), ("peer_offline", "n2"))
     found = ask.problems(Cluster("orders", checks=checks, values={part: 4.1}))
     assert sorted(sections(found)) == ["raftpeeroffline", "raftquorumatrisk"]
     away = of_n1("raft_cluster_wait_seconds", 'raft_peer="n3", raft_member="n3"')

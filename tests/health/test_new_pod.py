@@ -3,7 +3,7 @@
 import pytest
 
 from raft_exporter.cluster.evidence import StatusLost
-from raft_exporter.health.inputs.introduction import Introduction
+from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import Story
 
@@ -25,12 +25,12 @@ def alerts(story):
 
 def test_a_sealed_server_is_left_to_the_sidecars_that_report_it():
     assert alerts(new_pod(70)) == {("source_down", "", "")}
-    assert alerts(new_pod(70, introduction=Introduction("n3", "vault-2", is_down=True))) == set()
+    assert alerts(new_pod(70, introduction=PresumedMember("n3", "vault-2", is_down=True))) == set()
 
 
 @pytest.mark.parametrize(("is_muted", "found"), [(False, {("disk_full", "n3", "vault-2")}), (True, set())])
 def test_its_alerts_name_the_member_and_an_override_mutes_them(is_muted, found):
-    introduction = Introduction("n3", "vault-2", is_down=True, is_muted=is_muted)
+    introduction = PresumedMember("n3", "vault-2", is_down=True, is_muted=is_muted)
     story = new_pod(70, introduction=introduction, free_disk=0)
     assert alerts(story) == found
     assert story.health.report(story.table, story.now) is None

@@ -49,7 +49,9 @@ def test_an_alert_is_plain(rule):
     ranges = [each.range for each in (*subqueries, *every(MatrixSelector, rule.expression))]
     assert max(ranges, default=timedelta()) <= timedelta(hours=1)
     assert not (subqueries and "check" in rule.source["labels"])
-    assert set(re.findall(r'alertname="(\w+)"', expression)) <= {rule.name}
+    # It still works alone if it reads another alert only to stay silent.
+    needed = re.sub(r"(?m)^\s*unless on .*$", "", expression)
+    assert set(re.findall(r'alertname="(\w+)"', needed)) <= {rule.name}
     assert not any(re.search(r"{{[^}]*\bquery\b", text) for text in rule.source["annotations"].values())
 
 
@@ -59,7 +61,7 @@ def test_a_rule_can_be_copied_out_of_the_file():
 
 def test_only_the_checks_with_suspicions_have_a_join():
     joined = {check.alert for check in CHECKS if " on (" in ALERTS[check.alert].source["expr"]}
-    assert joined == {"RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown"}
+    assert joined == {"RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown", "RaftStateUnknown"}
 
 
 def test_more_checks_get_another_group(monkeypatch):

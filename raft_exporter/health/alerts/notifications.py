@@ -19,7 +19,7 @@ from raft_exporter.health.checks.check import NO_WRITES, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
 from raft_exporter.health.checks.members import VOTERS_MISSING
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
-from raft_exporter.health.inputs.introduction import Introduction
+from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.maintenance import all_overrides, muted_members
@@ -121,9 +121,9 @@ def worded(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> Pro
     )
 
 
-def _introduced(problem: Problem, sidecar: SidecarStatus) -> Introduction:
+def _introduced(problem: Problem, sidecar: SidecarStatus) -> PresumedMember:
     """Return what the other sidecars know about the member of a problem, if this one lacks its id."""
-    return sidecar.introduction if problem.check.subject is Subject.NODE else Introduction()
+    return sidecar.introduction if problem.check.subject is Subject.NODE else PresumedMember()
 
 
 def _why_unverified(problem: Problem, state: ClusterState) -> tuple[str, str]:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from math import inf
 from typing import Final
 
 from msgspec.structs import replace
@@ -235,8 +234,8 @@ def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tol
         Absence.NOT_FOLLOWING: REJOIN_TIME,
         Absence.CATCHING_UP: CATCH_UP_TIME,
     }
-    waits = [inf if _is_next(seen, peer) else holds.get(absence, 0.0) for peer, absence in missing.items()]
-    waits.sort(reverse=True)
+    own_waits = (CATCH_UP_TIME if _is_next(seen, peer) else holds.get(missing[peer], 0.0) for peer in missing)
+    waits = sorted(own_waits, reverse=True)
     is_removed = any(seen.state.members[peer].removed for peer in missing)
     repeats = Absence.REPEATED in missing.values()
     return Finding(
@@ -257,7 +256,7 @@ def _is_next(seen: CheckInput, peer: str) -> bool:
     if member.detected.state is not State.OFFLINE or away_for >= seen.state.thresholds.join_grace:
         return False
     others = (other for other in seen.state.members.voters if other is not member)
-    return any(seen.now - other.returned_at < CATCH_UP_TIME for other in others)
+    return any(other.failed_since(seen.now - CATCH_UP_TIME) and not other.detected.down for other in others)
 
 
 def _separated_voters(seen: CheckInput, voters: set[str], quorum: int) -> Iterator[Finding]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from msgspec import Struct
 
 
-class Introduction(Struct, frozen=True):
+class PresumedMember(Struct, frozen=True):
     """The member that the other sidecars expect on this host.
 
     It only labels and mutes the problems of this node. The sidecar still has no report, and no vote.

@@ -9,7 +9,7 @@ from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
-from raft_exporter.health.inputs.introduction import Introduction
+from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.profile import GO_SERVICE, Profile
 
 SEALED_FAILURES: Final = frozenset({"sealed", "not_initialized", "removed"})
@@ -54,7 +54,7 @@ class SidecarStatus(Struct, frozen=True):
     """Whether the server unseals itself when it starts. None if that is unknown."""
     host: str = ""
     """The name of this host."""
-    introduction: Introduction = Introduction()
+    introduction: PresumedMember = PresumedMember()
     """Who the node is, while it does not report its id. Otherwise, it is empty."""
     api_may_wait: bool = False
     """The endpoint of the node can wait for other members before it answers."""

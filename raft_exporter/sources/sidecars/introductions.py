@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.addresses import host_of
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import DOWN, NEVER
-from raft_exporter.health.inputs.introduction import Introduction
+from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.maintenance import all_overrides
 from raft_exporter.runtime.text import is_text
 from raft_exporter.runtime.this_host import is_this_host
@@ -40,7 +40,7 @@ class Introductions:
 
     def __init__(self, is_here: Callable[[str], bool] = is_this_host) -> None:
         self._is_here = is_here
-        self._last, self._at = Introduction(), NEVER
+        self._last, self._at = PresumedMember(), NEVER
 
     def take(self, header: str, now: float) -> None:
         """Use a header, unless it is invalid or about another host. A new pod can get a known IP address."""
@@ -49,8 +49,8 @@ class Introductions:
         is_free = peer == self._last.id or now - self._at >= _VALID
         if is_free and all(is_text(text, _MAX_TEXT) for text in texts) and self._is_here(host_of(address)):
             flags = fields.get("down") == "1", fields.get("muted") == "1"
-            self._last, self._at = Introduction(peer, name, *flags), now
+            self._last, self._at = PresumedMember(peer, name, *flags), now
 
-    def current(self, now: float) -> Introduction:
+    def current(self, now: float) -> PresumedMember:
         """Return the member. Its id stays when the others stop to ask, so that an alert keeps its labels."""
         return self._last if now - self._at < _VALID else replace(self._last, is_down=False, is_muted=False)

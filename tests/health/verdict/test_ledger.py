@@ -11,6 +11,7 @@ from raft_exporter.cluster.evidence import (
     StatusLost,
     UnverifiedProblem,
 )
+from raft_exporter.health.alerts.prometheus_series import MUTED_HELD
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.sources.sidecars.earlier_reports import converted
 from tests.cluster.story import N1, N2, greeted, probe, unanswered, unreachable
@@ -100,7 +101,8 @@ def test_a_new_leader_resolves_it(unverified):
 
 def test_an_override_mutes_it_but_does_not_make_the_cluster_ok(unverified):
     unverified["n2"].override("n1", "ignore")
-    assert (unverified.run(2).statuses(), firing(unverified)) == ({"unknown"}, set())
+    assert unverified.run(2).statuses() == {"unknown"}
+    assert firing(unverified.run(MUTED_HELD)) == set()  # it outlasts the alerts that it inhibits
 
 
 def test_a_sidecar_that_loses_its_source_resolves_nothing():

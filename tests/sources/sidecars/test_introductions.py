@@ -3,7 +3,7 @@
 import pytest
 
 from raft_exporter.cluster.evidence import Configuration, Server
-from raft_exporter.health.inputs.introduction import Introduction
+from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.sources.sidecars.introductions import Introductions, header_for
 from tests.cluster.story import N1, N2, Story, leading, probe, refused
 
@@ -19,11 +19,11 @@ def test_the_header_has_the_member_its_state_and_its_override():
     story, pod = Story(N1, N2, POD), on_vault_2()
     story.run(5, leading(), probe("n1"), probe("n2"), probe(POD.id))
     pod.take(header_for(story.table, POD.id, story.now), 0)
-    assert pod.current(0) == Introduction(POD.id, POD.id)
+    assert pod.current(0) == PresumedMember(POD.id, POD.id)
     story.run(30, leading(), probe("n1"), probe("n2"), refused(POD.id))
     story.override(POD.id, "ignore")
     pod.take(header_for(story.table, POD.id, story.now), 1)
-    assert pod.current(1) == Introduction(POD.id, POD.id, is_down=True, is_muted=True)
+    assert pod.current(1) == PresumedMember(POD.id, POD.id, is_down=True, is_muted=True)
     story.take(Configuration((N1, N2), 2))
     assert header_for(story.table, POD.id, story.now) == header_for(story.table, "n9", story.now) == ""
 
@@ -31,8 +31,8 @@ def test_the_header_has_the_member_its_state_and_its_override():
 def test_the_id_stays_when_the_others_stop_to_ask_but_nothing_stays_muted():
     pod = on_vault_2()
     pod.take(HEADER, 0)
-    assert pod.current(14) == Introduction("n3", "vault-2", is_down=True, is_muted=True)
-    assert pod.current(15) == Introduction("n3", "vault-2")
+    assert pod.current(14) == PresumedMember("n3", "vault-2", is_down=True, is_muted=True)
+    assert pod.current(15) == PresumedMember("n3", "vault-2")
 
 
 @pytest.mark.parametrize(
@@ -50,7 +50,7 @@ def test_the_id_stays_when_the_others_stop_to_ask_but_nothing_stays_muted():
 def test_a_header_that_does_not_fit_is_ignored(header):
     pod = on_vault_2()
     pod.take(header, 0)
-    assert pod.current(0) == Introduction()
+    assert pod.current(0) == PresumedMember()
 
 
 def test_another_id_does_not_replace_one_that_is_still_confirmed():
