@@ -58,7 +58,7 @@ Changes the rule in `rule` for `site`, as `raft-exporter rules` does. It prints 
 
 {{/*
 Adds the label `name` with `value` to `rule`, where the target has none. A target that has the same value is marked. So no
-two alerts become equal, and a rule that reads its own alert can restore the labels of the target.
+two alerts become equal, and a rule that reads an alert can restore the labels of the target.
 */}}
 {{- define "raft-exporter.addDefaultLabel" -}}
 {{- $mark := print "raft_target_" .name }}
@@ -66,9 +66,8 @@ two alerts become equal, and a rule that reads its own alert can restore the lab
 {{- $_ := set .rule.labels $mark (printf "{{if eq (or $labels.%s ``) %q}}true{{end}}" .name .value) }}
 {{- $remove := printf `%q, "", %q, %q` .name .name (regexQuoteMeta .value) }}
 {{- $restore := printf `%q, %q, %q, "true"` .name (replace "$" "$$" .value) $mark }}
-{{- with $alert := regexFind `last_over_time\(ALERTS\{.*?\}\[\w+\]\)|ALERTS\{.*?\}` .rule.expr }}
-  {{- $_ := set $.rule "expr" (replace $alert (printf "label_replace(label_replace(%s, %s), %s)" $alert $remove $restore) $.rule.expr) }}
-{{- end }}
+{{- $restored := printf "label_replace(label_replace(${0}, %s), %s)" (replace "$" "$$" $remove) (replace "$" "$$" $restore) }}
+{{- $_ := set .rule "expr" (regexReplaceAll `last_over_time\(ALERTS\{.*?\}\[\w+\]\)|ALERTS\{.*?\}` .rule.expr $restored) }}
 {{- end }}
 
 {{/*
