@@ -47,10 +47,10 @@ class Pod:
         self._exam.monitor.scrape_only([*self._others, f"{address}:{SIDECAR_PORT}"])
         cluster.sidecars[self._server.id].start()
 
-    def replace(self):
-        """The new pod is Pending for a while, and then sealed."""
+    def replace(self, pending=0.0):
+        """The new pod is Pending for some seconds, and then sealed."""
         self.delete()
-        time.sleep(_PENDING)
+        time.sleep(pending)
         self.create()
         self._server.start()
 
@@ -91,7 +91,7 @@ def new_pod(exam):
     with _as_pod(exam, server) as pod:
         _settle(exam)
         began = time.time()
-        pod.replace()
+        pod.replace(_PENDING)
         time.sleep(_SEALED)
         exam.cluster.unseal([server])
         pod.until_back()
@@ -102,6 +102,7 @@ def new_pod(exam):
 
 
 def _stays_sealed(exam, pod):
+    """The last pod starts well before the page. While a pod is Pending, the cause is its missing name."""
     began = time.time()
     pod.replace()
     time.sleep(_SEALED)
