@@ -130,6 +130,12 @@ func newCluster(t *testing.T, size int) []*testNode {
 		}
 		return nodes[0].raft.State() == raft.Leader
 	})
+	// A heartbeat can name the leader before the first entry arrives.
+	for _, n := range nodes {
+		eventually(t, "every node knows the members", func() bool {
+			return len(n.raft.GetConfiguration().Configuration().Servers) == size
+		})
+	}
 	return nodes
 }
 
