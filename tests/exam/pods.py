@@ -111,7 +111,7 @@ def _stays_sealed(exam, pod):
     within(exam.history.longer_wait, lambda: judge.new_notifications(exam.history, began))
     sent = [alert.summary for alert in judge.new_notifications(exam.history, began)]
     if len(sent) != 1 or "is sealed" not in sent[0]:
-        exam.complain(f"a pod that stays sealed must send one page that says so, but sends {sent}")
+        exam.complain(f"expected one page with 'is sealed' for a pod that stays sealed, got {sent}")
     for alert in exam.monitor.active():
         if alert.severity == "warning" and not alert.peer:
             exam.complain(f"{alert.name} does not name its member: {alert.summary}")
