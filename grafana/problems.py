@@ -115,8 +115,7 @@ def _unknown() -> str:
 
 def _away() -> str:
     """Return the members that are within the restart time. Their problems are not in the verdict's series."""
-    names = "|".join(check.name for check in CHECKS if check.affects_writes)
-    outages = promql.problems(f'raft_check=~"{names}"')
+    outages = promql.problems(f'raft_check=~"{promql.OUTAGE_CHECKS}"')
     rows = _row(f"{of('raft_cluster_wait_seconds')} unless on (cluster) {outages}", "warning", "restarts", "")
     text = "$1 is away, or has just returned. It notifies if it is not back within the restart time."
     return f'label_replace({rows}, "problem", "{text}", "raft_member", "(.+)")'

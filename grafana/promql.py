@@ -227,9 +227,9 @@ CONFIRMED_WRITES: Final = (
     f"min by (cluster) ({_WRITES} and {SIDECAR} {WITNESS} == on (cluster) group_left () ({_HIGHEST} >= 3))"
 )
 """The same, but only from sidecars that export a verdict. Without one, problems can be missing."""
-_BLOCKING: Final = of(
-    SINCE, 'check=~"{}"'.format("|".join(each.name for each in CHECKS if each.affects_writes))
-)
+OUTAGE_CHECKS: Final = "|".join(check.name for check in CHECKS if check.affects_writes)
+"""A regular expression for the names of the checks that affect writes."""
+_BLOCKING: Final = of(SINCE, f'check=~"{OUTAGE_CHECKS}"')
 _ISOLATED_SINCE: Final = of(SINCE, where("check", "node_isolated"))
 BLOCKED_SINCE: Final = f"min by (cluster) ({_BLOCKING}) or max by (cluster) ({_ISOLATED_SINCE})"
 """The Unix time at which writes were blocked, if they are."""

@@ -18,7 +18,7 @@ _PART: Final = re.compile(
     r'\(cluster(?:, namespace)?(?=[,)])|(?<![\w:"])(up|raft_up|raft_[a-z]+_\w+)(?![\w:])(\{?)'
 )
 """A list of labels, or a metric of a target."""
-_OWN_ALERT: Final = re.compile(r"last_over_time\(ALERTS\{.*?\}\[\w+\]\)|ALERTS\{.*?\}")
+_ALERTS_SELECTOR: Final = re.compile(r"last_over_time\(ALERTS\{.*?\}\[\w+\]\)|ALERTS\{.*?\}")
 """The part of an expression that reads an alert."""
 
 TEXT_LABELS: Final = ("raft_title", "raft_text", "raft_step", "raft_more", "raft_url")
@@ -102,7 +102,7 @@ def _add_default_label(rule: dict[str, Any], name: str, value: str) -> None:
     pattern = _quoted(re.sub(r"[\\.+*?()|\[\]{}^$]", r"\\\g<0>", value))
     remove = f'"{name}", "", "{name}", {pattern}'
     restore = f'"{name}", {text.replace("$", "$$")}, "{mark}", "true"'
-    rule["expr"] = _OWN_ALERT.sub(
+    rule["expr"] = _ALERTS_SELECTOR.sub(
         lambda alert: f"label_replace(label_replace({alert[0]}, {remove}), {restore})", rule["expr"]
     )
 

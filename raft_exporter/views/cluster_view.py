@@ -343,6 +343,7 @@ def _health_view(
     notices = health.notices(state, verdict, now)
     status = health.status(state, verdict, notices, now)
     current = [problem.key for problem in (*notices.problems, *notices.pending)]
+    missing = verdict.missing
 
     def view(problem: Problem) -> CheckView:
         check, whole, since = problem.check, problem.part_of, max(now - problem.since, 0.0)
@@ -358,7 +359,7 @@ def _health_view(
             active_in_seconds=max(problem.raise_after - since, 0.0),
             effect=problem.effect,
             part_of=whole[0] if whole else "",
-            incident=" ".join(main_problem(problem.key, current, verdict.missing)).strip(),
+            incident=" ".join(main_problem(problem.key, current, missing)).strip(),
             title=problem.title,
             text=problem.text,
             unverified=problem.phase is Phase.UNVERIFIED,

@@ -148,7 +148,7 @@ class Published:
         # The tenths let the rules take the text of the sidecar that knows most about the cause.
         weight = level + (1 + 2 * problem.own + (problem.cause is not None)) / 10
         known = self.series.get(problem.key)
-        ends_outage = problem.is_mending and now - self._outage_at < _MENDING
+        ends_outage = problem.is_mending and self._had_outage(now)
         is_over = ends_outage and not (known and known.has_notified)
         if problem.waits_for or is_over:
             return None
@@ -157,6 +157,10 @@ class Published:
         if problem.notifies and problem.key not in self._muted_at:
             return AlertSeries(problem, weight, now, now, self._is_inherited(problem))
         return None
+
+    def _had_outage(self, now: float) -> bool:
+        """Return whether an outage has a series, or had one recently."""
+        return now - self._outage_at < _MENDING
 
     def _is_inherited(self, problem: Problem) -> bool:
         return problem.check is not QUORUM_LOST and problem.since < self._observing_since + _FIRST_LOOK
@@ -168,7 +172,7 @@ class Published:
         if any(is_covered(series.problem.key, other) for other in self.fires_until):
             return series._replace(covered_at=now)
         # Prometheus needs some seconds to end the alert of an outage, which inhibits the next page.
-        follows_outage = series.problem.check is QUORUM_AT_RISK and now - self._outage_at < _MENDING
+        follows_outage = series.problem.check is QUORUM_AT_RISK and self._had_outage(now)
         wait = 0.0 if series.problem.pages and not (series.is_inherited or follows_outage) else GROUP_WAIT
         is_sent = now - max(series.since, series.covered_at) >= wait
         return series._replace(has_notified=True) if is_sent else series
