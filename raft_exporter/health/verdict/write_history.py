@@ -130,7 +130,7 @@ def impact(periods: Sequence[WritePeriod], since: float, until: float) -> Impact
         {at for span in blocked for at in span},
     )
     return Impact(
-        blocked, [(start, end) for start, end in unknown if end - start > _MAX_GAP or {start, end} <= edges]
+        blocked, [(start, end) for start, end in unknown if end - start > _MAX_GAP or {start, end} & edges]
     )
 
 

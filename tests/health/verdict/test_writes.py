@@ -124,4 +124,10 @@ def test_a_leader_that_lasts_seconds_does_not_interrupt_an_outage():
         (123, 130, False),
         (131, 200, True),
     )
-    assert impact([WritePeriod(*span) for span in spans], 0, 200).unknown == [(110, 116), (120, 123)]
+    unknown = impact([WritePeriod(*span) for span in spans], 0, 200).unknown
+    assert unknown == [(100, 102), (110, 116), (120, 123), (130, 131)]
+
+
+def test_a_short_gap_is_unknown_only_beside_an_outage():
+    spans = ((0, 50, True), (53, 100, True), (103, 140, False), (144, 200, True))
+    assert impact([WritePeriod(*span) for span in spans], 0, 200) == ([(103, 140)], [(100, 103), (140, 144)])
