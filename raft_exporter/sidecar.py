@@ -33,7 +33,7 @@ from raft_exporter.runtime.logs import event, setup
 from raft_exporter.runtime.observed_clock import ObservedClock
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.tasks import Tasks, start_once
-from raft_exporter.runtime.this_host import booted_at, short_name_at
+from raft_exporter.runtime.this_host import booted_at, pod_namespace, short_name_at
 from raft_exporter.sources.certificate_files import CertificateFiles
 from raft_exporter.sources.disk import DataDirectory
 from raft_exporter.sources.node_sources import NodeSources, check_tls
@@ -48,7 +48,7 @@ from raft_exporter.storage.events import EntryKind, EventLog
 from raft_exporter.storage.evidence_log import EvidenceLog
 from raft_exporter.storage.overrides import OverrideService
 from raft_exporter.storage.store import MAX_EVENTS, Store
-from raft_exporter.views.api_responses import Checkup
+from raft_exporter.views.api_responses import Checkup, TroubledServer
 from raft_exporter.views.cluster_view import ClusterView, cluster_view
 from raft_exporter.views.diagnostics import DiagnosticsInput, checkup
 from raft_exporter.views.discovery import RUNBOOK_PATH, TargetGroup, own_url, target_groups
@@ -60,7 +60,6 @@ from raft_exporter.web.alertmanager import (
     RecentErrors,
     alert,
     internal_error_alert,
-    pod_namespace,
 )
 from raft_exporter.web.api import Parts
 from raft_exporter.web.app import make_app
@@ -204,6 +203,7 @@ class Sidecar:
             "node": config.node.api.url is not None or self._node.kind is not None,
             "telemetry": bool(config.telemetry.listen) or config.telemetry.prometheus.url is not None,
         }
+        server = TroubledServer(self._host, self._node.profile.command, self._node.profile.container)
         around = DiagnosticsInput(
             kind=self._node.system,
             readings=self._node.readings,
@@ -223,6 +223,8 @@ class Sidecar:
             lag=self._lag,
             certificate_files=self._certificates.files,
             unix_time=self._wall(),
+            server=server if self._node.is_on_this_host else None,
+            problems=[*self.health.ledger.fired.values(), *self.health.active],
         )
         return checkup(self.state, around, self._now())
 

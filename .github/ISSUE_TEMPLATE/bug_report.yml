@@ -15,7 +15,7 @@ body:
   - type: textarea
     id: doctor
     attributes:
-      label: Output of `raft-exporter doctor` and `raft-exporter status`
+      label: Output of `raft-exporter doctor --no-log` and `raft-exporter status`
       description: Run both on the host of an affected sidecar. They contain member names and addresses, no secrets.
       render: text
   - type: textarea

@@ -51,9 +51,22 @@ def wrong_advice(world: World, history: Answers) -> Iterator[Violation]:
             yield Violation(Invariant.FALSE_RECOVERY, f"{node}, {_text(span)}")
         for span in _spans(each.at for each in answers if each.quorum_lost and commits(each.at)):
             yield Violation(Invariant.FALSE_QUORUM_LOST, f"{node}, {_text(span)}")
+    yield from _false_texts(world, history)
     yield from _two_reservations(world, history)
     yield from _disagreements(history)
     yield from _no_permission(world, history)
+
+
+def _false_texts(world: World, history: Answers) -> Iterator[Violation]:
+    def serves(at: float) -> bool:
+        leader = history.committing[int(at / STEP)]
+        return bool(leader) and world.serves(leader, at)
+
+    for node, answers in history.answers.items():
+        for span in _spans(each.at for each in answers if each.denies_writes and _lasted(serves, each.at)):
+            yield Violation(Invariant.CONTRADICTION, f"{node} denies writes, {_text(span)}")
+        for text, at in {text: each.at for each in reversed(answers) for text in each.contradictions}.items():
+            yield Violation(Invariant.CONTRADICTION, f"{node} at {at:.1f} s: {text}")
 
 
 def granted_at(answers: Sequence[Answer]) -> float | None:

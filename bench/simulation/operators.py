@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import Final, NamedTuple, cast
 
+from msgspec import to_builtins
 from msgspec.structs import replace
 
 from bench.shared.simulator.sidecars import Sidecar, Simulation, StateHistory
@@ -18,7 +19,7 @@ from raft_exporter.cluster.evidence import (
     RequestServed,
     Role,
 )
-from raft_exporter.cluster.override import IGNORE
+from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.cluster.saved_state import Memory
 from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
@@ -30,6 +31,7 @@ from raft_exporter.views import metrics
 from raft_exporter.views.cluster_view import ReporterView, cluster_view
 from raft_exporter.views.recovery import advice, plan_of
 from raft_exporter.views.verdict_metrics import VerdictMetrics
+from tests.exam import claims
 
 INTERVAL: Final = 0.5
 """Seconds between two questions, as in ``safe-to-restart --wait``."""
@@ -72,6 +74,8 @@ class Answer(NamedTuple):
     """The maintenance of this host may begin."""
     reporters: frozenset[str]
     """The sidecars whose report counts here, including this one."""
+    contradictions: tuple[str, ...] = ()
+    denies_writes: bool = False
 
     def __str__(self) -> str:
         flags = [name for name in ("quorum_lost", "has_file", "reserved") if getattr(self, name)]
@@ -159,6 +163,10 @@ class _Sidecar(Sidecar):
         muted = tuple((override.peer, override.end - self._wall()) for override in self.overrides.active())
         return replace(report, muted=muted)
 
+    def sent_overrides(self) -> list[Override]:
+        """Return the overrides in its report."""
+        return [override.as_sent(self._wall()) for override in self.overrides.entries()]
+
     def answer(self, now: float) -> Answer:
         """Ask what the commands ask."""
         state, observed = self.state, self._time(now)
@@ -169,6 +177,7 @@ class _Sidecar(Sidecar):
         # Without the members, the command prints an error instead of the steps.
         recovery_steps = advice(plan, view.node)[1] if view.quorum.voters else []
         recent = (each for each in view.reporters if each.age_seconds < state.thresholds.gone_after)
+        texts = to_builtins({"health": health, "quorum": view.quorum}) if health.checks else None
         return Answer(
             at=now,
             status=health.status,
@@ -185,6 +194,8 @@ class _Sidecar(Sidecar):
                 for each in restarts
             ),
             reporters=frozenset((self.node, *map(self._name, recent))),
+            contradictions=tuple(claims.contradictions(texts)) if texts else (),
+            denies_writes=bool(texts) and claims.denies_writes(texts),
         )
 
     def _name(self, reporter: ReporterView) -> str:
@@ -199,7 +210,7 @@ class _Sidecar(Sidecar):
             evidence = replace(evidence, term=term, last_log_index=index)
         elif isinstance(evidence, Report) and self.world.script.shares_overrides:
             other = cast("_Sidecar", self.simulation.sidecars[evidence.reporter])
-            self.overrides.take(other.overrides.entries())
+            self.overrides.take(other.sent_overrides())
         super()._observed(evidence, now)
         if isinstance(evidence, NodeStatus):
             self._send_request(now, leads=evidence.role is Role.LEADER)

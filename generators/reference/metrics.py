@@ -28,6 +28,7 @@ _OF_SIDECAR: Final = ("raft_exporter_", "raft_health_check", "raft_peer_override
 """The prefixes of the metrics that describe the sidecar itself."""
 _ON_ALL_SYSTEMS: Final = {
     "raft_up",
+    "raft_cluster_alone",
     "raft_node_info",
     "raft_node_role",
     "raft_node_voter",

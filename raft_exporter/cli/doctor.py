@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+import socket
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 import click
+from rich.console import RenderableType
 from rich.styled import Styled
 from rich.table import Table
 
 from raft_exporter.cli.health import problems_of
+from raft_exporter.cli.server_log import LINES, journal_log, pod_log
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.cli.terminal import Terminal
-from raft_exporter.views.api_responses import NOT_USED, Check
+from raft_exporter.runtime.this_host import is_local_url, pod_namespace
+from raft_exporter.views.api_responses import NOT_USED, Check, TroubledServer
 from raft_exporter.web.client import SidecarClient
 
 _RESULTS: Final[dict[bool | None, tuple[str, str]]] = {
@@ -24,15 +28,19 @@ _RESULTS: Final[dict[bool | None, tuple[str, str]]] = {
 
 
 @click.command(epilog="Example: raft-exporter doctor")
+@click.option("--no-log", is_flag=True, help="Leave out the server log, as for a bug report.")
+@click.option("--unit", help="The server's systemd unit. Default: the one that starts a known program.")
 @with_client
-def doctor(client: SidecarClient) -> None:
+def doctor(client: SidecarClient, *, no_log: bool, unit: str | None) -> None:
     """Diagnose a running sidecar.
 
     Shows first what to fix, then what you can add, then all other checks: the data sources, the token's
     permissions, the members' Raft ports and sidecars, the clocks and the database. The problems of the
-    cluster come last. The exit code is 1 if a check fails.
+    cluster follow. If the server on this host is in trouble, the end of its log comes last. That needs the
+    right to read the journal. The exit code is 1 if a check fails.
     """
-    checks = client.checkup().checks
+    checkup = client.checkup()
+    checks = checkup.checks
     failed = [each for each in checks if each.ok is False]
     optional = [each for each in checks if each.ok is None and each.hint]
     passed = [each for each in checks if each.ok]
@@ -49,8 +57,26 @@ def doctor(client: SidecarClient) -> None:
             terminal.print(_table(section))
     if found := list(problems_of(client)):
         terminal.show("", *found)
+    if checkup.troubled and not no_log:
+        terminal.show("", *_log(checkup.troubled, unit, is_local=is_local_url(client.url)))
     if failed:
         sys.exit(1)
+
+
+def _log(server: TroubledServer, unit: str | None, *, is_local: bool) -> Iterator[RenderableType]:
+    """Yield the end of the server's log, or how to get it."""
+    if not is_local or server.host != socket.gethostname():
+        yield f"To see the server log, run raft-exporter doctor on {server.host}."
+    elif namespace := pod_namespace():
+        yield "To see the server log, run this. If the server has restarted, add --previous:"
+        yield f"  {pod_log(server, namespace).command}"
+    elif (log := journal_log(server, unit)).lines:
+        yield Styled(f"The end of the server log ({log.command}), last written at {log.last_at}.", "bold")
+        yield Styled("It can contain secrets. To share this output, add --no-log.", "bold")
+        yield from (f"  {line}" for line in log.lines)
+    else:
+        yield "Can't read the server log. If the server is a systemd unit, run this:"
+        yield f"  sudo {log.command} --lines={2 * LINES}"
 
 
 def _table(checks: Sequence[Check]) -> Table:

@@ -76,6 +76,8 @@ class Sign(StrEnum):
     REPLACED = "replaced"
     """A voter has joined since it failed."""
     NEEDS_SNAPSHOT = "needs_snapshot"
+    REQUESTS_FAIL = "requests_fail"
+    """It follows a leader, but the requests of its clients do not get there."""
 
 
 class ObservationKind(StrEnum):
@@ -173,6 +175,8 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     version: str = ""
     autopilot: tuple[tuple[str, bool], ...] = ()
     """Whether its autopilot regards each server as healthy, by id."""
+    unreached: tuple[str, ...] = ()
+    """The servers from which its autopilot gets no statistics. It can still regard them as healthy."""
     name: str = ""
     moved: tuple[tuple[str, str], ...] = ()
     """The id and the new address of each server that runs elsewhere than its Raft configuration says."""
@@ -182,6 +186,8 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     """Its last test of the seal for auto-unseal has failed. Only the active server tests it."""
     cannot_forward: bool = False
     """It follows a leader in Raft, but can't forward the requests of its clients to it."""
+    requests_fail: bool = False
+    """It can't forward them, and has no redirect that leads to the leader either."""
 
 
 class Configuration(Struct, frozen=True, tag=True):

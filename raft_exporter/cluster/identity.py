@@ -20,6 +20,8 @@ class Stranger(NamedTuple):
     at: float
     in_other_cluster: bool
     """It serves the clients of another cluster. It can have the id of the member."""
+    by_recovery: bool = False
+    """One of the two clusters was recovered without the servers of the other."""
 
 
 class Identities:
@@ -31,7 +33,7 @@ class Identities:
         self.at_loopback: set[str] = set()
         """The members whose address works only on their own host, although others have a real one."""
         self.is_outsider = False
-        """Whether a majority of the voters is in another cluster than this node."""
+        """Whether most voters are in another cluster than this node, or were before its recovery."""
         self.has_proxy = False
         """Whether something else accepts the connections to the Raft port of this node, which has ended."""
         self._node, self._members = node, members
@@ -54,8 +56,9 @@ class Identities:
         self.strangers = {
             peer: each for peer, each in self._suspected.items() if each.at - each.since >= limit
         }
-        others = (self._members[peer] for peer, each in self.strangers.items() if each.in_other_cluster)
-        self.is_outsider = sum(each.is_voter for each in others) >= majority(len(self._members.voters))
+        others = [self._members[peer] for peer, each in self.strangers.items() if each.in_other_cluster]
+        has_most = sum(each.is_voter for each in others) >= majority(len(self._members.voters))
+        self.is_outsider = has_most or any(each.abandoned for each in others)
 
     def add_report(self, peer: str, report: Report, now: float, *, node_up: bool) -> None:
         """Add the report of the sidecar at the address of a member, whatever its id is.
@@ -65,11 +68,13 @@ class Identities:
         """
         address, before = self._members[peer].server.address, self._suspected.pop(peer, None)
         is_comparable = report.reporter == peer or address not in {peer, report.reporter}
-        is_other = node_up and self._is_of_other_cluster(report)
+        by_recovery = self._is_split_by_recovery(peer, report, node_up=node_up)
+        is_other = by_recovery or (node_up and self._is_of_other_cluster(report))
         has_other_id = report.reporter not in self._members and bool(report.leader or report.log)
         is_there = report.address == address and peer not in self.at_loopback
         if is_there and is_comparable and (is_other or has_other_id):
-            self._suspected[peer] = Stranger(report.reporter, before.since if before else now, now, is_other)
+            since = before.since if before else now
+            self._suspected[peer] = Stranger(report.reporter, since, now, is_other, by_recovery)
         else:
             self.strangers.pop(peer, None)
 
@@ -105,14 +110,23 @@ class Identities:
             return result
         return ProbeResult(peer, result.kind, outcome, host_age=0.0, age=result.age, other_id=other_id)
 
+    def _is_split_by_recovery(self, peer: str, report: Report, *, node_up: bool) -> bool:
+        """Return whether the servers that a recovery has left out have elected a leader among them."""
+        if self._members[peer].abandoned:
+            return report.leader in self._members and self._members[report.leader].abandoned
+        vacancies = report.roster.vacancies if report.roster else ()
+        leader = self._node.status.leader_id if node_up and self._node.status else None
+        return any(seat.abandoned and seat.id == leader for seat in vacancies)
+
     def _is_of_other_cluster(self, report: Report) -> bool:
         """Return whether a reporter belongs to another cluster than this node, whatever the terms are.
 
-        Vault has an id for each cluster. Otherwise, both have a leader, and the reporter does not know ours.
-        A member that is behind can lack our leader in its configuration too, but it follows this leader.
+        Vault has an id for each cluster, but keeps it in a recovery. Otherwise, both have a leader, and the
+        reporter does not know ours. A member that is behind can lack our leader in its configuration too,
+        but it follows this leader.
         """
-        if report.cluster_id and self._node.opinion.cluster_id:
-            return report.cluster_id != self._node.opinion.cluster_id
+        if report.cluster_id and self._node.opinion.cluster_id not in {"", report.cluster_id}:
+            return True
         leader = self._members.get(self._node.leader_id)
         ours = set() if leader is None else {leader.server.id, leader.server.address}
         if not ours or not report.leader or report.leader in ours or report.configuration is None:

@@ -176,9 +176,13 @@ class Members(dict[str, Member]):
         return [seats[each] for each in self.voters], [seat for each, seat in seats.items() if each.removed]
 
     def drop_removed(self, roster: Roster) -> None:
-        """Drop each removed member that is online again, or that has no seat in the roster."""
+        """Drop each removed member that has no seat in the roster, or that is online again.
+
+        One without which the cluster was recovered stays even then: it can form a second cluster.
+        """
         for peer, member in list(self.items()):
-            if member.removed and (member.detected.state is State.ONLINE or not roster.has_seat(peer)):
+            is_back = member.detected.state is State.ONLINE and not member.abandoned
+            if member.removed and (is_back or not roster.has_seat(peer)):
                 self._forget(peer)
                 self._update_names()
 

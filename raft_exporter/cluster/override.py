@@ -58,6 +58,13 @@ class Override(Struct, frozen=True, order=True, omit_defaults=True):
         """Whether it is a tombstone."""
         return not self.state
 
+    def as_sent(self, wall: float) -> Override:
+        """Return it for the other sidecars. Once it has ended, one with a slower clock must not start it.
+
+        The tombstone replaces older overrides, but not this one where it is still active.
+        """
+        return self.shared if self.is_active(wall) else replace(self.shared, state="", expires_at=self.set_at)
+
     def is_active(self, wall: float) -> bool:
         """Return whether it is active at the Unix time ``wall``."""
         return bool(self.state) and wall < self.end

@@ -1,16 +1,19 @@
 # The words of the first steps and of the recovery plan, for each system.
 # health/inputs/profile.py describes the keys.
 # {member} stands for one or more members. {it}, {they}, {its}, {is} and {has} follow their number.
-# {id} is the id of the first one. {id_kind} is "address" if only its address is known, else "id".
+# {id} is the id of the first one.
 # `when` has the words that depend on the kind of seal, or that apply since a version.
 vault: &vault
+  command: vault server
+  container: vault
   has_seal: true
   raft_uses_api_certificate: false
   remove_peer: run vault operator raft remove-peer {id} on another server
-  start: Start {member}, and unseal {it} if necessary. If that fails, read the end of the server log.
+  start: Start {member}, and unseal {it} if necessary. If that fails, run raft-exporter doctor there to see the log.
   unseal: Unseal {member}, or restart {it} if the cluster uses auto-unseal.
   unseal_too: Unseal those that are sealed.
   after_start: Unseal each server that stays sealed.
+  check_forwarding: Then check that its cluster_addr leads to it from the other servers.
   trailing_logs: >-
     Reduce the write load until {they} {has} caught up. Then raise trailing_logs in the Raft storage of all servers: it takes
     effect at their next restart.
@@ -23,11 +26,11 @@ vault: &vault
   when:
     <<: &seals
       unseal_keys:
-        start: Start {member} and unseal {it}. If that fails, read the end of the server log.
+        start: Start {member} and unseal {it}. If that fails, run raft-exporter doctor there to see the log.
         unseal: Unseal {member}.
         after_start: Unseal each server.
       auto_unseal:
-        start: Start {member}. If that fails, read the end of the server log, and check that the seal is reachable.
+        start: Start {member}. If that fails, run raft-exporter doctor there to see the log, and check that the seal is reachable.
         unseal: Check that {member} can reach the seal (KMS, HSM or transit server). Then restart {it} to trigger auto-unseal.
         unseal_too: Check that the seal is reachable, then restart those that are sealed.
         after_start: Auto-unseal needs the seal, so check that it is reachable.
@@ -37,12 +40,19 @@ vault: &vault
 
 openbao:
   <<: *vault
+  command: bao server
+  container: openbao
   remove_peer: run bao operator raft remove-peer {id} on another server
   when: *seals
 
 consul:
-  remove_peer: run consul operator raft remove-peer -{id_kind}={id} on another server
+  command: consul agent
+  container: consul
+  remove_peer: run consul operator raft remove-peer -id={id} on another server
+  remove_address: run consul operator raft remove-peer -address={id} on another server
   trailing_logs: Raise raft_trailing_logs on the leader, and run consul reload there.
+  check_forwarding: >-
+    Then run raft-exporter doctor on a server whose requests fail, and check that consul members lists the leader there.
   gossip_port: the gossip port (8301 by default)
   list_gossip: Run consul members on each server.
   peers_file: raft/peers.json in its data_dir
@@ -52,8 +62,13 @@ consul:
   released_steps: {snapshot_loop: snapshot_loop_consul}
 
 nomad:
-  remove_peer: run nomad operator raft remove-peer -peer-{id_kind}={id} on another server
+  command: nomad agent
+  remove_peer: run nomad operator raft remove-peer -peer-id={id} on another server
+  remove_address: find the id of {one} with nomad operator raft list-peers, and pass it to nomad operator raft remove-peer -peer-id
   trailing_logs: Raise server.raft_trailing_logs on the leader, and send the leader SIGHUP.
+  check_forwarding: >-
+    Then run raft-exporter doctor on the leader, and on a server whose requests fail. A host may have reached
+    limits.rpc_max_conns_per_client.
   gossip_port: the gossip port (4648 by default)
   list_gossip: Run nomad server members on each server.
   peers_file: server/raft/peers.json in its data_dir (raft/peers.json in server.data_dir, if that is set)
@@ -63,6 +78,8 @@ nomad:
   released_steps: {snapshot_loop: snapshot_loop_nomad}
 
 rqlite:
+  command: rqlited
+  container: rqlite
   raft_uses_api_certificate: false
   remove_peer: run .remove {id} in the rqlite shell
   trailing_logs: "Reduce the write load until {they} {has} caught up. Then raise -raft-snap on all nodes: it takes effect at their next restart."
@@ -71,10 +88,12 @@ rqlite:
   released_steps: {snapshot_loop: snapshot_loop_rqlite}
 
 dkron:
+  command: dkron agent
   trailing_logs: &write_less Reduce the write load until {they} {has} caught up.
   peers_file: raft/peers.json in its data directory (--data-dir)
 
 weaviate:
+  command: weaviate
   trailing_logs: "Reduce the write load until {they} {has} caught up. Then raise RAFT_TRAILING_LOGS on all nodes: it takes effect at their next restart."
   peers_file: ""
   other_recovery: >-

@@ -21,6 +21,8 @@ _SETTLED: Final = 20.0
 """Seconds for which an absence outlasts the return of its member. Its problems end within this time."""
 _FIRST_REPORTS: Final = 10.0
 """Seconds in which a new sidecar learns the age of an absence from the others."""
+_STOPPING: Final = 10.0
+"""Seconds for which a server that shuts down can look hung. A hang by itself pages later anyway."""
 _IN_TRANSIT: Final = 2.0
 """Seconds by which a reported absence must be older to replace a known one. Each report adds its delay."""
 
@@ -40,6 +42,8 @@ class Absences:
         self._seen_back: set[str] = set()
         self._notify_at: dict[str, float] = {}
         """When the wait of each member ends, if a restart explains its state."""
+        self._stopping_until: dict[str, float] = {}
+        """Until when each missing voter may only be shutting down."""
         self._unnamed_until = NEVER
         """When the wait of this node ends, if it is sealed or starting, and has not reported its id yet."""
         self._notifying: set[tuple[Key, frozenset[str]]] = set()
@@ -57,6 +61,11 @@ class Absences:
                     self._adopt(row, received.at)
         self._clocks = {peer: each for peer, each in self._clocks.items() if now - each.away_at < _SETTLED}
         self._notify_at = {peer: _notify_at(seen, peer, clock) for peer, clock in self._clocks.items()}
+        self._stopping_until = {
+            peer: self._stopping_until.get(peer, now + _STOPPING)
+            for peer in seen.absent
+            if _may_wait(seen, peer)
+        }
         self._unnamed_until = seen.state.started_at + seen.sidecar.restart_time if _is_new(seen) else NEVER
         self._notifying = {_identity(each) for each in firing.values() if not self.wait_of(each, now)}
 
@@ -69,7 +78,9 @@ class Absences:
         check = problem.check
         if not check.waits_for_restart or _identity(problem) in self._notifying:
             return 0.0
-        ends = (self._notify_at.get(peer, now) if peer else self._unnamed_until for peer in problem.members)
+        # The failure of one voter can follow the absence of another, and then has had no time of its own.
+        until = self._stopping_until | self._notify_at if check.about_voters else self._notify_at
+        ends = (until.get(peer, now) if peer else self._unnamed_until for peer in problem.members)
         return max(min(ends, default=now) - now, 0.0)
 
     def report(self, now: float) -> tuple[ReportedAbsence, ...]:
@@ -128,8 +139,14 @@ def _has_stopped(seen: CheckInput, peer: str) -> bool:
     return (has_failed or member.detected.state is State.OFFLINE) and not (member.hangs or works)
 
 
+def _may_wait(seen: CheckInput, peer: str) -> bool:
+    is_no_restart = peer in seen.faults.full_disk or seen.absent.get(peer) is Absence.REPEATED
+    return bool(seen.sidecar.restart_time) and not is_no_restart
+
+
 def _notify_at(seen: CheckInput, peer: str, clock: _Clock) -> float:
-    restart_time = seen.sidecar.restart_time
-    if not restart_time or peer in seen.faults.full_disk or seen.absent.get(peer) is Absence.REPEATED:
+    if not _may_wait(seen, peer):
         return NEVER
-    return seen.state.started_at + _FIRST_REPORTS if clock.began is None else clock.began + restart_time
+    if clock.began is None:
+        return seen.state.started_at + _FIRST_REPORTS
+    return clock.began + seen.sidecar.restart_time

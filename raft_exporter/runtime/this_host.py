@@ -1,4 +1,4 @@
-"""The names, the addresses and the boot time of this host."""
+"""The names, the addresses and the boot time of this host, or of this pod."""
 
 from __future__ import annotations
 
@@ -6,8 +6,11 @@ import ipaddress
 import socket
 import time
 from functools import lru_cache
+from pathlib import Path
 from typing import Final
+from urllib.parse import urlsplit
 
+_NAMESPACE_FILE: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
 _DISCARD: Final = 9
 """Any UDP port: nothing is sent there."""
 
@@ -30,6 +33,11 @@ def is_this_host(host: str) -> bool:
         return False
 
 
+def is_local_url(url: str) -> bool:
+    """Return whether a URL leads to a Unix socket, or to this host."""
+    return url.startswith("unix:") or is_this_host(urlsplit(url).hostname or "")
+
+
 @lru_cache(maxsize=8)
 def short_name_at(host: str) -> str:
     """Return the name of this host without its domain. Empty if ``host`` is loopback, or a foreign IP."""
@@ -44,6 +52,14 @@ def short_name_at(host: str) -> str:
 def _is_own_name(name: str, own: str) -> bool:
     """Return whether two names are the same. One of them can be without the domain."""
     return bool(name) and (f"{name}.".startswith(f"{own}.") or f"{own}.".startswith(f"{name}."))
+
+
+def pod_namespace(file: Path = _NAMESPACE_FILE) -> str:
+    """Return the Kubernetes namespace of this process, or an empty text outside of a pod."""
+    try:
+        return file.read_text(encoding="ascii").strip()
+    except (OSError, ValueError):
+        return ""
 
 
 def booted_at() -> float:

@@ -144,6 +144,11 @@ class NodeSources:
         return profile_of(name or self.system, version, auto_unseal=auto_unseal)
 
     @property
+    def is_on_this_host(self) -> bool:
+        """Whether the server runs on this host, as far as the address of its API shows."""
+        return self._api is None or self._api.is_on_this_host
+
+    @property
     def may_wait(self) -> bool:
         """Whether the API can wait for other members before it answers."""
         return self._adapter is not None and self._adapter.may_wait

@@ -121,7 +121,18 @@ class Check(Struct, frozen=True):
     hint: str = ""
 
 
+class TroubledServer(Struct, frozen=True):
+    """A server whose log may show the cause of a problem. It runs on the sidecar's ``host``."""
+
+    host: str
+    command: str = ""
+    """How its command line begins. Empty if the program is unknown."""
+    container: str = ""
+    """Its usual container in a pod."""
+
+
 class Checkup(Struct, frozen=True):
-    """All checks."""
+    """All checks. ``troubled`` is null while the server works, or if it is on another host."""
 
     checks: tuple[Check, ...]
+    troubled: TroubledServer | None = None

@@ -12,10 +12,11 @@ from raft_exporter.cluster.facts import probe_unanswered
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.member import Member, age
 from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.config.programs import PROGRAMS
-from raft_exporter.health.checks.check import HealthCheck, Need
+from raft_exporter.health.checks.check import HealthCheck, Need, Severity
 from raft_exporter.health.checks.leader import LEADER_STALLED
 from raft_exporter.health.checks.needs import (
     ADD_STATSD,
@@ -27,9 +28,10 @@ from raft_exporter.health.checks.needs import (
 )
 from raft_exporter.health.inputs.certificates import CertificateFile
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
+from raft_exporter.health.problems.problem import Problem
 from raft_exporter.sources.node_api.adapter import NO_SETTING, OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of
-from raft_exporter.views.api_responses import NOT_USED, Check, Checkup
+from raft_exporter.views.api_responses import NOT_USED, Check, Checkup, TroubledServer
 from raft_exporter.views.cluster_view import setting_for
 from raft_exporter.views.wording import duration
 
@@ -78,6 +80,9 @@ class DiagnosticsInput(Struct, frozen=True):
     certificate_files: Sequence[CertificateFile] = ()
     unix_time: float = 0.0
     is_in_pod: bool = False
+    server: TroubledServer | None = None
+    """Where the server's log is. None if it runs on another host."""
+    problems: Sequence[Problem] = ()
 
 
 _ADD_OBSERVER = "if it is your own Go service, embed the observer (observer/README.md)"
@@ -107,7 +112,22 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
             *_members(state, around, now),
             *_missing_sources(state, around, now, api_fails=api_fails),
             *_sidecar(around),
-        )
+        ),
+        around.server if _needs_log(state, around, now) else None,
+    )
+
+
+def _needs_log(state: ClusterState, around: DiagnosticsInput, now: float) -> bool:
+    """Return whether the server is down, takes no part, has a problem, or can explain a page."""
+    own = state.own
+    if own is None or own.detected.state is not State.ONLINE or leadership(state, now).exists is False:
+        return True
+    if around.node_error or state.recent_opinion(now).cannot_forward:
+        return True
+    return any(
+        problem.check.severity is Severity.CRITICAL or own.server.id in problem.members
+        for problem in around.problems
+        if not problem.check.ends_with_sidecar
     )
 
 
@@ -127,7 +147,7 @@ def _node(state: ClusterState, around: DiagnosticsInput, *, api_fails: bool) -> 
         hint = str(around.hints.get("id", "set node.id, or configure a source that reports it"))
         yield Check("node", False, f"unknown server id{kind}", hint)
     elif state.is_member is False:
-        hint = "the cluster removed it: join it again, or stop it and this sidecar"
+        hint = "let it join again; if it was removed on purpose, uninstall it and this sidecar"
         yield Check("node", False, f"{node.id} is not a member of the cluster{kind}", hint)
     else:
         name = state.names().get(node.id, node.id)

@@ -171,8 +171,9 @@ class Exposition:
     def _server(self, now: float) -> Iterator[Family]:
         state, sidecar = self._state, self._health.sidecar
         is_up, own = state.node_up(now), state.own
-        version = state.recent_opinion(now).version
-        yield metrics.NODE_VERSION, [((version,), 1)] if version else []
+        opinion = state.recent_opinion(now)
+        yield metrics.NODE_VERSION, [((opinion.version,), 1)] if opinion.version else []
+        yield metrics.NODE_CLUSTER, [((opinion.cluster_id,), 1)] if opinion.cluster_id else []
         is_known = sidecar.profile.has_seal and (is_up or sidecar.is_sealed)
         yield metrics.NODE_SEALED, _one(sidecar.is_sealed if is_known else None)
         ends = {"api": sidecar.api_certificate.unix_end if sidecar.api_certificate else None}

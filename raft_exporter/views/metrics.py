@@ -61,6 +61,12 @@ NODE_VERSION: Final = Metric(
     "1, with the version of the server, while it reports its state.",
     ("version",),
 )
+NODE_CLUSTER: Final = Metric(
+    "raft_node_cluster_info",
+    _I,
+    "1, with the id of the server's cluster, while it reports one. Vault and OpenBao do.",
+    ("cluster_id",),
+)
 NODE_SEALED: Final = Metric("raft_node_sealed", _G, f"Whether the server runs, but is sealed. {_UNKNOWN}")
 NODE_CERTIFICATE_EXPIRY: Final = Metric(
     "raft_node_certificate_expiry_timestamp_seconds",
@@ -219,6 +225,13 @@ SHARE: Final = Metric(
     _G,
     "1 divided by the number of members, or 0 if this node is not one or does not know them. Removed members "
     "count until they are replaced. If the sum of a cluster is above 1, it has too many sidecars.",
+)
+ALONE: Final = Metric(
+    "raft_cluster_alone",
+    _G,
+    "Only if no other member is known: the number of voters that the cluster should have. raft_id is the id "
+    "of the cluster, or else of the node. Several ids mean that the servers are in separate clusters.",
+    ("raft_id",),
 )
 
 CLUSTER_MEMBERS: Final = Metric(

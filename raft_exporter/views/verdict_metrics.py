@@ -62,6 +62,17 @@ class VerdictMetrics:
         )
         yield metrics.VETO, [((), int(witness))]
         yield metrics.SHARE, [((), 1 / len(members) if present and state.knows_members else 0)]
+        yield metrics.ALONE, self._alone(now)
+
+    def _alone(self, now: float) -> list[Sample]:
+        """A server that was initialized by itself rejects the cluster's token, so its members are unknown."""
+        state = self._state
+        cluster_id = state.recent_opinion(now).cluster_id
+        if state.knows_members:
+            is_alone = len(state.members) == 1 and state.role(now) is Role.LEADER
+        else:
+            is_alone = bool(cluster_id and self._health.sidecar.refused_token)
+        return [((short(cluster_id or state.node.id or ""),), state.roster.size or 1)] if is_alone else []
 
     def _alerts(self, verdict: Verdict, witness: Witness, now: float) -> Iterator[Sample]:
         published = self._health.published.series

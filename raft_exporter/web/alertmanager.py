@@ -14,7 +14,6 @@ from collections.abc import Callable, Sequence
 from datetime import UTC, datetime
 from functools import partial
 from math import inf
-from pathlib import Path
 from typing import Any, Final, NamedTuple
 from urllib.parse import urlencode
 
@@ -45,7 +44,6 @@ _VALID_SECONDS: Final = 300.0
 _TIMEOUT: Final = 5.0
 _ERROR_SECONDS: Final = 300.0
 """The alert for an internal error repeats for so long. It then expires together with that of the rule."""
-_NAMESPACE_FILE: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
 
 
 class Origin(NamedTuple):
@@ -80,14 +78,6 @@ class Origin(NamedTuple):
             dashboard = "&".join((dashboard_link(self.config.grafana_url), *query))
         links = {"runbook_url": runbook and f"{runbook}#{alert_name.lower()}", "dashboard_url": dashboard}
         return {name: url for name, url in links.items() if url}
-
-
-def pod_namespace(file: Path = _NAMESPACE_FILE) -> str:
-    """Return the Kubernetes namespace of this process, or an empty text outside of a pod."""
-    try:
-        return file.read_text(encoding="ascii").strip()
-    except (OSError, ValueError):
-        return ""
 
 
 def alert(problem: Problem, origin: Origin, age: float, wall: float) -> dict[str, Any]:

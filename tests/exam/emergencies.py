@@ -35,7 +35,7 @@ def emergencies(history):
     """Return all emergencies, also the short ones. One that continues ends with its latest evidence."""
     outages = [
         Emergency(NO_WRITES, span.began, span.ended, serious=_outage_is_serious_at(history, span))
-        for span in _while_initialized(history, history.blocked())
+        for span in _while_initialized(history, [*history.blocked(), *_through_few(history)])
         if span.ended - span.began >= RESOLUTION
     ]
     risks = [
@@ -60,6 +60,29 @@ def page_needed_from(history, emergency):
             latest = min(latest, poll.ended + UNKNOWN_FOR + RESOLUTION)
             needed_from += poll.ended - previous.ended
     return max(emergency.serious + wait, min(needed_from, latest))
+
+
+def _through_few(history):
+    """Yield the times in which some server accepts writes, but most servers that are not away refuse them."""
+    failures, blocked = (
+        [each for each in spans if each.ended - each.began >= RESOLUTION]
+        for spans in (history.failures(), history.blocked())
+    )
+    edges = sorted({at for span in (*failures, *blocked) for at in (span.began, span.ended)})
+
+    def most_fail(span):
+        at = sum(span) / 2
+        failing, away = (
+            {each.name for each in spans if each.overlaps(at, at)} for spans in (failures, history.absences)
+        )
+        members = next((each.members for each in reversed(history.replication) if each.at <= at), ())
+        is_blocked = any(each.overlaps(at, at) for each in blocked)
+        return bool(members) and not is_blocked and len(failing - away) >= majority(len(members))
+
+    for fails, spans in groupby(pairwise(edges), most_fail):
+        if fails:
+            times = [at for span in spans for at in span]
+            yield Span("", times[0], times[-1])
 
 
 def _without_tolerance(history):

@@ -18,6 +18,7 @@ class Rule(StrEnum):
     ONLY_ONCE = "One cause notifies once"
     NOT_AFTER_THE_REPAIR = "Nothing new after the repair"
     NO_FALSE_REPORT = "No false report"
+    TEXTS_AGREE = "No text contradicts the evidence"
     FAULT_IS_NAMED = "The fault is named"
     NO_SILENT_OUTAGE = "No silent outage"
     PAGE_FOLLOWS = "A page follows"
@@ -136,6 +137,10 @@ class History:
     """The servers that most sidecars reported as online, every few seconds."""
     blames: list[Span] = field(default_factory=list)
     """Each moment at which most sidecars reported a server as stalled or offline."""
+    contradictions: list[Span] = field(default_factory=list)
+    """Each moment at which a text of a sidecar contradicted the rest of its answer."""
+    denials: list[Span] = field(default_factory=list)
+    """Each moment at which the sidecar of a server said that no writes are possible."""
     unnamed: list[Span] = field(default_factory=list)
     """The faults whose health check most sidecars did not report."""
     polls: list[Poll] = field(default_factory=list)

@@ -47,6 +47,7 @@ def violations(history, now):
         *_false_pages(history, now),
         *_needless_notifications(history, now),
         *_false_reports(history, now),
+        *_false_texts(history),
         *(Violation(Rule.FAULT_IS_NAMED, each.began, each.name) for each in history.unnamed),
         *_silent_outages(history, now),
         *_missed_emergencies(history, now),
@@ -162,6 +163,20 @@ def _false_reports(history, now):
         yield Violation(
             Rule.NO_FALSE_REPORT, time, f"most sidecars report {name} as failed in {step}, but it works"
         )
+
+
+def _false_texts(history):
+    """Yield each contradiction once per step. A claim of an outage needs one in the time before."""
+    blocked, found = [each for each in history.blocked() if each.ended - each.began >= BLOCKED], {}
+    refuted = (
+        Span(f"the sidecar of {each.name} says that no writes are possible, but they work", each.began)
+        for each in history.denials
+        if not any(span.overlaps(each.began - ALERT_DELAY, each.began + GRACE) for span in blocked)
+        and history.wait_for_write(each.began + GRACE)[0]
+    )
+    for each in (*history.contradictions, *refuted):
+        found.setdefault(f"in {history.step_at(each.began).name}, {each.name}", each.began)
+    return [Violation(Rule.TEXTS_AGREE, began, text) for text, began in found.items()]
 
 
 def _silent_outages(history, now):

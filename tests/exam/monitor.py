@@ -15,6 +15,7 @@ import yaml
 
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.runtime.errors import DemoError
+from tests.exam.claims import contradictions, denies_writes
 from tests.exam.history import Alert, Message, Poll
 from tests.exam.raft_logs import RaftLogs
 from tests.lab.monitoring import Alerting
@@ -209,6 +210,8 @@ class Monitor:
                     online[named.name] += member["state"] == "online"
                     failed[named.name] += member["state"] in {"stalled", "offline"} and not member["removed"]
             self._note_checks(server.name, view["health"])
+            self._history.contradictions += [Span(text, began, began) for text in contradictions(view)]
+            self._history.denials += [Span(server.name, began, began)] * denies_writes(view)
         healthy = frozenset(name for name, count in online.items() if count > len(statuses) / 2)
         self._history.opinions.append((time.time(), healthy))
         most = majority(len(self._cluster.servers))

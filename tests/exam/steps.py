@@ -8,6 +8,7 @@ from itertools import zip_longest
 from tests.exam import (
     advice,
     auto_unseal,
+    clients,
     degraded,
     disturbances,
     faults,
@@ -137,6 +138,13 @@ STEPS = {
     "bootstrap-twice": Kind(
         outages.bootstrap_twice, splits=True, stops=2, shrinks=True, needs="token gossip_port"
     ),
+    "each-alone": Kind(clients.each_alone, splits=True, stops=2, needs="token"),
+    "old-servers-return": Kind(
+        clients.old_servers_return, splits=True, stops=2, shrinks=True, needs="has_seal unseal_keys token"
+    ),
+    "followers-cannot-forward": Kind(clients.followers_cannot_forward, stops=0, needs="token gossip_port"),
+    "follower-cannot-forward": Kind(clients.follower_cannot_forward, stops=0, needs="token no_promotions"),
+    "leader-advertises-loopback": Kind(clients.leader_advertises_loopback, stops=2, needs="can_stay_active"),
     "same-id-twice": Kind(outages.same_id_twice, needs="has_seal unseal_keys"),
     "member-moves": Kind(outages.member_moves, needs="has_seal"),
     "new-pod": Kind(pods.new_pod, stops=3, needs="has_seal unseal_keys token"),

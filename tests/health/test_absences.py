@@ -183,3 +183,15 @@ def test_a_server_that_keeps_crashing_does_not_hide_in_the_restart_time(victims,
     story = Story()
     story.sidecar = SidecarStatus(restart_time=300.0)
     assert crash_loop(story, victims, up_for=up_for, **options) is flaps
+
+
+@pytest.mark.parametrize(("then", "pages"), [("dead", False), ("frozen", True)])
+def test_a_voter_that_seems_hung_just_after_another_one_returned_may_be_shutting_down(then, pages):
+    sidecars = waiting(300)
+    sidecars.dead = {"n3"}
+    assert sent(sidecars, 20) == set()
+    sidecars.dead, sidecars.frozen = set(), {"n2"}
+    assert sent(sidecars, 7) == set()
+    sidecars.frozen = set()
+    setattr(sidecars, then, {"n2"})
+    assert ("quorum_at_risk" in sent(sidecars, 12)) is pages

@@ -7,7 +7,7 @@ import yaml
 
 CONFIG = Path(__file__).parents[2] / "deploy" / "alertmanager" / "alertmanager.yml"
 SETTINGS = yaml.safe_load(CONFIG.read_text())
-MATCHER = re.compile(r'(\w+) (=~|!~|=) "?([^"]+)"?')
+MATCHER = re.compile(r'(\w+) (=~|!~|=) "?([^"]*)"?')
 
 
 def matches(matchers, labels):

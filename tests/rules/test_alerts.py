@@ -287,3 +287,45 @@ def test_an_internal_error_opens_one_ticket_without_any_verdict(scenario, run):
     scenario.firing(660, alert)
     scenario.firing(900)
     run(scenario)
+
+
+def each_alone(scenario, expected, ids):
+    """Add clusters of one with the same label. Their sidecars export these ids from second 120 on."""
+    for number, raft_id in enumerate(ids):
+        cluster = scenario.cluster(size=1, ids=f"c{number}-")
+        cluster.set(cluster.nodes[0], "raft_cluster_alone", {120: expected}, raft_id=raft_id)
+
+
+def test_servers_that_are_each_alone_page_if_the_cluster_should_be_larger(scenario, run):
+    each_alone(scenario, 3, "abc")
+    text = (
+        "Each is the only voter of its cluster. Send all clients to one server. Copy the data directories of "
+        "the others, and then let them join it with empty ones."
+    )
+    title = "The servers are in separate clusters, and the data diverges."
+    scenario.firing(60)
+    scenario.fires(240, "RaftSplitBrain", other("RaftSplitBrain", title, text, severity="critical"))
+    run(scenario.ignore_links())
+
+
+def test_without_an_expected_size_they_are_a_ticket_that_says_so(scenario, run):
+    each_alone(scenario, 1, "abc")
+    text = (
+        "If they should form one cluster, their data diverges: send all clients to one server. Copy the data "
+        "directories of the others, and then let them join it with empty ones. Otherwise, give each its "
+        "own label."
+    )
+    title = "3 servers are each alone in a separate cluster."
+    scenario.firing(600, "RaftTooManyReporters")
+    scenario.fires(
+        600, "RaftTooManyReporters", other("RaftTooManyReporters", title, text, severity="warning")
+    )
+    run(scenario.ignore_links())
+
+
+def test_sidecars_of_one_cluster_that_know_no_members_are_not_alone(scenario, run):
+    cluster = scenario.cluster()
+    for node in cluster.nodes:
+        cluster.set(node, "raft_cluster_alone", 3, raft_id="a")
+    scenario.firing(600)
+    run(scenario)

@@ -131,7 +131,8 @@ def test_an_expired_override_stays_expired_after_the_clock_is_corrected(sidecar,
     assert left(sidecar) is None
     sidecar.step_clock(-error)
     sidecar.overrides.take([override])
-    assert (left(sidecar), left(restarted(sidecar)), sent(sidecar)) == (None, None, ())
+    assert (left(sidecar), left(restarted(sidecar))) == (None, None)
+    assert [each for each in sent(sidecar) if not each.cleared] == []
     sidecar.wall += error - 4
     assert left(sidecar) is None
     assert kinds(sidecar) == [EntryKind.OVERRIDE_SET, EntryKind.OVERRIDE_EXPIRED]
@@ -187,3 +188,14 @@ def test_a_clock_that_jumps_ahead_does_not_end_the_override_at_other_sidecars(si
     assert left(sidecar) is None
     other.overrides.take(sent(sidecar))
     assert left(other) == HOUR
+
+
+def test_an_override_that_has_ended_does_not_start_at_a_sidecar_whose_clock_is_behind(sidecar):
+    early, late = Sidecar(MEMBERS, wall=sidecar.wall), Sidecar(MEMBERS, wall=sidecar.wall)
+    sidecar.step_clock(HOUR)
+    sidecar.overrides.set("n2", "ignore", 20, "ann", "test")
+    early.overrides.take(sent(sidecar))
+    sidecar.wall += 21
+    for other in (early, late):
+        other.overrides.take(sent(sidecar))
+    assert (left(early), left(late)) == (20, None)

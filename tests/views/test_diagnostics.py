@@ -15,6 +15,7 @@ from raft_exporter.cluster.evidence import (
     ReportedMember,
     Role,
     Server,
+    ServerOpinion,
 )
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
@@ -23,8 +24,10 @@ from raft_exporter.health.checks.leader import LEADER_STALLED
 from raft_exporter.health.checks.members import PEER_STALLED, TERM_TOO_HIGH
 from raft_exporter.sources.node_api.adapter import OptionalHint
 from raft_exporter.sources.node_api.vault import VaultAdapter
-from raft_exporter.views.api_responses import Check
+from raft_exporter.views.api_responses import Check, TroubledServer
 from raft_exporter.views.diagnostics import DiagnosticsInput, checkup
+from tests.cluster.story import examples
+from tests.health.sidecars import Sidecars
 
 NOW = 10.0
 
@@ -308,3 +311,32 @@ def test_an_observer_that_has_ended_is_not_advised_again():
 @pytest.mark.parametrize(("ahead", "fails"), [(5.0, False), (-9.9, False), (10.0, True), (-10.0, True)])
 def test_a_clock_has_the_same_limit_as_in_the_health_check(ahead, fails):
     assert ("clock of n2" in checks(table("n1", "n2"), clocks={"n2": ahead})) is fails
+
+
+def test_only_a_sidecar_outside_a_pod_recommends_a_store():
+    assert "--store" in checks(table())["store"].hint
+    assert checks(table(), is_in_pod=True)["store"].hint == ""
+
+
+@examples(
+    "fault, troubled",
+    {
+        "healthy": ({}, set()),
+        "a follower is dead": ({"dead": {"n3"}}, {"n1", "n2", "n3"}),
+        "no leader": ({"leader": ""}, {"n1", "n2", "n3"}),
+        "a follower can't forward": (
+            {"evidence": {"n1": [], "n2": [ServerOpinion(cannot_forward=True)], "n3": []}},
+            {"n1", "n2"},
+        ),
+    },
+)
+def test_the_log_is_offered_where_it_can_explain_a_problem(fault, troubled):
+    sidecars, server = Sidecars(), TroubledServer("host")
+    vars(sidecars).update(fault)
+    sidecars.run(40)
+
+    def offers(story):
+        facts = around(server=server, problems=[*story.health.ledger.fired.values()])
+        return checkup(story.table, facts, sidecars.now).troubled is server
+
+    assert {node for node, story in sidecars.stories.items() if offers(story)} == troubled

@@ -16,8 +16,9 @@ from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
 from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.runtime.errors import StartError
+from raft_exporter.runtime.this_host import pod_namespace
 from raft_exporter.web import alertmanager
-from raft_exporter.web.alertmanager import Alertmanager, Origin, alert, pod_namespace
+from raft_exporter.web.alertmanager import Alertmanager, Origin, alert
 from tests.cluster.story import agreed
 from tests.serving import closed_port
 from tests.waiting import until

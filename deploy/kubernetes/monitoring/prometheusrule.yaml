@@ -363,6 +363,14 @@ spec:
         and on (cluster, namespace) raft_cluster_leader_term offset 1m
         # Above 0: the sidecars have found the cause, and raise RaftTwoClusters.
         unless on (cluster, namespace) raft_cluster_alert{raft_check="two_clusters"} > 0
+        or
+        (
+          # Several servers are each alone in a cluster. Above 1: it should have more voters. This has no `term`.
+          count by (cluster, namespace) (group by (cluster, namespace, raft_id) (raft_cluster_alone)) > 1
+          and on (cluster, namespace) raft_cluster_alone > 1
+        )
+        * on (cluster, namespace) group_left (raft_url)
+        topk by (cluster, namespace) (1, group by (cluster, namespace, raft_url) (raft_cluster_witness))
       for: 10s
       keep_firing_for: 30s
       labels:
@@ -370,8 +378,8 @@ spec:
         external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_url: ''
       annotations:
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Two nodes are leader in the same term.'
-        description: Check whether two clusters share this label. If not, stop all writes.
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{if $labels.term}}Two nodes are leader in the same term.{{else}}The servers are in separate clusters, and the data diverges.{{end}}'
+        description: '{{if $labels.term}}Check whether two clusters share this label. If not, stop all writes.{{else}}Each is the only voter of its cluster. Send all clients to one server. Copy the data directories of the others, and then let them join it with empty ones.{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftsplitbrain{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
   - name: raft.setup
@@ -417,14 +425,19 @@ spec:
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftTooManyReporters
       expr: |
-        group by (cluster, namespace) (
-          # The shares of one cluster total 1. 1.01 allows for rounding.
-          sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
+        (
+          # Several servers are each alone in a cluster. The value is their number.
+          count by (cluster, namespace) (group by (cluster, namespace, raft_id) (raft_cluster_alone)) > 1
           or
-          # Above 1.5, several clusters had this label in the last hour. A target that is down does not change that.
-          (
-            max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:5m]) > 1.5
-            and on (cluster, namespace, job) up == 0
+          group by (cluster, namespace) (
+            # The shares of one cluster total 1. 1.01 allows for rounding.
+            sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
+            or
+            # Above 1.5, several clusters had this label in the last hour. A target that is down does not change that.
+            (
+              max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:5m]) > 1.5
+              and on (cluster, namespace, job) up == 0
+            )
           )
         )
         # This adds the link to one sidecar.
@@ -437,8 +450,8 @@ spec:
         external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_url: ''
       annotations:
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: There are more sidecars than members. Alerts are unreliable.'
-        description: If several clusters share this label, give each its own. Stop the sidecars of replaced hosts.
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{if gt $value 1.0}}{{$value}} servers are each alone in a separate cluster.{{else}}There are more sidecars than members. Alerts are unreliable.{{end}}'
+        description: '{{if gt $value 1.0}}If they should form one cluster, their data diverges: send all clients to one server. Copy the data directories of the others, and then let them join it with empty ones. Otherwise, give each its own label.{{else}}If several clusters share this label, give each its own. Stop the sidecars of replaced hosts.{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttoomanyreporters{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftOverrideTooOld

@@ -153,7 +153,7 @@ def with_writes(problem: Problem, verdict: Verdict) -> Problem:
     """Return a problem that says whether writes work, unless its title is about that."""
     if problem.check.affects_writes or problem.check.states_effect:
         return problem
-    sentence, effect = "It is unknown whether writes work." if verdict.writes is None else NO_WRITES, ""
+    sentence, effect = _if_no_writes(verdict), ""
     if verdict.writes and (quorum := verdict.quorum):
         behind = sum(voter.absence is Absence.NOT_FOLLOWING for voter in verdict.voters.values())
         working = min(quorum.voters_online, quorum.voters - behind)
@@ -161,8 +161,18 @@ def with_writes(problem: Problem, verdict: Verdict) -> Problem:
         sentence = (
             f"{WRITES_WORK}, with {working} of {quorum.voters} voters." if working < quorum.voters else effect
         )
+        if quorum.voters_unknown and quorum.voters_online <= quorum.quorum:
+            sentence += " The failure tolerance may be 0."
     text = problem.text if problem.phase is Phase.PENDING else f"{problem.text} {sentence}".strip()
     return replace(problem, text=text, effect=effect)
+
+
+def _if_no_writes(verdict: Verdict) -> str:
+    """Return the sentence for writes that are not known to work. A leader may still take them by itself."""
+    if verdict.writes is None:
+        return "It is unknown whether writes work."
+    is_total = any(problem.check.effect == NO_WRITES for problem in verdict.problems)
+    return NO_WRITES if is_total else "Writes through most servers fail."
 
 
 def loss_by_isolation(state: ClusterState, sidecar: SidecarStatus, since: float) -> Problem:

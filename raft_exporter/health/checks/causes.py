@@ -15,6 +15,8 @@ from raft_exporter.health.voters.standing import REJOIN_TIME, Absence
 
 IF_SAFE: Final = "if raft-exporter safe-to-restart allows it"
 """A first step restarts a voter that still runs only with this condition."""
+SEE_LOG: Final = "Run raft-exporter doctor on {member} to see the log."
+"""The step if the cause is unknown."""
 KEEP_DATA: Final = "Do not remove members or delete data."
 ACCEPT_SIZE: Final = "If the cluster is meant to be smaller, set cluster.expected_voters on all hosts."
 _HANG: Final = "for a paused process, memory pressure or a hung disk"
@@ -111,14 +113,14 @@ REPLACED: Final = Cause(
 )
 RETURNING: Final = Cause(
     "returning",
-    "Wait a minute. If the problem returns, read the log on {member}.",
+    "Wait a minute. If the problem returns, run raft-exporter doctor on {member} to see the log.",
     "{member} {is} recovering.",
     is_recovery=True,
 )
 FULL_DISK: Final = Cause("full_disk", "Free up disk space on {member}.", "{member} {has} a full disk.")
 CRASHES: Final = Cause(
     "crashes",
-    "Look for a panic or an OOM kill in the log on {member}. Fix that, and start {it} if necessary.",
+    f"{SEE_LOG} Fix the panic or the OOM kill, and start {{it}} if necessary.",
     "{member} {keeps} going offline.",
 )
 SNAPSHOT: Final = Cause(
@@ -129,8 +131,8 @@ SNAPSHOT: Final = Cause(
 )
 BEHIND: Final = Cause(
     "behind",
-    "Read the log on {member}. If it shows a transfer from the leader, wait. Otherwise, check the disk with "
-    "iostat -x 1, and the network to the leader.",
+    f"{SEE_LOG} If it shows a transfer from the leader, wait. Otherwise, check the disk with iostat -x 1, "
+    "and the network to the leader.",
     "{member} {is} back, but {has} not caught up.",
     is_recovery=True,
 )
@@ -141,7 +143,8 @@ SNAPSHOT_LOOP: Final = Cause(
 )
 NOT_FOLLOWING: Final = Cause(
     "not_following",
-    "Read the log on {member}, and what the leader logs about {it}. Check the network between them.",
+    "Run raft-exporter doctor on {member} and on the leader to see their logs. Check the network between "
+    "them.",
     "{member} {is} not following the leader.",
     settles_in=REJOIN_TIME,
 )

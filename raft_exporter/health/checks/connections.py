@@ -47,9 +47,14 @@ PORT_OF_LEADER: Final = Cause(
 """The leader stays leader, because it opens the connections for heartbeats and entries itself."""
 _NO_FORWARDING: Final = Cause(
     "no_forwarding",
-    "Check that the other servers can resolve and reach the cluster address of {member}. Their logs show the "
-    "error. Until then, clients must follow redirects.",
+    "The leader itself works: send clients to {member} for now. {check_forwarding}",
     "Not all servers can forward requests to the leader {member}.",
+)
+NOT_FORWARDED: Final = Cause(
+    _NO_FORWARDING.name,
+    _NO_FORWARDING.step,
+    "Most servers can't forward requests to the leader {member}.",
+    urgent=False,
 )
 CAUSES: Final = (_LOOPBACK, _ONE_WAY, _GOSSIP, _NO_FORWARDING)
 _NOT_CONNECTABLE: Final[dict[str, Cause]] = {
@@ -69,9 +74,43 @@ _REJOIN: Final = 35.0
 
 def broken(seen: CheckInput) -> Iterator[Finding]:
     """Yield each such member with its cause. The gossip of the leader is a problem of its own."""
+    return iter([*_with_known_cause(seen)] or _no_forwarding(seen))
+
+
+def _no_forwarding(seen: CheckInput) -> Iterator[Finding]:
+    """Yield the leader if it works, and this node can't forward to it."""
+    opinion, leader = seen.state.recent_opinion(seen.now), seen.leader.id
+    if opinion.cannot_forward and leader and _works(seen, leader):
+        effect = "fail" if opinion.requests_fail else "get a redirect"
+        detail = f"Requests to {seen.name(seen.state.node.id or '')} {effect}."
+        yield Finding(peer=leader, hold=_RECONNECT, cause=_NO_FORWARDING, detail=detail)
+
+
+def not_forwarded(seen: CheckInput) -> Iterator[Finding]:
+    """Yield the leader if it works, but the requests to most other voters do not reach it."""
+    failing = {peer for peer, sign in seen.signs if sign == Sign.REQUESTS_FAIL and peer in seen.voters}
+    if not failing:
+        return
+    others = [voter.server.id for voter in seen.state.members.voters if voter.server.id not in failing]
+    # The leader can advertise an address that no member has.
+    leader = others[0] if len(others) == 1 and seen.leader.exists else seen.known.any_leader
+    if leader in others and len(failing) >= len(others) and _works(seen, leader):
+        detail = f"Requests to {seen.state.names_of(failing)} fail."
+        yield Finding(peer=leader, raise_after=_RECONNECT, cause=NOT_FORWARDED, detail=detail)
+
+
+def _works(seen: CheckInput, leader: str) -> bool:
+    """Return whether the leader takes part, and its own sidecar knows no other reason for failed requests."""
+    voter, received = seen.voters.get(leader), seen.known.credible.get(leader)
+    if voter is None or not voter.takes_part or leader in seen.failing:
+        return False
+    if received is None or (key := ("leader_unresponsive", leader)) not in received.report.checks:
+        return True
+    return (*key, NOT_FORWARDED.name) in received.report.causes
+
+
+def _with_known_cause(seen: CheckInput) -> Iterator[Finding]:
     state = seen.state
-    if state.recent_opinion(seen.now).cannot_forward and seen.leader.id:
-        yield Finding(peer=seen.leader.id, hold=_RECONNECT, cause=_NO_FORWARDING)
     yield from (Finding(peer=peer, cause=_LOOPBACK) for peer in sorted(state.identities.at_loopback))
     yield from _failed_connections(seen)
     followers = (peer for peer in failed_in_gossip(seen) if peer != seen.leader.id)
@@ -86,7 +125,8 @@ def broken(seen: CheckInput) -> Iterator[Finding]:
 
 def can_tell(seen: CheckInput, finding: Finding) -> bool:
     """Return whether the source of a finding works. Only the server reports gossip and forwarding."""
-    return seen.status is not None or finding.cause not in {_GOSSIP, GOSSIP_OF_LEADER, _NO_FORWARDING}
+    of_server = _GOSSIP, GOSSIP_OF_LEADER, _NO_FORWARDING, NOT_FORWARDED
+    return seen.status is not None or finding.cause not in of_server
 
 
 def _failed_connections(seen: CheckInput) -> Iterator[Finding]:

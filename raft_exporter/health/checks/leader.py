@@ -40,6 +40,8 @@ _SLOW_ANSWER: Final = 2.0
 """Seconds that a busy leader can need for an answer."""
 
 
+_SEE_LOGS: Final = "Run raft-exporter doctor on each voter to see their logs."
+
 _NOT_ACTIVE: Final = Cause(
     "not_active",
     "Search the server logs for post-unseal setup failed. The usual cause is an audit device that can't be "
@@ -48,12 +50,12 @@ _NOT_ACTIVE: Final = Cause(
 )
 _NO_ELECTION_OR_AUDIT: Final = Cause(
     "no_election_or_audit",
-    "Read the voters' logs. If elections fail, check the network between them. If a new leader does "
-    "not become active, check the audit devices.",
+    f"{_SEE_LOGS} If elections fail, check the network. If a new leader does not become active, check the "
+    "audit devices.",
 )
 _SHORT_LIVED: Final = Cause(
     "short_lived",
-    "Look for a panic or an OOM kill in the voters' logs. If there is none, check CPU, disks and network.",
+    f"{_SEE_LOGS} If they show no panic or OOM kill, check CPU, disks and network.",
     "New leaders last only seconds.",
 )
 _PREVENT_ELECTIONS: Final = tuple(
@@ -110,7 +112,7 @@ NO_LEADER: Final = HealthCheck(
     raise_after=lambda thresholds: thresholds.no_leader_after,
     summary="The cluster has no leader.",
     solved="The cluster had no leader.",
-    step="Look for failed elections in the voters' logs, and check the network between them.",
+    step=f"{_SEE_LOGS} If elections fail, check the network between them.",
     condition=_no_leader,
     effect=NO_WRITES,
     show_pending=True,
@@ -204,6 +206,7 @@ def _leader_unresponsive(seen: CheckInput) -> Iterator[Finding]:
         _refuses_clients(seen),
         _unserved(seen),
         _no_commits(seen),
+        connections.not_forwarded(seen),
     )
     return islice(chain(*findings), 1)
 
@@ -262,8 +265,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     raise_after=seconds(10),
     summary="The leader {member} is not serving requests.",
     solved="The leader {member} was not serving requests.",
-    step="Check the log on {member} for what blocks it, such as a full disk. If you find "
-    f"nothing, restart the server {causes.IF_SAFE}.",
+    step=f"{causes.SEE_LOG} If it does not show what blocks the server, restart it {causes.IF_SAFE}.",
     condition=_leader_unresponsive,
     subject=Subject.MEMBER,
     effect="Writes may be blocked.",
@@ -277,6 +279,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
         _API_DOWN,
         connections.GOSSIP_OF_LEADER,
         connections.PORT_OF_LEADER,
+        connections.NOT_FORWARDED,
         _NO_COMMITS,
         *_REFUSES_CLIENTS.values(),
     ),
@@ -303,8 +306,7 @@ APPLY_STALLED: Final = HealthCheck(
     raise_after=seconds(_STUCK),
     summary="The leader {member} is not applying entries.",
     solved="The leader {member} was not applying entries.",
-    step=f"Restart {{member}} {causes.IF_SAFE}, so that another member takes over. Then check its log for "
-    "what blocked it.",
+    step=f"{causes.SEE_LOG} Then restart it {causes.IF_SAFE}, so that another member takes over.",
     condition=_apply_stalled,
     subject=Subject.MEMBER,
     effect="Writes hang.",
@@ -348,6 +350,13 @@ _CERTIFICATE_EXPIRED: Final = Cause(
     "Try a write. Then renew the file on all hosts. The sidecar picks it up by itself.",
     "The sidecar's certificate has expired, so no sidecar can see a leader. Writes may be blocked.",
 )
+_UNTRUSTED: Final = Cause(
+    "untrusted",
+    "Try a write. If the servers have a new CA, add it to node.api.tls.ca_file on all hosts. Otherwise, run "
+    "raft-exporter doctor on {member}.",
+    "The sidecar does not trust the server's certificate, so no sidecar can see a leader. Writes may be "
+    "blocked.",
+)
 
 
 def _writes_unknown(seen: CheckInput) -> Iterator[Finding]:
@@ -366,6 +375,8 @@ def _why_blind(sidecar: SidecarStatus) -> Finding:
         return Finding(cause=_ALL_SEALED)
     if expired := sidecar.expired_api_file:
         return Finding(cause=_CERTIFICATE_EXPIRED, detail=expired.when(sidecar.unix_time))
+    if sidecar.api_sign is Sign.OTHER_CA:
+        return Finding(cause=_UNTRUSTED)
     if sidecar.refused_token:
         return Finding(cause=_TOKEN_REFUSED, detail=sidecar.refused_token)
     return Finding(detail=f"The server's API fails: {sidecar.node_error}." if sidecar.node_error else "")
@@ -389,10 +400,10 @@ WRITES_UNKNOWN: Final = HealthCheck(
     raise_after=seconds(60),
     summary="No sidecar can see a leader. Writes may be blocked.",
     solved="This sidecar could not see a leader.",
-    step="Try a write. If it fails, check that the servers are running, and read their logs. If it works, "
-    "run raft-exporter doctor on {member}.",
+    step="Try a write. Then run raft-exporter doctor on {member}: it shows what the sidecar lacks, and the "
+    "server log.",
     condition=_writes_unknown,
-    causes=(_ALL_SEALED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED),
+    causes=(_ALL_SEALED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED),
     covers=("source_down", "token_refused", "state_unknown"),
     states_effect=True,
 )

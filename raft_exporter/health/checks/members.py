@@ -104,8 +104,7 @@ PEER_OFFLINE: Final = HealthCheck(
     raise_after=lambda thresholds: thresholds.join_grace,
     summary="{member} is offline.",
     solved="{member} was offline.",
-    step="Check whether {member} is reachable, and read the end of its log. Start the server if it is not "
-    "running.",
+    step=f"{causes.SEE_LOG} Start the server if it is not running.",
     condition=lambda seen: _in_state(seen, {State.OFFLINE, State.RECOVERING}),
     subject=Subject.MEMBER,
     show_pending=True,

@@ -228,8 +228,7 @@ _API_FAILURES: Final = {
     ),
     "not_initialized": Cause(
         "not_initialized",
-        "Check the log on {member} for why it does not join. Do not initialize it if the cluster exists: "
-        "that starts a second one.",
+        f"{causes.SEE_LOG} Do not initialize it if the cluster exists: that starts a second one.",
         "{member} is not initialized, and has not joined a cluster.",
     ),
     "tls": Cause(
@@ -289,7 +288,9 @@ def _token_file(seen: CheckInput) -> str:
 
 def _token_refused(seen: CheckInput) -> Iterator[Finding]:
     if seen.sidecar.refused_token:
-        yield Finding(detail=f"{seen.sidecar.refused_token}{_token_file(seen)}")
+        cluster = "" if seen.state.knows_members else seen.state.node.opinion.cluster_id
+        other = f" If it works on other servers, this one may be in a separate cluster: {cluster}."
+        yield Finding(detail=f"{seen.sidecar.refused_token}{_token_file(seen)}{other if cluster else ''}")
 
 
 TOKEN_REFUSED: Final = HealthCheck(

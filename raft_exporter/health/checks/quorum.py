@@ -111,8 +111,8 @@ QUORUM_LOST: Final = HealthCheck(
     raise_after=after(2),
     summary="The quorum is lost.",
     solved="The quorum was lost.",
-    step="Start the voters that are down, and check the network between the others. {unseal_too} "
-    f"{causes.KEEP_DATA}",
+    step="Start the voters that are down. {unseal_too} Then run raft-exporter doctor on {member} to see the "
+    f"log, and check the network. {causes.KEEP_DATA}",
     condition=_quorum_lost,
     effect=NO_WRITES,
     show_pending=True,
@@ -140,16 +140,23 @@ _BOOTSTRAPPED: Final = Cause(
     "bootstrap from their configuration, move their data directories to a safe place, and let them join.",
     "There are two clusters: {member} and another server have each bootstrapped one.",
 )
+_RECOVERED: Final = Cause(
+    "recovered",
+    "Each side may have writes that the other lacks. Stop the clients' writes, and copy the data directory "
+    "of {member}, and of the other servers. Do not wipe or replace any before that. Then keep one side, and "
+    "stop the servers of the other.",
+    "There are two clusters with different data: {member} was recovered, and the old servers have returned.",
+)
 
 
 def _two_clusters(seen: CheckInput) -> Iterator[Finding]:
     state, own = seen.state, seen.state.node.id or ""
-    others = [
-        peer
+    others = {
+        own if state.identities.is_outsider else peer: _RECOVERED if stranger.by_recovery else None
         for peer, stranger in state.identities.strangers.items()
         if stranger.in_other_cluster and peer in state.members
-    ]
-    yield from (Finding(peer=peer) for peer in ([own] if state.identities.is_outsider else others))
+    }
+    yield from (Finding(peer=peer, cause=cause) for peer, cause in others.items())
     if seen.leader.id == own and (names := ", ".join(state.node.opinion.bootstrapped)):
         yield Finding(peer=own, cause=_BOOTSTRAPPED, detail=f"The other one was started by {names}.")
 
@@ -165,15 +172,16 @@ TWO_CLUSTERS: Final = HealthCheck(
     condition=_two_clusters,
     subject=Subject.MEMBER,
     one_sidecar=True,
-    causes=(_BOOTSTRAPPED,),
+    causes=(_BOOTSTRAPPED, _RECOVERED),
     warm_up=20.0,
     inhibits=("peer_offline", "peer_unreachable", "replication_stalled", "follower_lagging", "token_refused"),
+    covers=("quorum_at_risk", "voters_missing"),  # their advice can destroy the only copy of some writes
     states_effect=True,
 )
 DEPARTED: Final = Cause(
     "departed",
-    "Add a voter. If the server did not leave on purpose, read its log for why it can't rejoin. Do not "
-    f"restart any voter until then. {causes.ACCEPT_SIZE}",
+    "If the server did not leave on purpose, run raft-exporter doctor on its host to see the log. Otherwise, "
+    f"add a voter. Do not restart any voter until then. {causes.ACCEPT_SIZE}",
     "A voter left the cluster. One more failure stops writes.",
 )
 _BROKEN_LINK: Final = Cause(
@@ -288,7 +296,8 @@ QUORUM_AT_RISK: Final = HealthCheck(
     raise_after=lambda thresholds: thresholds.join_grace,
     summary="One more failure stops writes.",
     solved="One more failure would have stopped writes.",
-    step=f"Bring {{member}} back, or replace {{it}}. {_NO_RESTART}",
+    step=f"{causes.SEE_LOG} Then bring {{it}} back. Copy {{its}} data before you replace {{it}}. "
+    + _NO_RESTART,
     condition=_quorum_at_risk,
     show_pending=True,
     abandoned_step="The cluster was recovered without {member}, so never start {it} with the old data. Add "

@@ -14,11 +14,15 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     The defaults fit any service with hashicorp/raft. ``config/profiles.yml`` has the others.
     """
 
+    command: str = ""
+    """How the command line of a server begins. It identifies the server's unit in the journal."""
+    container: str = ""
+    """The server's container in the official Helm chart."""
     has_seal: bool = False
     """A server is sealed when it starts, and the leader serves clients only after it has become active."""
     raft_uses_api_certificate: bool = True
     """The Raft port usually has the same certificate as the API."""
-    start: str = "Start {member}. If that fails, read the end of the server log."
+    start: str = "Start {member}. If that fails, run raft-exporter doctor there to see the log."
     unseal: str = "Unseal {member}."
     """How to get a sealed server back."""
     unseal_too: str = ""
@@ -29,6 +33,10 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     """How to keep more log entries after a snapshot."""
     remove_peer: str = "remove the id {id} from the Raft configuration"
     """How to remove a dead member."""
+    remove_address: str = ""
+    """The same if the sidecar knows only its address, and the command needs other words then."""
+    check_forwarding: str = "Then run raft-exporter doctor on a server whose requests fail to see the log."
+    """How to find out why a follower can't forward requests to the leader."""
     gossip_port: str = "the gossip port"
     list_gossip: str = "List the gossip members on each server."
     peers_file: str = (

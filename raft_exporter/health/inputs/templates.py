@@ -76,6 +76,8 @@ class TemplateContext(Struct, frozen=True):
         return self._filled(template, self.located or self.names)
 
     def _filled(self, template: str, first: Sequence[str]) -> str:
+        if self.server.id == self.server.address and self.profile.remove_address:
+            template = template.replace("{remove_peer}", "{remove_address}")
         for key, words in asdict(self.profile).items():
             template = template.replace(f"{{{key}}}", str(words))
         grammar = _SEVERAL if len(self.names) > 1 else _ONE
@@ -86,7 +88,6 @@ class TemplateContext(Struct, frozen=True):
             others=self.others,
             one=first[0],
             id=shlex.quote(self.server.id),
-            id_kind="address" if self.server.id == self.server.address else "id",
             **grammar,
         )
 

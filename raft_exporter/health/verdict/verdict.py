@@ -209,8 +209,8 @@ def _leader_commits(vote: Vote, voters: Mapping[str, Voter], needed: int) -> boo
     """Return whether the leader can commit, and nothing suggests that most servers can't forward to it."""
     taking_part = {peer for peer, voter in voters.items() if voter.takes_part}
     if vote.leader is None or vote.leader not in voters:
-        return len(taking_part) >= needed
-    cut_off = vote.cannot_connect(vote.leader)
+        return len(taking_part) >= needed > len(vote.cannot_forward())
+    cut_off = vote.cannot_connect(vote.leader) | vote.cannot_forward()
     unheard = taking_part - {vote.leader, *vote.credible}
     may_not_forward = bool(cut_off) and len(cut_off | unheard) >= needed
     return vote.leader in taking_part and len(taking_part) >= needed and not may_not_forward

@@ -12,7 +12,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Report
+from raft_exporter.cluster.evidence import Report, Sign
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.reports import MAX_REPORTERS, ReceivedReport
@@ -86,6 +86,14 @@ class Vote:
         contacts = ((reporter, received.members.get(peer)) for reporter, received in self.credible.items())
         failing = {reporter for reporter, contact in contacts if contact and contact.unconnected is not None}
         return (failing & self._voters) - {peer}
+
+    def cannot_forward(self) -> set[str]:
+        """Return the voters whose sidecars report that requests do not reach the leader."""
+        return {
+            reporter
+            for reporter, received in self.credible.items()
+            if reporter in self._voters and (reporter, Sign.REQUESTS_FAIL) in received.assessment.signs
+        }
 
     def known_to(self, reporter: str) -> set[str]:
         """Return the voters whose standing a sidecar knows."""

@@ -33,6 +33,7 @@ def own_signs(known: VoterInput, sidecar: SidecarStatus, trends: Trends) -> Iter
         sidecar.api_sign,
         trends.certificate_change,
         Sign.NO_NEW_CONNECTIONS if _ignores_probes(known) else None,
+        Sign.REQUESTS_FAIL if known.requests_fail else None,
     )
     yield from ((known.own_id or "", sign) for sign in of_node if sign)
     yield from ((peer, Sign.NEEDS_SNAPSHOT) for peer in trends.log.needing_snapshot)

@@ -32,7 +32,9 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     node_leader: str
     """The last leader that a source of this node has named."""
     autopilot: Mapping[str, bool]
-    """Whether the node's autopilot regards each server as healthy."""
+    """Whether the node's autopilot reaches each server, and regards it as healthy."""
+    requests_fail: bool
+    """The requests of the node's clients do not reach the leader."""
     leader: Leadership
 
     reports: Mapping[str, ReceivedReport]
@@ -44,6 +46,7 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     @classmethod
     def of(cls, state: ClusterState, now: float) -> VoterInput:
         """Read the state."""
+        opinion = state.recent_opinion(now)
         return cls(
             now=now,
             thresholds=state.thresholds,
@@ -55,7 +58,8 @@ class VoterInput(Struct, frozen=True, kw_only=True):
             own_id=state.node.id,
             node_up=state.node_up(now),
             node_leader=state.node.leader_id,
-            autopilot=dict(state.recent_opinion(now).autopilot),
+            autopilot=dict(opinion.autopilot) | dict.fromkeys(opinion.unreached, False),
+            requests_fail=opinion.requests_fail,
             leader=leadership(state, now),
             reports=state.reports.latest(),
             credible=state.reports.credible(state.thresholds, now),

@@ -91,7 +91,7 @@ class Product(NamedTuple):
 class Adapter(ABC):
     """Reads the API of one system, and knows its defaults. ``config/profiles.yml`` has its words.
 
-    An adapter sends only requests that the node answers itself. What the API does not report stays unknown.
+    An adapter takes the node's state only from the node itself. What the API does not report stays unknown.
     """
 
     kind: ClassVar[ApiKind]
@@ -161,6 +161,7 @@ class Adapter(ABC):
         "raft_node_certificate_expiry_timestamp_seconds": Condition.ALWAYS,
         "raft_node_main_loop_silence_seconds": Condition.TOKEN,
         "raft_node_sealed": Condition.NEVER,
+        "raft_node_cluster_info": Condition.NEVER,
         "raft_peer_autopilot_healthy": Condition.NEVER,
         "raft_peer_heartbeat_failures_total": Condition.NEVER,
         "raft_configuration_index": Condition.NEVER,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from contextlib import suppress
 from http import HTTPStatus
 from typing import Annotated, Final
@@ -25,12 +26,16 @@ _VALID: Final = 10.0
 """Seconds after a request for which its answer is used."""
 _REFUSED_PAUSE: Final = 300.0
 """Seconds without a request after a refusal, because the server can log each one."""
+_UNCHANGED: Final = 3
+"""Answers with the same statistics of a server that show that the leader gets no new ones."""
 _NEEDS: Final = OptionalHint("a token with operator:read shows which servers the leader regards as healthy")
 
 
-class _Server(Struct, frozen=True, rename={"id": "ID", "healthy": "Healthy"}):
+class _Server(Struct, frozen=True, rename={"id": "ID", "healthy": "Healthy", "contact": "LastContact"}):
     id: Id
     healthy: bool
+    contact: Annotated[str, Meta(max_length=64)] | None = None
+    """The time since its last heartbeat, to the nanosecond, as the server last reported it."""
 
 
 class _Health(Struct, frozen=True, rename="pascal"):
@@ -52,6 +57,7 @@ class AgentAutopilot:
         self._request = PatientRequest(AUTOPILOT)
         self._health: tuple[tuple[str, bool], ...] = ()
         self._due = self._valid_until = NEVER
+        self._contacts: deque[dict[str, str]] = deque(maxlen=_UNCHANGED)
         self.hint = ""
         """The permission that the token lacks, or an empty text."""
 
@@ -62,10 +68,22 @@ class AgentAutopilot:
             self._read(answer, sent_at=now - age)
         if not leads:
             self._health = ()
+            self._contacts.clear()
         elif now >= self._due:
             self._due = now + _INTERVAL
             self._request.send(api, now)
         return self._health if now < self._valid_until else ()
+
+    def unreached(self, now: float) -> tuple[str, ...]:
+        """Return the followers whose statistics have stopped changing, unless that is true for all.
+
+        While gossip reaches such a server, the autopilot judges it by its last statistics.
+        """
+        if len(self._contacts) < _UNCHANGED or not self._health or now >= self._valid_until:
+            return ()
+        last = self._contacts[-1]
+        same = sorted(peer for peer in last if all(each.get(peer) == last[peer] for each in self._contacts))
+        return tuple(same) if len(same) < len(last) else ()
 
     def _read(self, answer: HttpAnswer, sent_at: float) -> None:
         self._health, self._valid_until, self.hint = (), sent_at + _VALID, ""
@@ -75,3 +93,5 @@ class AgentAutopilot:
             with suppress(NodeError):
                 servers = decode(AUTOPILOT, answer, _HEALTH).servers
                 self._health = tuple(sorted((server.id, server.healthy) for server in servers))
+                contacts = ((server.id, server.contact or "0s") for server in servers)
+                self._contacts.append({peer: contact for peer, contact in contacts if contact != "0s"})

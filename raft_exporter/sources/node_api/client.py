@@ -105,7 +105,8 @@ class Api:
         context: ssl.SSLContext | None,
     ) -> None:
         self._session = session
-        self._url = "http://localhost" if socket_of(url) else url
+        self._is_socket = bool(socket_of(url))
+        self._url = "http://localhost" if self._is_socket else url
         self.timeout = timeout
         self._headers = {"Accept-Encoding": "identity", **headers}
         self._tls = tls
@@ -130,6 +131,12 @@ class Api:
         other = copy.copy(self)
         other._headers = {name: value for name, value in self._headers.items() if name != header}
         return other
+
+    def at(self, url: str, timeout: float) -> Api | None:
+        """Return the API of another server, without the token. None if the session is bound to a socket."""
+        if self._is_socket:
+            return None
+        return Api(self._session, url, timeout, headers={}, tls=TlsConfig(), context=self._context)
 
     def patient(self, timeout: float) -> Api:
         """Return the same API with a longer timeout. It accepts the answer to a request that is open."""

@@ -77,6 +77,8 @@ class ConsulAdapter(Agent):
     """Consul then sets a gauge to NaN. For up to two intervals of 10 s, a request fails and logs an error."""
     auth_header = "X-Consul-Token"
     configuration_permission = "operator:read"
+    forwarded_path = "/v1/operator/raft/configuration"
+    """A follower answers ``/v1/status/leader`` by itself."""
     gossip_permission = "node:read"
     gossip_query = "?filter=Tags.role%3D%3Dconsul"
 

@@ -1,8 +1,7 @@
 """The part that the adapters of Consul and Nomad share: the agents of both have the same endpoints.
 
-The adapter sends only requests that the agent answers by itself: ``?stale`` prevents forwarding to the
-leader. The agent logs an error for each refused token, so the adapter asks such an endpoint only every few
-minutes.
+The agent answers the requests for its state by itself: ``?stale`` prevents forwarding to the leader. It logs
+an error for each refused token, so the adapter asks such an endpoint only every few minutes.
 """
 
 from __future__ import annotations
@@ -44,6 +43,7 @@ from raft_exporter.sources.node_api.adapter import (
     read,
 )
 from raft_exporter.sources.node_api.agent_autopilot import AUTOPILOT, AgentAutopilot, reports_unhealthy
+from raft_exporter.sources.node_api.agent_forwarding import AgentForwarding
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.gossip import MEMBERS, Gossip, GossipMember
 from raft_exporter.sources.node_api.intervals import Intervals
@@ -126,6 +126,8 @@ class Agent(Adapter):
     exports = Adapter.exports | {"raft_peer_autopilot_healthy": Condition.TOKEN}
     configuration_permission: ClassVar[str]
     """The permission to read the Raft configuration."""
+    forwarded_path: ClassVar[str]
+    """A read that a follower forwards to the leader."""
     gossip_permission: ClassVar[str]
     gossip_query: ClassVar[str] = ""
     metrics_pause: ClassVar[float] = 0.0
@@ -147,6 +149,7 @@ class Agent(Adapter):
         self._metrics_from = NEVER
         self._gossip = Gossip(self.gossip_query, self.gossip_permission)
         self._autopilot = AgentAutopilot()
+        self._forwarding = AgentForwarding(self.forwarded_path)
 
     @staticmethod
     def is_limited(answer: HttpAnswer) -> bool:
@@ -187,6 +190,8 @@ class Agent(Adapter):
         identity = self._identity(api, own)
         status = self._status(own, leader_address, identity)
         opinion = await self._opinion(api, own, members, status.role)
+        if self._cannot_forward(api, status, received_at):
+            opinion = replace(opinion, cannot_forward=True, requests_fail=True)
         self._role = status.role
         if _has_started_or_stepped_down(last_role, status):
             self._metrics_from = received_at + self.metrics_pause
@@ -215,14 +220,26 @@ class Agent(Adapter):
             )
         # A token that can't read the agent would only cause another refusal in the server log.
         leads = own is not None and role is Role.LEADER
-        autopilot = self._autopilot.poll(api, asyncio.get_running_loop().time(), leads=leads)
+        now = asyncio.get_running_loop().time()
+        autopilot = self._autopilot.poll(api, now, leads=leads)
         for path, hint in ((MEMBERS, self._gossip.hint), (AUTOPILOT, self._autopilot.hint)):
             self.hints.pop(path, None)
             if hint:
                 self.hints[path] = hint
         return replace(
-            opinion, autopilot=autopilot, has_no_members=members is not None and not members.servers
+            opinion,
+            autopilot=autopilot,
+            unreached=self._autopilot.unreached(now),
+            has_no_members=members is not None and not members.servers,
         )
+
+    def _cannot_forward(self, api: Api, status: NodeStatus, now: float) -> bool:
+        """Test the way to the leader, unless the server would refuse the read, and log that."""
+        is_refused = f"{self.forwarded_path}?stale=true" in self._refused
+        follows = status.role is Role.FOLLOWER and not is_refused
+        if self.refused_token:  # Nomad answers 500 to an expired token
+            api = api.without(self.auth_header)
+        return self._forwarding.fails(api, status.leader_address if follows else "", now)
 
     async def _ask_own(self, api: Api, *, is_settled: bool) -> OwnServer | None:
         if SELF in self._refused:

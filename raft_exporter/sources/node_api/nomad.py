@@ -70,6 +70,7 @@ class NomadAdapter(Agent):
     metrics_permission = "Nomad needs no token here: check the proxy in front of it"
     auth_header = "X-Nomad-Token"
     configuration_permission = "a management token"
+    forwarded_path = "/v1/status/leader"
     gossip_permission = "node:read"
     exports = Agent.exports | {"raft_peer_autopilot_healthy": Condition.OPERATOR_READ}
 

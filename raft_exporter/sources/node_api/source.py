@@ -20,6 +20,7 @@ from raft_exporter.health.checks import needs
 from raft_exporter.runtime.errors import NodeError, SealedError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.runtime.this_host import is_local_url
 from raft_exporter.sources.node_api.adapter import Adapter, Condition, Product
 from raft_exporter.sources.node_api.client import REASONS, TIMEOUT_SHARE, Api, Poller, TokenFile
 from raft_exporter.sources.node_api.new_connection import NewConnections
@@ -126,6 +127,11 @@ class NodeSource(Poller):
     def sign(self) -> Sign | None:
         """What the API shows about a fault of the server."""
         return self.failure_sign or (self.new_connections.sign if self._inputs.up[SOURCE] else None)
+
+    @property
+    def is_on_this_host(self) -> bool:
+        """Whether the URL is a socket or an address of this host."""
+        return is_local_url(self._url)
 
     @property
     def kind(self) -> ApiKind | None:

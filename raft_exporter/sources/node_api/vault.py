@@ -116,6 +116,7 @@ class _Leadership(NamedTuple):
     leader_id: str | None
     leader_address: str = ""
     cannot_forward: bool = False
+    requests_fail: bool = False
 
 
 class VaultAdapter(Adapter):
@@ -150,6 +151,7 @@ class VaultAdapter(Adapter):
     exports = Adapter.exports | {
         "raft_node_sealed": Condition.ALWAYS,
         "raft_node_version_info": Condition.ALWAYS,
+        "raft_node_cluster_info": Condition.ALWAYS,
         "raft_node_last_log_index": Condition.ALWAYS,
         "raft_node_commit_index": Condition.ALWAYS,
         "raft_node_applied_index": Condition.ALWAYS,
@@ -250,7 +252,7 @@ class VaultAdapter(Adapter):
         own_id, protocol_version = self._identify(known, own_address, api.host)
         self._update_deposed(health, logs)
         leadership = self._raft_leadership(health, leader, known, own_id, loop.time())
-        leadership = self._with_forwarding(leadership, health, leader, loop.time())
+        leadership = self._with_forwarding(leadership, api, health, leader, loop.time())
         status = replace(
             self._status(health, leader, leadership),
             protocol_version=protocol_version,
@@ -263,7 +265,11 @@ class VaultAdapter(Adapter):
         names_same_leader = leader is None or leader.address in {"", status.leader_address}
         self._is_settled = bool(status.leader_id) and names_same_leader and not leadership.cannot_forward
         identity = None if own_id is None else NodeIdentity(own_id, self._address, self._heartbeat_timeout)
-        opinion = replace(self._opinion(health, own_address, logs), cannot_forward=leadership.cannot_forward)
+        opinion = replace(
+            self._opinion(health, own_address, logs),
+            cannot_forward=leadership.cannot_forward,
+            requests_fail=leadership.requests_fail,
+        )
         news = self._turns.news(opinion, identity, None if servers is None else servers.configuration)
         # A former leader can still report outdated logs, for example if its disk is full.
         is_current = logs is not None and logs.leader == status.leader_id
@@ -353,28 +359,32 @@ class VaultAdapter(Adapter):
         return _Leadership(role, named.node_id, named.address)
 
     def _with_forwarding(
-        self, raft: _Leadership, health: Health, leader: Leader | None, now: float
+        self, raft: _Leadership, api: Api, health: Health, leader: Leader | None, now: float
     ) -> _Leadership:
         """Add what the forwarding of requests shows. It decides about the leader if ``raft`` can't tell."""
         failure = self._failed.get(CONFIGURATION)
         has_no_active = self._names_no_active(leader, health) or failure == NO_ACTIVE
-        fails = health.ha_connection_healthy is False or (
-            failure == "redirect" and not health.is_dr_secondary
-        )
-        if not fails or has_no_active or raft.leader_id == "" or not health.standby:
+        redirects = failure == "redirect" and not health.is_dr_secondary
+        fails = has_no_active or redirects or health.ha_connection_healthy is False
+        if not fails or raft.leader_id == "" or not health.standby:
             self._failed_forwarding = None
-        elif address := self._followed_address(leader, now):
-            leader_id = id_at(address, self.situation.servers)
-            return _Leadership(Role.FOLLOWER, leader_id, address, cannot_forward=True)
-        return raft._replace(leader_id="") if raft.leader_id is None and (fails or has_no_active) else raft
+        elif leader is not None:
+            period = self._period_with(leader, now)
+            reporting = self.situation.reporting_leader
+            if address := period.followed_address(leader, reporting, now, has_no_active=has_no_active):
+                are_lost = has_no_active or period.redirect_fails(api, leader, now)
+                leader_id = id_at(address, self.situation.servers)
+                return _Leadership(
+                    Role.FOLLOWER, leader_id, address, cannot_forward=True, requests_fail=are_lost
+                )
+        return raft._replace(leader_id="") if raft.leader_id is None and fails else raft
 
-    def _followed_address(self, active: Leader | None, now: float) -> str:
-        """Return the address of the leader of a standby that can't forward, or an empty text."""
-        if active is None:
-            return ""
+    def _period_with(self, active: Leader, now: float) -> FailedForwarding:
+        """Return the period in which forwarding to this active node fails."""
         if self._failed_forwarding is None or self._failed_forwarding.active_address != active.address:
-            self._failed_forwarding = FailedForwarding(active, now)
-        return self._failed_forwarding.followed_address(active, self.situation.reporting_leader, now)
+            addresses = [server.address for server in self.situation.servers]
+            self._failed_forwarding = FailedForwarding(active, addresses, now)
+        return self._failed_forwarding
 
     def _status(self, health: Health, leader: Leader | None, leadership: _Leadership) -> NodeStatus:
         metrics = self._metrics or Metrics()

@@ -96,6 +96,8 @@ class Leader(Struct, frozen=True):
     """``sys/leader``: the active node, and the indices of the requested node."""
 
     is_self: bool
+    leader_address: Annotated[str, Meta(max_length=512)] = ""
+    """The URL to which a standby redirects."""
     leader_cluster_address: Annotated[str, Meta(max_length=512)] = ""
     raft_committed_index: _Index = 0
     raft_applied_index: _Index = 0

@@ -112,8 +112,7 @@ class OtherSidecars:
         muted = [(each.peer, each.end - wall) for each in overrides if each.is_active(wall)]
         if token is None:
             report, muted = replace(report, muted=tuple(muted)), []
-        # An override that has ended early must not start again at a sidecar that does not have it.
-        shared = [each.shared for each in overrides if each.ends_at != 0 or each.expires_at <= wall]
+        shared = [each.as_sent(wall) for each in overrides]
         return encode(report, shared, token, self._state.node, muted)
 
     def known(self) -> Mapping[str, bool]:

@@ -8,7 +8,9 @@ from raft_exporter.cluster.evidence import (
     Configuration,
     OtherReport,
     Outcome,
+    ReportedRoster,
     Role,
+    Seat,
     Server,
     ServerOpinion,
     StatusLost,
@@ -23,6 +25,7 @@ from tests.cluster.story import (
     greeted,
     names_all,
     probe,
+    refused,
     report,
     row,
     status,
@@ -181,3 +184,34 @@ def test_a_leader_with_an_outdated_address_is_noticed_before_it_fails(node, answ
     story = healthy(node=node)
     story.run(40.0, ServerOpinion(address="10.0.0.7:7000"), node, answer, *ALL[1:])
     assert causes(story) == found
+
+
+def recovered_without(*peers):
+    seats = tuple(Seat(peer, peer, abandoned=True) for peer in peers)
+    return of_n3(configuration=Configuration((N3,)), roster=ReportedRoster(3, seats), cluster_id="a")
+
+
+@examples(
+    "node, splits",
+    {
+        "the old servers have a leader": (leading(), True),
+        "they have none": (status(Role.CANDIDATE, ""), False),
+        "they are down": (StatusLost(), False),
+    },
+)
+def test_old_servers_that_return_after_a_recovery_name_the_recovered_one(node, splits):
+    story = healthy()
+    story.run(40.0, ServerOpinion(cluster_id="a"), node, *ALL, recovered_without("n1", "n2"))
+    assert (causes(story).get("two_clusters n3") == "recovered") is splits
+
+
+def test_the_recovered_server_names_itself_and_does_not_speak_for_the_cluster():
+    story = Story()
+    story.run(20.0, status(Role.CANDIDATE, ""), probe("n1"), refused("n2"), refused("n3"))
+    story.run(40.0, Configuration((N1,)), leading(), probe("n1"), refused("n2"), refused("n3"))
+    story.run(60.0, leading(), *ALL, of_n3())
+    assert "two_clusters n1" not in causes(story)
+    story.run(120.0, status(Role.FOLLOWER, ""), *ALL, of_n3(leader="n2"))
+    (page,) = story.verdict().problems
+    assert (page.key, story.verdict().writes) == (("two_clusters", "n1"), None)
+    assert names_all(f"{page.title} {page.step}", "different data", "n1 was recovered", "copy the data")

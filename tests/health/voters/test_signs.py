@@ -322,3 +322,14 @@ def test_a_running_member_that_no_source_reports_has_no_log_index():
     assert member_view(story.table, "n3", "n3", story.now, 0.0).last_log_index == 10
     story.run(45, leading(), probe("n3", Outcome.BAD_ANSWER))
     assert member_view(story.table, "n3", "n3", story.now, 0.0).last_log_index is None
+
+
+@pytest.mark.parametrize("is_reached", [True, False])
+def test_a_voter_that_nothing_sees_is_missing_if_the_leader_gets_no_statistics_from_it(is_reached):
+    story = Story()
+    opinion = ServerOpinion(autopilot=(("n3", True),), unreached=() if is_reached else ("n3",))
+    story.run(70, leading(), probe("n1"), probe("n2"), probe("n3", Outcome.BAD_ANSWER), opinion)
+    assert ("quorum_at_risk" in story.names()) is not is_reached
+    if is_reached:
+        (ticket,) = story.verdict().problems
+        assert "The failure tolerance may be 0." in ticket.text

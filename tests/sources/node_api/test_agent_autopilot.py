@@ -86,3 +86,18 @@ async def test_only_a_leader_that_accepts_the_token_is_asked(system, state, refu
     async with asking(node, system.adapter(NodeConfig(id=system.addresses[1]))) as turns:
         (opinion,) = (await turns(EVERY + 1)).of(ServerOpinion)
     assert (opinion.autopilot, AUTOPILOT in node.paths()) == (health, bool(health))
+
+
+@pytest.mark.parametrize(
+    ("changing", "unreached"), [("bc", ()), ("c", ("b",)), ("", ())], ids=["healthy", "one", "all"]
+)
+async def test_a_healthy_server_whose_statistics_stand_still_is_not_reached(changing, unreached):
+    answers, autopilot, found = {}, AgentAutopilot(), []
+    for now in range(0, 15, 5):
+        contacts = {"a": "0s"} | {peer: f"28.{now * (peer in changing)}ms" for peer in "bc"}
+        servers = [{"ID": peer, "Healthy": True, "LastContact": text} for peer, text in contacts.items()]
+        answers[AUTOPILOT] = {"Servers": servers}
+        await polled(autopilot, Direct(answers), [now, now + 1])
+        found.append(autopilot.unreached(now + 1))
+    assert found == [(), (), unreached]
+    assert autopilot.unreached(30) == ()

@@ -45,6 +45,15 @@ def forwards(answer):
     return lambda request: (answer if "stale" in request.query else no_leader)(request)
 
 
+class AgentNode(Node):
+    """It does not record the reads that test forwarding. They arrive between the turns."""
+
+    async def answer(self, request):
+        if request.path in {LEADER, CONFIGURATION} and "stale" not in request.query:
+            return await self.answers[request.path](request)
+        return await super().answer(request)
+
+
 class System(Struct, frozen=True):
     """One of the two systems: its recorded cluster, and how its API differs."""
 
@@ -65,7 +74,7 @@ class System(Struct, frozen=True):
             path: answer if path.startswith("/v1/agent") else forwards(answer)
             for path, answer in recorded.items()
         }
-        return Node(answers | (changed or {}))
+        return AgentNode(answers | (changed or {}))
 
     def own(self):
         return bodies.captured(self.captures)[SELF]

@@ -79,18 +79,17 @@ def health(status=429, **changed):
     return returns(body | changed, status)
 
 
-def leader(*, is_self=False, index=33):
+def leader(*, is_self=False, index=33, **changed):
     body = {
         "ha_enabled": True,
         "is_self": is_self,
-        "leader_address": "http://127.0.0.1:28201",
         "leader_cluster_address": "https://127.0.0.1:28301",
     }
     if index:
         body |= {"raft_committed_index": index, "raft_applied_index": index}
     if is_self:
         body["active_time"] = "2026-11-22T19:23:53.50Z"
-    return returns(body)
+    return returns(body | changed)
 
 
 def configuration(named="n1", ids=("n1", "n2", "n3"), nonvoter=""):

@@ -1,34 +1,52 @@
 """A Vault standby that can't forward requests has a leader only if there is evidence for one."""
 
 import asyncio
+import socket
 
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import ReportedLog, Server, ServerOpinion
 from raft_exporter.sources.node_api.pace import ReportingLeader, Situation
+from raft_exporter.sources.node_api.throttle import PATIENT
 from raft_exporter.sources.node_api.vault import VaultAdapter
 from tests.cluster.story import FIVE, N2, Story, examples, report, row
-from tests.sources.node_api.fake import asking
-from tests.sources.node_api.test_vault import DENIED, HA_LOST, LEADER, STARTING, leader, redirect, standby
+from tests.sources.node_api.fake import Node, asking, returns, served
+from tests.sources.node_api.test_vault import (
+    DENIED,
+    HA_LOST,
+    HEALTH,
+    LEADER,
+    STARTING,
+    health,
+    leader,
+    redirect,
+    standby,
+)
 
-ACTIVE = Server("n1", "127.0.0.1:28301")
+ACTIVE, OTHER = Server("n1", "127.0.0.1:28301"), Server("n3", "127.0.0.1:28303")
 LEADS = ReportingLeader(ACTIVE.address, log_index=33, age=0.0)
 IDLE, WRITES, NO_REPORTS = [33] * 8, range(33, 41), [None] * 8
 
 
-async def leaders(monkeypatch, indexes, reports, **answers):
-    """Run one turn per second. Return a letter for each: L with the leader n1, and - without a leader."""
+async def leaders(monkeypatch, indexes, reports, named=None, **answers):
+    """Run one turn per second. Return a letter for each: L with the leader n1, and - without a leader.
+
+    With a leader that requests do not reach, it is F. ``named`` changes the answer of ``sys/leader``.
+    """
     adapter, node, letters = VaultAdapter(), standby(metrics=redirect, **answers), ""
     loop, opinion = asyncio.get_running_loop(), None
     async with asking(node, adapter, token="root") as turns:
         for now, (index, reporting) in enumerate(zip(indexes, reports, strict=True), int(loop.time()) + 1):
             monkeypatch.setattr(loop, "time", lambda now=now: now)
-            node.answers[LEADER] = leader(index=index)
-            adapter.situation = Situation(servers=(ACTIVE,), reporting_leader=reporting)
+            node.answers[LEADER] = leader(index=index, **named or {})
+            adapter.situation = Situation(servers=(ACTIVE, OTHER), reporting_leader=reporting)
             turn = await turns()
             (opinion,) = turn.of(ServerOpinion) or [opinion]
             assert opinion.cannot_forward is bool(turn.status.leader_id)
-            letters += {"n1": "L", "": "-"}[turn.status.leader_id]
+            letters += "F" if opinion.requests_fail else {"n1": "L", "": "-"}[turn.status.leader_id]
+            await asyncio.gather(
+                *(each for each in asyncio.all_tasks() if each.get_name() == PATIENT), return_exceptions=True
+            )
     return letters
 
 
@@ -58,8 +76,44 @@ async def test_a_standby_that_cannot_forward_needs_new_evidence_of_a_leader(
 
 async def test_commits_prove_nothing_while_no_server_becomes_active(monkeypatch):
     assert (
-        await leaders(monkeypatch, WRITES, [LEADS] * 8, configuration=STARTING, health=HA_LOST) == "--------"
+        await leaders(monkeypatch, WRITES, NO_REPORTS, configuration=STARTING, health=HA_LOST) == "--------"
     )
+
+
+@examples(
+    "address",
+    {"a shared name": "https://vault.example:8201", "none": "", "its own": f"https://{ACTIVE.address}"},
+)
+async def test_a_standby_without_an_active_node_follows_the_leader_that_another_sidecar_sees(
+    monkeypatch, address
+):
+    named = {"leader_cluster_address": address}
+    assert await leaders(monkeypatch, IDLE, [LEADS] * 8, named, configuration=STARTING) == "--FFFFFF"
+
+
+@examples(
+    "there, expected",
+    {
+        "the active node": (health(200), "--LLLLLL"),
+        "a standby": (health(429), "--LFFFFF"),
+        "a sealed server": (health(503, sealed=True), "--LFFFFF"),
+        "a proxy that wants a login": (returns(b"", 401, "text/html"), "--LLLLLL"),
+    },
+)
+async def test_requests_fail_only_if_the_redirect_leads_to_no_active_node(monkeypatch, there, expected):
+    target = Node({HEALTH: there})
+    async with served(target) as url:
+        found = await leaders(monkeypatch, IDLE, [LEADS] * 8, {"leader_address": url}, configuration=redirect)
+    assert found == expected
+    assert target.paths() == [HEALTH] * 2
+    assert not any("X-Vault-Token" in headers for headers in target.headers)
+
+
+async def test_requests_fail_if_nothing_listens_at_the_redirect(monkeypatch):
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        named = {"leader_address": f"http://127.0.0.1:{closed.getsockname()[1]}"}
+        assert await leaders(monkeypatch, IDLE, [LEADS] * 8, named, configuration=redirect) == "--LFFFFF"
 
 
 @examples(

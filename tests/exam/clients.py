@@ -1,0 +1,139 @@
+"""Raft works, but the clients get something else: requests that fail, or servers with different data."""
+
+import json
+import time
+from contextlib import contextmanager
+
+from raft_exporter.demo.openbao import start_together
+from tests.exam import judge
+from tests.exam.examination import names
+from tests.exam.outages import outage, rejoin
+from tests.lab.faults import FROM_SERVERS, RESET, firewall, together
+from tests.lab.timeline import Span
+from tests.lab.waiting import require
+
+_MOST = "Most servers can't forward requests.*The leader itself works"
+
+
+def _without_forwarding(exam, followers):
+    """The servers can't connect to the leader. Their sidecars can, and the leader connects to them."""
+    leader = exam.cluster.leader()
+    rule = f"OUTPUT -p tcp -d {leader.host} --dport {leader.raft_port} {FROM_SERVERS} -j {RESET}"
+    return together(*(firewall(exam.cluster, each, rule) for each in followers))
+
+
+def followers_cannot_forward(exam):
+    followers = exam.cluster.followers()
+    with (
+        outage(exam, f"{names(followers)} can't forward", _MOST) as named,
+        _without_forwarding(exam, followers),
+    ):
+        named()
+
+
+def follower_cannot_forward(exam):
+    """A standby with a seal redirects its clients, and that works."""
+    server, leader, began = exam.follower(), exam.cluster.leader(), time.time()
+    words = f"Not all servers can forward.*Requests to .* {'get a redirect' if server.has_seal else 'fail'}"
+    with (
+        outage(exam, f"{server.name} can't forward", words, server, leader) as named,
+        _without_forwarding(exam, [server]),
+    ):
+        named()
+    for alert in judge.new_notifications(exam.history, began):
+        if alert.severity == "critical":
+            exam.complain(f"{alert.name} pages for one follower")
+
+
+def leader_advertises_loopback(exam):
+    """As with one service name for all servers, both forwarding and redirect lead back to the standby."""
+    cluster = exam.cluster
+    usual = {each: dict(each.settings) for each in cluster.servers}
+    loopback = {"api_addr": "https://127.0.0.1:8200", "cluster_addr": "https://127.0.0.1:8201"}
+
+    def restart(server, settings):
+        with exam.away(server):
+            server.stop(patience=30)
+            server.settings |= settings
+            exam.start(server)
+            time.sleep(judge.GRACE)
+
+    with outage(exam, "all servers advertise a loopback address", f"{_MOST}.*cluster_addr") as named:
+        for server in (*cluster.followers(), cluster.leader()):
+            restart(server, loopback)
+        named()
+        leader = next(each for each in cluster.servers if each.status("GET", "/v1/sys/health") == 200)
+        for server in sorted(cluster.servers, key=lambda each: each is leader):
+            restart(server, usual[server])
+
+
+@contextmanager
+def _with_other_data(exam):
+    """Stop all servers and sidecars, and move their data aside. It is back at the end."""
+    cluster, token = exam.cluster, exam.cluster.token()
+    kept = {each: (dict(each.headers), getattr(each, "unseal_key", "")) for each in cluster.servers}
+    uninitialized = Span("other data", time.time())
+    exam.history.uninitialized.append(uninitialized)
+    for server in cluster.servers:
+        cluster.sidecars[server.id].stop()
+        exam.writer.remove(server)
+    for server in cluster.servers:
+        server.kill()
+        server.data.rename(server.data.with_name("aside"))
+    yield
+    for server in cluster.servers:
+        cluster.sidecars[server.id].stop()
+        server.kill()
+        server.wipe()
+        server.data.with_name("aside").rename(server.data)
+        server.changed, (server.headers, server.unseal_key) = {}, kept[server]
+    cluster.servers[0].token_path.write_text(token)
+    cluster.set_members(cluster.servers)
+    exam.start(*cluster.servers)
+    for server in cluster.servers:
+        cluster.replace_sidecar(server)
+        exam.writer.add(server)
+    uninitialized.ended = time.time()
+
+
+def each_alone(exam):
+    """A script initializes each server by itself. All sidecars get the first server's token."""
+    cluster, first = exam.cluster, exam.cluster.servers[0]
+    what, words = "each server starts a cluster of its own", "separate clusters.*Copy the data directories"
+    with outage(exam, what, words, *cluster.servers) as named, _with_other_data(exam):
+        for server in cluster.servers:
+            server.hosts, server.changed = (server.host,), server.alone
+            start_together([server]) if server.has_seal else server.start()
+        require("it leads", first.leads)
+        first.bootstrap()
+        first.token_path.write_text(require("a token", first.make_token))
+        for server in cluster.servers:
+            cluster.sidecars[server.id].env["RAFT_EXPORTER_RUN_EXPECTED_VOTERS"] = str(len(cluster.servers))
+            cluster.replace_sidecar(server)
+        named()
+        time.sleep(2 * judge.ALERT_DELAY)  # the tickets of the single servers must stay inhibited
+
+
+def old_servers_return(exam):
+    """One server is recovered alone. Then the others start with their old data, and elect a leader."""
+    cluster, recovered = exam.cluster, exam.follower()
+    old = [each for each in cluster.servers if each is not recovered]
+    what, words = f"recover {recovered.name} alone", "two clusters with different data.*Do not wipe"
+    with outage(exam, what, words, *cluster.servers) as named:
+        for server in cluster.servers:
+            server.kill()
+        time.sleep(judge.GRACE)
+        peers = [{"id": recovered.raft_id, "address": recovered.address, "non_voter": False}]
+        (recovered.data / "raft" / "peers.json").write_text(json.dumps(peers))
+        exam.start(recovered)
+        require("a write", lambda: recovered.put("recovered", "1"))
+        time.sleep(2 * judge.ALERT_DELAY)
+        with exam.away(*old):  # this is a new fault
+            exam.start(*old)
+            named()
+            time.sleep(2 * judge.ALERT_DELAY)
+        exam.say(f"keep {recovered.name}, and stop {names(old)}")
+        for server in old:
+            server.stop(patience=30)
+        for server in old:
+            rejoin(exam, server)

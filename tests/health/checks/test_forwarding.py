@@ -1,0 +1,62 @@
+"""Writes work only if the requests of the clients reach the leader. n1 leads."""
+
+from raft_exporter.cluster.evidence import RequestServed, ServerOpinion
+from tests.cluster.story import examples, names_all, status, unreachable
+from tests.health.sidecars import Sidecars
+
+FAILS = ServerOpinion(cannot_forward=True, requests_fail=True)
+REDIRECTS = ServerOpinion(cannot_forward=True)
+PAGE, TICKET = ("n1", False, "leader_unresponsive n1"), ("n1", True, "peer_unreachable n1")
+
+
+def failing(size, opinion, *followers):
+    sidecars = Sidecars(size, writes=True)
+    sidecars.evidence |= {node: [opinion] for node in followers}
+    return sidecars
+
+
+@examples(
+    "size, opinion, followers, expected",
+    {
+        "both followers": (3, FAILS, ("n2", "n3"), PAGE),
+        "one follower": (3, FAILS, ("n2",), TICKET),
+        "both redirect": (3, REDIRECTS, ("n2", "n3"), TICKET),
+        "three of four": (5, FAILS, ("n2", "n3", "n4"), PAGE),
+        "two of four": (5, FAILS, ("n2", "n3"), TICKET),
+    },
+)
+def test_most_followers_page_and_fewer_are_a_ticket(size, opinion, followers, expected):
+    sidecars = failing(size, opinion, *followers)
+    assert sidecars.run(35).answers() == {expected}
+    sidecars.evidence |= {node: [ServerOpinion()] for node in followers}
+    assert sidecars.run(5).statuses() == {"ok"}
+
+
+def test_nothing_is_ok_before_the_page_and_it_says_where_the_leader_is():
+    sidecars = failing(3, FAILS, "n2", "n3")
+    assert (sidecars.run(20).statuses(), sidecars.answers()) == ({"unknown"}, {("n1", None)})
+    page, ticket = sidecars.run(15)["n1"].verdict().problems
+    assert names_all(f"{page.text} {page.step}", "n2 and n3 fail", "leader itself works", "n1 (10.0.0.1)")
+    assert "through most servers fail" in ticket.text
+
+
+def test_the_page_comes_without_the_leader_s_sidecar_although_its_address_is_unknown():
+    sidecars = failing(3, FAILS, "n2", "n3")
+    sidecars.stopped = {"n1"}
+    sidecars.evidence = {node: [FAILS, status(leader="vault.example:8201")] for node in ("n2", "n3")}
+    assert {answer[1:] for answer in sidecars.run(35).answers()} == {PAGE[1:]}
+
+
+def test_a_leader_that_serves_no_request_is_not_said_to_work():
+    sidecars = failing(3, FAILS, "n2", "n3")
+    for waiting in range(40):
+        sidecars.evidence["n1"] = [RequestServed(served=False, waiting=waiting)]
+        sidecars.run(1)
+    assert sidecars.answers() == {PAGE}
+    assert {problem.cause for verdict in sidecars.verdicts() for problem in verdict.problems} == {None}
+
+
+def test_a_known_cause_is_the_only_ticket():
+    sidecars = failing(3, FAILS, "n2")
+    sidecars.blocked["n2", "n1"] = unreachable
+    assert {each.cause.name for each in sidecars.run(35)["n2"].verdict().problems} == {"one_way"}
