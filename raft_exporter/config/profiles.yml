@@ -19,8 +19,8 @@ vault: &vault
     effect at their next restart.
   peers_file: raft/peers.json in the path of its Raft storage
   restore: >-
-    Initialize a new cluster with empty data directories and the same seal. Restore your latest snapshot with operator raft snapshot
-    restore -force. You need the unseal keys or the seal of the old cluster.
+    Initialize a new cluster with empty data directories and the same seal. Restore your latest snapshot with vault operator raft
+    snapshot restore -force. You need the unseal keys or the seal of the old cluster.
   non_voter_setting: retry_join_as_non_voter from its configuration
   released_steps: {refused: refused_with_seal, snapshot_loop: snapshot_loop_vault}
   when:
@@ -43,6 +43,9 @@ openbao:
   command: bao server
   container: openbao
   remove_peer: run bao operator raft remove-peer {id} on another server
+  restore: >-
+    Initialize a new cluster with empty data directories and the same seal. Restore your latest snapshot with bao operator raft
+    snapshot restore -force. You need the unseal keys or the seal of the old cluster.
   when: *seals
 
 consul:

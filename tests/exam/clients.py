@@ -81,7 +81,7 @@ def _with_other_data(exam):
         server.kill()
         server.data.rename(server.data.with_name("aside"))
     yield
-    for server in cluster.servers:
+    for server in reversed(cluster.servers):
         cluster.sidecars[server.id].stop()
         server.kill()
         server.wipe()
@@ -118,7 +118,7 @@ def old_servers_return(exam):
     """One server is recovered alone. Then the others start with their old data, and elect a leader."""
     cluster, recovered = exam.cluster, exam.follower()
     old = [each for each in cluster.servers if each is not recovered]
-    what, words = f"recover {recovered.name} alone", "two clusters with different data.*Do not wipe"
+    what, words = f"recover {recovered.name} alone", "two clusters with different data.*Stop.*Do not wipe"
     with outage(exam, what, words, *cluster.servers) as named:
         for server in cluster.servers:
             server.kill()
@@ -131,9 +131,16 @@ def old_servers_return(exam):
         with exam.away(*old):  # this is a new fault
             exam.start(*old)
             named()
+            exam.say(f"stop {recovered.name}")
+            recovered.stop(patience=30)
             time.sleep(2 * judge.ALERT_DELAY)
         exam.say(f"keep {recovered.name}, and stop {names(old)}")
-        for server in old:
-            server.stop(patience=30)
+        with exam.away(*old):
+            for server in old:
+                server.stop(patience=30)
+            exam.start(recovered)
+            require("it leads", recovered.leads)
+        if recovered.read("recovered") != "1":
+            exam.complain("the write after the recovery is lost")
         for server in old:
             rejoin(exam, server)

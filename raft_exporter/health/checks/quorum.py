@@ -142,9 +142,9 @@ _BOOTSTRAPPED: Final = Cause(
 )
 _RECOVERED: Final = Cause(
     "recovered",
-    "Each side may have writes that the other lacks. Stop the clients' writes, and copy the data directory "
-    "of {member}, and of the other servers. Do not wipe or replace any before that. Then keep one side, and "
-    "stop the servers of the other.",
+    "Stop {member} now, and copy {its} data directory: the old servers can overwrite the writes since the "
+    "recovery. They have new writes too. Do not wipe or replace any server without a copy. Then keep "
+    "one side.",
     "There are two clusters with different data: {member} was recovered, and the old servers have returned.",
 )
 

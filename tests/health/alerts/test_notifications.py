@@ -3,6 +3,7 @@
 After a change, run this file as a module to write them again, and read the difference.
 """
 
+import re
 import textwrap
 from pathlib import Path
 
@@ -13,7 +14,7 @@ from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.alerts.notifications import with_writes, worded
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.causes import MAY_LEAD
-from raft_exporter.health.checks.check import Subject
+from raft_exporter.health.checks.check import Severity, Subject
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Problem
@@ -112,6 +113,14 @@ def test_each_notification_fits_into_the_labels_and_is_complete():
         assert len(alert.step) <= LENGTH * 1.5  # longer names need the rest of the two labels
         assert alert.step.endswith(".")
         assert "{" not in alert.title + alert.step
+
+
+def test_a_page_without_a_known_cause_names_the_step_that_shows_the_log():
+    story, names_cause = Sidecars()["n1"], {"two_clusters", "leader_stalled", "leader_deposed", "test_alert"}
+    for check in CHECKS:
+        if check.severity is Severity.CRITICAL and check.name not in names_cause:
+            step = of_cause(story, check, None, KEYS).step
+            assert re.search(r"raft-exporter doctor on (n\d|each voter)", step), step
 
 
 if __name__ == "__main__":

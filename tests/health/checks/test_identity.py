@@ -214,4 +214,6 @@ def test_the_recovered_server_names_itself_and_does_not_speak_for_the_cluster():
     story.run(120.0, status(Role.FOLLOWER, ""), *ALL, of_n3(leader="n2"))
     (page,) = story.verdict().problems
     assert (page.key, story.verdict().writes) == (("two_clusters", "n1"), None)
-    assert names_all(f"{page.title} {page.step}", "different data", "n1 was recovered", "copy the data")
+    assert names_all(
+        f"{page.title} {page.step}", "different data", "n1 was recovered", "Stop n1", "copy its data"
+    )

@@ -1,0 +1,84 @@
+"""Each command in the advice, the docs and the examples exists, according to the real program's help."""
+
+import re
+import subprocess
+from functools import cache
+from pathlib import Path
+
+import pytest
+from msgspec.structs import astuple
+
+from raft_exporter.cli import main
+from raft_exporter.config.profiles import profile_of
+from raft_exporter.health.checks import CHECKS
+from tests.lab.programs import find
+
+ROOT = Path(__file__).parents[2]
+STEPS = [each.step for check in CHECKS for each in (check, *check.causes)]
+SYSTEMS = ("vault", "openbao", "consul", "nomad", None)
+PROFILES = [profile_of(name, auto_unseal=seal) for name in SYSTEMS for seal in (True, False, None)]
+ADVICE = "\n".join([*STEPS, *(str(words) for profile in PROFILES for words in astuple(profile))])
+MANUAL = "\n".join(
+    file.read_text()
+    for pattern in ("README.md", "docs/*.md", "deploy/examples/*/*.*")
+    for file in ROOT.glob(pattern)
+)
+
+
+@cache
+def help_of(program, *words):
+    done = subprocess.run(
+        [find(program), *words, "--help"], capture_output=True, text=True, check=False, timeout=120
+    )
+    return done.stdout + done.stderr
+
+
+def subcommands(program, *words):
+    listed = re.split(r"(?mi)^(?:\w+ )*(?:sub)?commands(?: are)?:$", help_of(program, *words), maxsplit=1)[1:]
+    return set(re.findall(r"(?m)^    ([a-z][a-z-]*)  ", "".join(listed)))
+
+
+def commands(program, text):
+    """Return the words after each name of a program, up to the end of the command or of the sentence."""
+    return set(re.findall(rf"(?<![\w/.=-]){program} ([a-z-].*?)(?=[`|;#>,)\n]|\. |\.$|$)", text))
+
+
+def mistakes(program, command):
+    """Yield a missing subcommand, and each flag that the help lacks. Other words are arguments or prose."""
+    words, known = command.split(), []
+    while len(known) < len(words) and (choices := subcommands(program, *known)):
+        word = words[len(known)]
+        if word not in choices:
+            yield f"{program} {command}: {word} is not a command"
+            return
+        known.append(word)
+    for flag in re.findall(r"(?<!\S)--?[a-z][a-z-]*", command):
+        if not re.search(rf"(?<![\w-]){flag}(?![\w-])", help_of(program, *known)):
+            yield f"{program} {command}: {flag} is not a flag"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("program", ["vault", "bao", "consul", "nomad"])
+def test_the_commands_of_the_servers_exist(program):
+    advised = commands(program, ADVICE)
+    documented = {each for each in commands(program, MANUAL) if each.split()[0] in subcommands(program)}
+    assert any("remove-peer" in each for each in advised)
+    assert [mistake for each in sorted(advised | documented) for mistake in mistakes(program, each)] == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "command", ["operator raft remove-peer -peer-address=a:1", "operator raft remove n1"]
+)
+def test_a_wrong_command_is_found(command):
+    assert len([*mistakes("nomad", command)]) == 1
+
+
+def test_our_own_commands_exist():
+    advised = commands("raft-exporter", ADVICE)
+    assert len(advised) > 5
+    for words in map(str.split, advised):
+        command = main.get_command(None, words[0])
+        assert command, words
+        flags = {flag for parameter in command.params for flag in parameter.opts}
+        assert {word for word in words if word.startswith("--")} <= flags, words
