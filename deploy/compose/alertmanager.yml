@@ -112,6 +112,10 @@ inhibit_rules:
   - source_matchers: [alertname = RaftTwoClusters]
     target_matchers: [alertname = RaftStaleLeader]
     equal: [cluster, namespace, external_cluster, peer]
+  # Without a term, the servers are each alone in a cluster.
+  - source_matchers: [alertname = RaftSplitBrain, term = ""]
+    target_matchers: [alertname =~ "RaftQuorumAtRisk|RaftTooManyReporters|RaftVotersMissing|RaftTokenRefused|RaftStateUnknown|RaftWritesUnknown"]
+    equal: [cluster, namespace, external_cluster]
   # Notify once if all sidecars are down.
   - source_matchers: [alertname = RaftNoReporters]
     target_matchers: [alertname = RaftExporterDown]

@@ -20,14 +20,16 @@ from raft_exporter.views.api_responses import TroubledServer
 LINES: Final = 10
 _OF_SYSTEMD: Final = 3
 """Lines about the unit, such as the exit code or an OOM kill. They would displace those of the server."""
-_READ: Final = 500
-"""Entries from which the lines are chosen."""
+_READ: Final = 20_000
+"""Entries from which the lines are chosen. A fatal error prints the stacks of all goroutines."""
+_AS_JSON: Final = ("--all", "--output=json", "--output-fields=MESSAGE,_PID")
 _LENGTH: Final = 1000
 _TIMEOUT: Final = 10.0
 _VARYING: Final = re.compile(r"[0-9a-f-]*\d[0-9a-f-]*")
 """Times, ports and ids, in which the repetitions of a line differ."""
 _CRASH: Final = ("panic:", "fatal error:")
-"""A Go program that crashes prints this line, and then a long stack."""
+"""A Go program that crashes prints this line, and then its stacks."""
+_OF_STACK: Final = re.compile(r"goroutine \d|created by |\S+\.(go|s):\d+( |$)|\S+\(.*\)$")
 
 
 class _Entry(Struct, frozen=True, rename={"message": "MESSAGE", "pid": "_PID", "at": "__REALTIME_TIMESTAMP"}):
@@ -65,7 +67,7 @@ def journal_log(server: TroubledServer, unit: str | None) -> ServerLog:
     # systemd forgets a unit that is stopped and disabled. Its lines keep the name of the program.
     selection = [f"--unit={each}" for each in units] or [f"--identifier={server.command.split()[0]}"]
     command = shlex.join(["journalctl", *selection])
-    entries = _entries(_output("journalctl", *selection, f"--lines={_READ}", "--all", "--output=json"))
+    entries = _entries(_output("journalctl", *selection, f"--lines={_READ}", *_AS_JSON))
     if not entries:
         return ServerLog(command)
     last_at = datetime.fromtimestamp(int(entries[-1].at) // 10**6).astimezone()
@@ -89,12 +91,12 @@ def _entries(output: str) -> list[_Entry]:
             found.append(msgspec.json.decode(line, type=_Entry))
         except msgspec.DecodeError:
             continue  # a hint of journalctl, or an entry with several messages
-    return [entry for entry in found if entry.text]
+    return [entry for entry in found if entry.text and not _OF_STACK.match(entry.text[:_LENGTH])]
 
 
 def _chosen(entries: Sequence[_Entry]) -> list[_Entry]:
     """Return the last different lines, and the first line of the last crash, in their order."""
-    last = {_VARYING.sub("", entry.text): position for position, entry in enumerate(entries)}
+    last = {_VARYING.sub("", entry.text[:_LENGTH]): position for position, entry in enumerate(entries)}
     positions = sorted(last.values())
     of_server = [position for position in positions if entries[position].pid != "1"]
     of_systemd = [position for position in positions if entries[position].pid == "1"]

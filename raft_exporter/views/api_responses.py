@@ -131,8 +131,8 @@ class TroubledServer(Struct, frozen=True):
     """Its usual container in a pod."""
 
 
-class Checkup(Struct, frozen=True):
-    """All checks. ``troubled`` is null while the server works, or if it is on another host."""
+class Checkup(Struct, frozen=True, omit_defaults=True):
+    """All checks. ``troubled`` is missing while the server works, or if it is on another host."""
 
     checks: tuple[Check, ...]
     troubled: TroubledServer | None = None

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from msgspec import Struct
 
 from raft_exporter.cluster.addresses import host_of
-from raft_exporter.cluster.evidence import Sign
+from raft_exporter.cluster.evidence import Role, Sign
 from raft_exporter.cluster.facts import probe_unanswered
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.member import Member, age
@@ -124,8 +124,11 @@ def _needs_log(state: ClusterState, around: DiagnosticsInput, now: float) -> boo
         return True
     if around.node_error or state.recent_opinion(now).cannot_forward:
         return True
+    leads = state.role(now) is Role.LEADER  # it logs why it can't reach or update a follower
     return any(
-        problem.check.severity is Severity.CRITICAL or own.server.id in problem.members
+        problem.check.severity is Severity.CRITICAL
+        or own.server.id in problem.members
+        or (leads and problem.check.lowers_tolerance)
         for problem in around.problems
         if not problem.check.ends_with_sidecar
     )

@@ -48,6 +48,8 @@ def test_each_invalid_flag_is_reported():
         ("--observer=tcp:10.0.0.1:9", "--observer: expected "),
         ("--heartbeat-timeout=soon", "--heartbeat-timeout: expected "),
         ("--id=", "--id: expected "),
+        ("--expected-voters=many", "--expected-voters: expected "),
+        ("--expected-voters=0", "--expected-voters: expected "),
         ("--id=n1 --raft=a:1 --peer=n1=b:1", "command line: peers[0].id: expected another id"),
         ("--sidecars=http://{host}:1,http://{host}:2", "--sidecars: expected one URL with {host}, got 2"),
         (

@@ -18,6 +18,12 @@ Id=secrets.service
 
 Id=without-command.service
 """
+STACK = [
+    "goroutine 1 gp=0x3f3 m=0 [running]:",
+    "bufio.(*Reader).ReadByte(0x3f3889630a80)",
+    "\tbufio/bufio.go:273 +0x27",
+    "created by main.run in goroutine 50",
+]
 WORDS = [
     "alfa",
     "bravo",
@@ -75,7 +81,11 @@ def log_in(lines):
             ["cause", *((f"unit {word}", "1") for word in WORDS)],
             ["cause", "unit juliett", "unit kilo", "unit lima"],
         ),
-        "a panic before its stack": (["panic: invalid page", *WORDS], ["panic: invalid page", *WORDS[2:]]),
+        "a panic before other lines": (["panic: invalid page", *WORDS], ["panic: invalid page", *WORDS[2:]]),
+        "a fatal error before the stacks of all goroutines": (
+            ["cause", "fatal error: fault", *STACK * 1000],
+            ["cause", "fatal error: fault"],
+        ),
         "control characters": ([list(b"\x1b[2Ja\xff\r[bold]b")], ["\\x1b[2Ja\ufffd\\r[bold]b"]),
         "a long line": (["x" * 5000], ["x" * 1000 + "..."]),
         "several messages in one entry": ([["a", "b"], [300], "cause"], ["cause"]),

@@ -29,7 +29,9 @@ ON_NO_PANEL = {
     "raft_cluster_check_active",
     "raft_cluster_check_cause",  # raft_cluster_alert has the cause in its text
     "raft_peer_abandoned",  # and the step for such a member
-    "raft_cluster_share",  # these three are for the alert rules
+    "raft_node_cluster_info",  # it is for queries that compare clusters
+    "raft_cluster_share",  # these four are for the alert rules
+    "raft_cluster_alone",
     "raft_cluster_leader_term",
     "raft_cluster_veto",
     "raft_exporter_https",

@@ -115,7 +115,7 @@ def test_alerts_have_texts_and_a_runbook_link(rule):
     annotations = rule.source["annotations"]
     assert set(annotations) == {"summary", "description", "runbook_url", "dashboard_url"}
     assert re.fullmatch(r"Raft([A-Z][a-z]+)+", rule.name)
-    assert annotations["summary"].rstrip("`)}").endswith(".")
+    assert annotations["summary"].removesuffix("{{end}}").rstrip("`)}").endswith(".")
     assert PLACE in annotations["summary"]
     assert re.search(rf"/page/runbook.html#{rule.name.lower()}\b", annotations["runbook_url"])
     assert rule.source["labels"]["severity"] in {"critical", "warning", "info"}

@@ -24,7 +24,7 @@ UNKNOWN: Final = "unknown"
 CONFIRMING: Final = "confirming"
 MUTED: Final = "muted"
 
-REMOVED: Final = "This node is not a member of the cluster. Run raft-exporter health on a member."
+REMOVED: Final = "The cluster has removed this node. Run raft-exporter health on a member."
 ALONE: Final = "finds no working majority, and too few other sidecars report"
 JUST_WOKEN: Final = "This sidecar has just started, or was paused or cut off. Ask again in a few seconds."
 _UNPROVEN_LEADER: Final = "This sidecar has only just found a leader. Ask again in a few seconds."

@@ -17,6 +17,7 @@ IF_SAFE: Final = "if raft-exporter safe-to-restart allows it"
 """A first step restarts a voter that still runs only with this condition."""
 SEE_LOG: Final = "Run raft-exporter doctor on {member} to see the log."
 """The step if the cause is unknown."""
+_SEE_LOGS: Final = "Run raft-exporter doctor on {member} and on the leader to see their logs."
 KEEP_DATA: Final = "Do not remove members or delete data."
 ACCEPT_SIZE: Final = "If the cluster is meant to be smaller, set cluster.expected_voters on all hosts."
 _HANG: Final = "for a paused process, memory pressure or a hung disk"
@@ -131,8 +132,7 @@ SNAPSHOT: Final = Cause(
 )
 BEHIND: Final = Cause(
     "behind",
-    f"{SEE_LOG} If it shows a transfer from the leader, wait. Otherwise, check the disk with iostat -x 1, "
-    "and the network to the leader.",
+    f"{_SEE_LOGS} If they show a transfer, wait. Otherwise, check the disk (iostat -x 1) and the network.",
     "{member} {is} back, but {has} not caught up.",
     is_recovery=True,
 )
@@ -143,8 +143,7 @@ SNAPSHOT_LOOP: Final = Cause(
 )
 NOT_FOLLOWING: Final = Cause(
     "not_following",
-    "Run raft-exporter doctor on {member} and on the leader to see their logs. Check the network between "
-    "them.",
+    f"{_SEE_LOGS} Check the network between them.",
     "{member} {is} not following the leader.",
     settles_in=REJOIN_TIME,
 )

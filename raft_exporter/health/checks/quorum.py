@@ -7,7 +7,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Seat
+from raft_exporter.cluster.evidence import Role, Seat
 from raft_exporter.cluster.roster import FAULT_TOLERANT
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import causes
@@ -89,7 +89,7 @@ _AT_RISK: Final[dict[Cause | None, Cause]] = {
 
 def _quorum_lost(seen: CheckInput) -> Iterator[Finding]:
     quorum = seen.quorum
-    if quorum is not None and quorum.lost:
+    if quorum is not None and quorum.lost and not _commits(seen):
         lost = {peer: voter for peer, voter in seen.voters.items() if voter.standing is Standing.LOST}
         present = (voter for peer, voter in lost.items() if seen.state.members[peer].is_voter)
         failed = sum(voter.absence is not Absence.CATCHING_UP for voter in present)
@@ -102,6 +102,12 @@ def _quorum_lost(seen: CheckInput) -> Iterator[Finding]:
             detail=f"{count} {causes.details(seen, lost)}".strip(),
             members=tuple(lost),
         )
+
+
+def _commits(seen: CheckInput) -> bool:
+    """Return whether this node leads, and has just committed an entry. Then a majority stores entries."""
+    state = seen.state
+    return state.role(seen.now) is Role.LEADER and seen.now - state.node.committed_at < state.thresholds.unit
 
 
 QUORUM_LOST: Final = HealthCheck(
@@ -180,8 +186,8 @@ TWO_CLUSTERS: Final = HealthCheck(
 )
 DEPARTED: Final = Cause(
     "departed",
-    "If the server did not leave on purpose, run raft-exporter doctor on its host to see the log. Otherwise, "
-    f"add a voter. Do not restart any voter until then. {causes.ACCEPT_SIZE}",
+    "Add a voter. If the server did not leave on purpose, run raft-exporter doctor on its host to see the "
+    f"log. Do not restart any voter until then. {causes.ACCEPT_SIZE}",
     "A voter left the cluster. One more failure stops writes.",
 )
 _BROKEN_LINK: Final = Cause(
@@ -296,8 +302,7 @@ QUORUM_AT_RISK: Final = HealthCheck(
     raise_after=lambda thresholds: thresholds.join_grace,
     summary="One more failure stops writes.",
     solved="One more failure would have stopped writes.",
-    step=f"{causes.SEE_LOG} Then bring {{it}} back. Copy {{its}} data before you replace {{it}}. "
-    + _NO_RESTART,
+    step=f"{causes.SEE_LOG} Then bring {{it}} back, or copy {{its}} data and replace {{it}}. {_NO_RESTART}",
     condition=_quorum_at_risk,
     show_pending=True,
     abandoned_step="The cluster was recovered without {member}, so never start {it} with the old data. Add "

@@ -12,7 +12,7 @@ from raft_exporter.cluster.leadership import leadership, may_have_restarted
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import importance
-from raft_exporter.health.checks.leader import WRITES_UNKNOWN
+from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.problems.findings import Findings
 from raft_exporter.health.problems.problem import Phase, Problem
@@ -24,6 +24,7 @@ from raft_exporter.health.voters.voter_input import VoterInput
 
 QUORUM_IS_LOST: Final = "The quorum is lost."
 
+_NO_LEADER: Final = NO_LEADER.name, ""
 _UNPROVEN: Final = Voter(Standing.UNKNOWN, "may be down, or cut off from this node")
 
 
@@ -99,13 +100,17 @@ def judge(
             key: replace(problem, cant_tell=findings.cant_tell.checks.get(problem.check.name))
             for key, problem in ledger.unverified(state, vote, voters, proven.values()).items()
         }
+    if vote.leader and quorum and _leader_commits(vote, voters, quorum.quorum):
+        proven.pop(_NO_LEADER, None)  # a check keeps firing for a moment after its condition has ended
     problems, pending = _by_phase(proven.values())
+    is_denied = _NO_LEADER in proven and proven[_NO_LEADER].phase is Phase.FIRING
+    leader = None if alone or is_denied else vote.leader
     suspected = _suspected(vote, findings, alone=alone)
-    has_leader = None if alone else _has_leader(state, vote, proven.values(), now)
+    has_leader = None if alone else _has_leader(state, leader, proven.values(), now)
     is_led = has_leader and not _is_back_as_follower(state, vote)
     writes = _writes(vote, voters, quorum, [*proven.values()], has_leader=is_led)
     return Verdict(
-        leader=None if alone else vote.leader,
+        leader=leader,
         has_leader=has_leader,
         writes=writes,
         quorum=quorum,
@@ -170,8 +175,10 @@ def _suspected_writes(suspected: Iterable[Problem]) -> bool | None:
     return False if any(problem.check.affects_writes for problem in suspected) else None
 
 
-def _has_leader(state: ClusterState, vote: Vote, problems: Iterable[Problem], now: float) -> bool | None:
-    if vote.leader is not None:
+def _has_leader(
+    state: ClusterState, leader: str | None, problems: Iterable[Problem], now: float
+) -> bool | None:
+    if leader is not None:
         return True
     if any(problem.check.means_no_majority for problem in problems):
         return False

@@ -21,18 +21,15 @@ class AgentForwarding:
     """Sends a read that only the leader answers, in the background. A refusal is an answer too."""
 
     def __init__(self, path: str) -> None:
-        self._request = PatientRequest(path)
-        self._leader = ""
-        self._leader_since = self._due = NEVER
+        self._path = path
+        self._leader, self._request, self._due = "", PatientRequest(path), NEVER
 
     def fails(self, api: Api, leader: str, now: float) -> bool:
         """Send the read if it is due, and return whether reads fail. Only a follower has a ``leader``."""
-        if leader != self._leader:
-            self._leader, self._leader_since, self._due = leader, now, now
-        if not leader:
-            return False
-        if now >= self._due:
+        if leader != self._leader:  # just after an election, reads fail in a healthy cluster too
+            self._leader, self._request, self._due = leader, PatientRequest(self._path), now + _INTERVAL
+        if leader and now >= self._due:
             self._due = now + _INTERVAL
             self._request.send(api, now)
         result = self._request.result(now)
-        return result is not None and min(result.waiting, now - self._leader_since) >= _LASTING
+        return result is not None and result.waiting >= _LASTING

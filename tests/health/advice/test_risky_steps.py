@@ -38,6 +38,7 @@ STEPS = {
     "node_removed": ("the operator has read the members", "If {member} should be a member"),
     "id_twice": ("the operator has compared the ids", "If they match"),
     "bootstrapped": ("the operator knows which side has the data", "the cluster with your data"),
+    "recovered": ("the old servers work without it, and a stop deletes nothing", "and copy {its} data"),
     "loopback": ("the Raft configuration has the address", "While all other voters are healthy"),
     "moved": ("the operator can't restore the address", "If you can't"),
     "removed": ("the server itself reports its removal", "If it should be a member"),

@@ -112,3 +112,13 @@ def test_configured_peers_that_were_never_members_are_not_abandoned():
     story = Story.without_node(N1, N2, N3)
     story.run(30.0, NodeIdentity(N1.id, N1.address), Configuration((N1,)), *answers(N1))
     assert (abandoned(story), story.names()) == (set(), set())
+
+
+def test_the_quorum_is_not_lost_while_this_node_leads_and_commits():
+    story = Story()
+    story.run(5, leading(), probe("n1"), probe("n2"), probe("n3"))
+    for index in range(11, 31):
+        story.run(story.now + 0.5, leading(commit_index=index), probe("n1"), refused("n2"), refused("n3"))
+    assert "quorum_lost" not in story.names()
+    story.run(story.now + 4, leading(commit_index=30), probe("n1"), refused("n2"), refused("n3"))
+    assert "quorum_lost" in story.names()

@@ -1,5 +1,6 @@
 """A number is true, or NaN: no value outlives the role, the term or the source that it came from."""
 
+import msgspec
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
@@ -23,6 +24,7 @@ from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.exposition import Exposition
 from tests.cluster.story import Story, greeted, leading, probe, refused, report, row, status
+from tests.exam.claims import contradictions
 from tests.exam.numbers import Scrape
 from tests.health.sidecars import Sidecars
 
@@ -220,3 +222,17 @@ def test_the_leaders_older_index_does_not_shorten_the_log_of_a_dead_member():
     story.run(8.0, leading(), refused("n3"))
     story.take(MemberLog("n3", 1403))
     assert story.table.members["n3"].last_log_index == 1432
+
+
+@pytest.mark.parametrize(
+    ("not_following", "answer"), [(set(), ("n1", True)), ({"n2", "n3"}, (None, False, "no_leader"))]
+)
+def test_no_leader_never_stands_beside_a_leader(not_following, answer):
+    sidecars = Sidecars(writes=True)
+    sidecars.leader = ""
+    sidecars.run(30)
+    sidecars.leader, sidecars.not_following = "n1", not_following
+    for _ in range(6):
+        for node in sidecars.run(0.5).stories:
+            assert [*contradictions(msgspec.to_builtins(sidecars.view(node)))] == []
+    assert sidecars.answers() == {answer}

@@ -30,13 +30,13 @@ async def results(api, leaders):
 @examples(
     "answers, leaders, expected, requests",
     {
-        "it works": ({"/read": "n1"}, "aaaaaaaaaaaa", "------------", 3),
-        "the leader refuses the token": ({"/read": REFUSED}, "aaaaaaaaaaaa", "------------", 3),
-        "it fails": ({"/read": FAILS}, "aaaaaaaaaaaa", "-----FFFFFFF", 3),
-        "it hangs": ({}, "aaaaaaaaaaaa", "-----FFFFFFF", 1),
-        "an election": ({"/read": FAILS}, "aaaa    bbbb", "------------", 2),
-        "a new leader starts anew": ({"/read": FAILS}, "aaaaaabbbbbb", "-----F-----F", 4),
-        "it does not follow": ({"/read": FAILS}, " " * 12, "------------", 0),
+        "it works": ({"/read": "n1"}, "aaaaaaaaaaaaaa", "--------------", 2),
+        "the leader refuses the token": ({"/read": REFUSED}, "aaaaaaaaaaaaaa", "--------------", 2),
+        "it fails": ({"/read": FAILS}, "aaaaaaaaaaaaaa", "----------FFFF", 2),
+        "it hangs": ({}, "aaaaaaaaaaaaaa", "----------FFFF", 1),
+        "an election": ({"/read": FAILS}, "aaaaaaa  bbbbb", "--------------", 1),
+        "a new leader starts anew": ({"/read": FAILS}, "aaaaaaaaaaabbb", "----------F---", 2),
+        "it does not follow": ({"/read": FAILS}, " " * 14, "--------------", 0),
     },
 )
 async def test_reads_must_fail_for_five_seconds_under_one_leader(answers, leaders, expected, requests):
@@ -60,7 +60,7 @@ async def test_only_a_follower_with_the_permission_tests_it(monkeypatch, system,
     loop, opinions = asyncio.get_running_loop(), []
     adapter = system.adapter(NodeConfig(id=system.addresses[2]))
     async with asking(system.node(refused, state), adapter) as turns:
-        for now in range(int(loop.time()) + 1, int(loop.time()) + 9):
+        for now in range(int(loop.time()) + 1, int(loop.time()) + 14):
             monkeypatch.setattr(loop, "time", lambda now=now: now)
             opinions += (await turns()).of(ServerOpinion)
             await asyncio.gather(*(each for each in asyncio.all_tasks() if each.get_name() == PATIENT))
