@@ -7,6 +7,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from raft_exporter.cluster.addresses import differ
 from raft_exporter.cluster.evidence import Role, Seat
 from raft_exporter.cluster.roster import FAULT_TOLERANT
 from raft_exporter.cluster.states import State
@@ -89,7 +90,7 @@ _AT_RISK: Final[dict[Cause | None, Cause]] = {
 
 def _quorum_lost(seen: CheckInput) -> Iterator[Finding]:
     quorum = seen.quorum
-    if quorum is not None and quorum.lost and not _commits(seen):
+    if quorum is not None and quorum.lost and not _commits(seen) and not _may_be_twin(seen):
         lost = {peer: voter for peer, voter in seen.voters.items() if voter.standing is Standing.LOST}
         present = (voter for peer, voter in lost.items() if seen.state.members[peer].is_voter)
         failed = sum(voter.absence is not Absence.CATCHING_UP for voter in present)
@@ -108,6 +109,13 @@ def _commits(seen: CheckInput) -> bool:
     """Return whether this node leads, and has just committed an entry. Then a majority stores entries."""
     state = seen.state
     return state.role(seen.now) is Role.LEADER and seen.now - state.node.committed_at < state.thresholds.unit
+
+
+def _may_be_twin(seen: CheckInput) -> bool:
+    """Return whether the leader sends this node's entries to another address. A copy of it can store them."""
+    node, own = seen.state.node, seen.state.own
+    is_elsewhere = own is not None and differ(node.opinion.address or node.address, own.server.address)
+    return is_elsewhere and seen.known.reported_leader is not None
 
 
 QUORUM_LOST: Final = HealthCheck(

@@ -101,6 +101,8 @@ _OPINION_PAUSE: Final = 10
 """Turns between two requests for the active node's opinion about the members, while one has a problem."""
 _PAUSE: Final = 30
 """Turns between two of any other audited request."""
+_TOLD_PAUSE: Final = 300
+"""Turns between two requests of a standby for the members, while the leader's sidecar reports each change."""
 _LEADER_VALID: Final = 3.0
 """Seconds for which the last known leader applies without an answer. An older answer names no leader."""
 _MEMBERS_VALID: Final = 30.0
@@ -468,7 +470,9 @@ class VaultAdapter(Adapter):
     async def _update_servers(self, api: Api, health: Health) -> None:
         """Request the members if that is due, and use an answer that came too late for an earlier turn."""
         now = asyncio.get_running_loop().time()
-        if self._pace.is_due(CONFIGURATION, _PAUSE if health.standby else _SERVED_PAUSE):
+        is_told = self._is_settled and self.situation.is_well and self.situation.reporting_leader is not None
+        of_standby = _TOLD_PAUSE if is_told else _PAUSE
+        if self._pace.is_due(CONFIGURATION, of_standby if health.standby else _SERVED_PAUSE):
             servers = await self._optional(CONFIGURATION, self._ask_servers, api)
             if servers is not None or CONFIGURATION in self._failed:
                 self._servers, self._leader_until, self._late = servers, inf, 0

@@ -12,6 +12,7 @@ from raft_exporter.sources.node_api.vault import VaultAdapter
 from tests.cluster.story import FIVE, N2, Story, examples, report, row
 from tests.sources.node_api.fake import Node, asking, returns, served
 from tests.sources.node_api.test_vault import (
+    CONFIGURATION,
     DENIED,
     HA_LOST,
     HEALTH,
@@ -132,3 +133,16 @@ def test_the_leader_s_report_counts_if_it_reaches_this_node_and_a_majority(rows,
     assert Situation.of(story.table, 1.0).reporting_leader == (
         ReportingLeader(N2.address, 33, 1.5) if counts else None
     )
+
+
+@examples("reporting, requests", {"the leader's sidecar reports": (LEADS, 0), "it does not": (None, 2)})
+async def test_a_healthy_standby_rarely_sends_an_audited_request(reporting, requests):
+    adapter, node = VaultAdapter(), standby()
+    adapter.situation = Situation(
+        is_well=True, sees_logs=True, sees_main_loop=True, reporting_leader=reporting
+    )
+    async with asking(node, adapter, token="root") as turns:
+        await turns(10)
+        node.paths()
+        await turns(60)
+    assert node.paths().count(CONFIGURATION) == requests
