@@ -111,12 +111,22 @@ class Identities:
         return ProbeResult(peer, result.kind, outcome, host_age=0.0, age=result.age, other_id=other_id)
 
     def _is_split_by_recovery(self, peer: str, report: Report, *, node_up: bool) -> bool:
-        """Return whether the servers that a recovery has left out have elected a leader among them."""
+        """Return whether the servers that a recovery has left out have elected a leader among them.
+
+        A recovered server keeps its id and that of its cluster. One that has lost its data does not.
+        """
+        if report.reporter != peer or self._has_other_cluster_id(report):
+            return False
         if self._members[peer].abandoned:
-            return report.leader in self._members and self._members[report.leader].abandoned
+            servers = report.configuration.servers if report.configuration else ()
+            leader = self._members.get(report.leader)
+            return bool(leader and leader.abandoned) and any(each.id == self._node.id for each in servers)
         vacancies = report.roster.vacancies if report.roster else ()
         leader = self._node.status.leader_id if node_up and self._node.status else None
         return any(seat.abandoned and seat.id == leader for seat in vacancies)
+
+    def _has_other_cluster_id(self, report: Report) -> bool:
+        return bool(report.cluster_id) and self._node.opinion.cluster_id not in {"", report.cluster_id}
 
     def _is_of_other_cluster(self, report: Report) -> bool:
         """Return whether a reporter belongs to another cluster than this node, whatever the terms are.
@@ -125,7 +135,7 @@ class Identities:
         reporter does not know ours. A member that is behind can lack our leader in its configuration too,
         but it follows this leader.
         """
-        if report.cluster_id and self._node.opinion.cluster_id not in {"", report.cluster_id}:
+        if self._has_other_cluster_id(report):
             return True
         leader = self._members.get(self._node.leader_id)
         ours = set() if leader is None else {leader.server.id, leader.server.address}

@@ -12,6 +12,8 @@ LATE = 20.0
 """Seconds after a repair: until the sidecars trust it, a scrape, and an evaluation."""
 _CATCHING_UP = 15.0
 """Seconds between the start of a server and the end of its absence for the sidecars."""
+_APART = 10.0
+"""Seconds between two faults that are not one incident."""
 
 _OUTAGES = {check.alert for check in CHECKS if check.affects_writes}
 _BLAMING = {check.alert for check in CHECKS if check.lowers_tolerance} | {"RaftStateUnknown"}
@@ -69,5 +71,8 @@ def _repeats(history, first, second):
         return False
     is_same_step = history.step_at(first.began) is history.step_at(second.began)
     is_same_member = not first.peer or set(second.peer.split(",")) <= {"", *first.peer.split(",")}
-    new_faults = [each for each in history.absences if first.began < each.began < second.notified]
+    # A further fault just before the first alert is too young to be its cause.
+    began = [each.began for each in history.absences if each.overlaps(first.began, second.notified)]
+    since = max(first.began - PAUSE, min(began, default=inf) + _APART)
+    new_faults = [at for at in began if min(since, first.began) < at < second.notified]
     return is_same_step and is_same_member and not new_faults

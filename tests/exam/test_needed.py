@@ -38,6 +38,18 @@ def at_risk(missing, began):
             [page(AT_RISK, 105), ticket(OFFLINE, 135)],
             [Rule.ONLY_ONCE],
         ),
+        "another fault just before the first page": (
+            False,
+            [*DOWN, Span("n2", 74, 190)],
+            [page("RaftLeaderUnresponsive", 75), page("RaftNoLeader", 85)],
+            [],
+        ),
+        "two faults at the same time": (
+            False,
+            [*DOWN, Span("n2", 62, 190)],
+            [page("RaftLeaderUnresponsive", 75), page("RaftNoLeader", 85)],
+            [Rule.ONLY_ONCE],
+        ),
         "both at once": (False, DOWN, [page(AT_RISK, 105), ticket(OFFLINE, 105)], [Rule.ONLY_ONCE]),
         "the effect gets worse": (
             False,

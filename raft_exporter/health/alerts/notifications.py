@@ -83,7 +83,7 @@ def notices_of(
                 is_muted = is_off or _is_overridden(problem, muted_members(problem, overrides), verdict)
                 found.append(
                     replace(
-                        worded(problem, state, sidecar),
+                        worded(_with_count(problem, verdict), state, sidecar),
                         muted=is_muted or _introduced(problem, sidecar).is_muted,
                         waits_for=wait_of(problem),
                         is_mending=_is_mending(problem, verdict),
@@ -96,6 +96,16 @@ def notices_of(
         pending=tuple(with_writes(problem, verdict) for problem in finished(verdict.pending)),
         suspected=_with_parts([*map(_as_suspicion, finished(verdict.suspected))]),
     )
+
+
+def _with_count(problem: Problem, verdict: Verdict) -> Problem:
+    """Add the numbers to a lost quorum. They are those of the verdict, which the views show beside it."""
+    if problem.check is not QUORUM_LOST or (quorum := verdict.quorum) is None:
+        return problem
+    count = (
+        f"The cluster needs {quorum.quorum} of its {quorum.voters} voters, and has {quorum.voters_online}."
+    )
+    return replace(problem, detail=f"{count} {problem.detail}".strip())
 
 
 def worded(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> Problem:

@@ -94,13 +94,12 @@ def _quorum_lost(seen: CheckInput) -> Iterator[Finding]:
         lost = {peer: voter for peer, voter in seen.voters.items() if voter.standing is Standing.LOST}
         present = (voter for peer, voter in lost.items() if seen.state.members[peer].is_voter)
         failed = sum(voter.absence is not Absence.CATCHING_UP for voter in present)
-        found, online = causes.why_lost(seen, lost), quorum.voters_online
-        count = f"The cluster needs {quorum.quorum} of its {quorum.voters} voters, and has {online}."
+        found = causes.why_lost(seen, lost)
         yield Finding(
             missing=_missing(seen, found),
             hold=_RESTORE if quorum.voters - failed >= quorum.quorum else 0.0,
             cause=_WITHOUT_QUORUM.get(_common(found)),
-            detail=f"{count} {causes.details(seen, lost)}".strip(),
+            detail=causes.details(seen, lost),
             members=tuple(lost),
         )
 

@@ -63,7 +63,8 @@ class FailedForwarding:
             if self._is_confirmed_by(reporting, now):
                 return reporting.address
         keeps_committing = self._commits >= _COMMITS and now - self._committed_at < _COMMIT_VALID
-        return self.active_address if keeps_committing and not has_no_active else ""
+        awaits_report = reporting is not None and not self._names_member  # only that names the leader
+        return self.active_address if keeps_committing and not (has_no_active or awaits_report) else ""
 
     def redirect_fails(self, api: Api, active: Leader, now: float) -> bool:
         """Return whether the redirect led to no active node. The test has no token, and blocks no turn."""

@@ -205,13 +205,24 @@ def test_old_servers_that_return_after_a_recovery_name_the_recovered_one(node, s
     assert (causes(story).get("two_clusters n3") == "recovered") is splits
 
 
+@examples(
+    "changed", {"another cluster": {"cluster_id": "b"}, "another node": {"reporter": "x", "leader": "x"}}
+)
+def test_a_server_that_has_lost_its_data_was_not_recovered(changed):
+    story, other = healthy(), OtherReport("n3", replace(recovered_without("n1", "n2"), **changed))
+    story.run(40.0, ServerOpinion(cluster_id="a"), leading(), *ALL, other)
+    assert causes(story)["two_clusters n3"] is None
+
+
 def test_the_recovered_server_names_itself_and_does_not_speak_for_the_cluster():
     story = Story()
     story.run(20.0, status(Role.CANDIDATE, ""), probe("n1"), refused("n2"), refused("n3"))
     story.run(40.0, Configuration((N1,)), leading(), probe("n1"), refused("n2"), refused("n3"))
     story.run(60.0, leading(), *ALL, of_n3())
     assert "two_clusters n1" not in causes(story)
-    story.run(120.0, status(Role.FOLLOWER, ""), *ALL, of_n3(leader="n2"))
+    story.run(
+        120.0, status(Role.FOLLOWER, ""), *ALL, of_n3(leader="n2", configuration=Configuration((N1, N2, N3)))
+    )
     (page,) = story.verdict().problems
     assert (page.key, story.verdict().writes) == (("two_clusters", "n1"), None)
     assert names_all(

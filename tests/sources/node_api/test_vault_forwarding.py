@@ -146,3 +146,8 @@ async def test_a_healthy_standby_rarely_sends_an_audited_request(reporting, requ
         node.paths()
         await turns(60)
     assert node.paths().count(CONFIGURATION) == requests
+
+
+async def test_an_address_of_no_member_does_not_pass_for_another_leader(monkeypatch):
+    named, reports = {"leader_cluster_address": "https://vault.example:8201"}, [replace(LEADS, age=4.0)] * 8
+    assert await leaders(monkeypatch, WRITES, reports, named, configuration=redirect) == "------LL"
