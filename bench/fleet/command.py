@@ -30,7 +30,7 @@ from bench.fleet.dashboard import RANGE, Query, queries
 from bench.fleet.history import DAY, read_for_hours, write_requests
 from bench.fleet.prometheus import Evaluations, Prometheus, intervals, paced
 from bench.fleet.server import Fleet, configuration
-from bench.shared.checkout import baseline_source
+from bench.shared.checkout import ROOT, baseline_source
 from bench.shared.run import run
 from bench.shared.summary import finish, table
 from raft_exporter.demo.cluster import Process
@@ -237,6 +237,7 @@ def compared(costs: Sequence[Cost], commit: str, options: Sequence[str]) -> str:
         source = baseline_source(commit, Path(home))
         for module in ("command.py", "history.py", "prometheus.py"):
             shutil.copy(Path(__file__).with_name(module), source / "bench" / "fleet")
+        shutil.copy(ROOT / "raft_exporter" / "demo" / "ports.py", source / "raft_exporter" / "demo")
         output = subprocess.check_output(command, cwd=source, text=True)
     other = json.loads(output.splitlines()[-1])["sizes"]
     rows = []
