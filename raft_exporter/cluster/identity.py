@@ -119,8 +119,8 @@ class Identities:
             return False
         if self._members[peer].abandoned:
             servers = report.configuration.servers if report.configuration else ()
-            leader = self._members.get(report.leader)
-            return bool(leader and leader.abandoned) and any(each.id == self._node.id for each in servers)
+            theirs = self._members.get(report.leader)
+            return bool(theirs and theirs.abandoned) and any(each.id == self._node.id for each in servers)
         vacancies = report.roster.vacancies if report.roster else ()
         leader = self._node.status.leader_id if node_up and self._node.status else None
         return any(seat.abandoned and seat.id == leader for seat in vacancies)
