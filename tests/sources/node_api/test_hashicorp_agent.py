@@ -296,6 +296,16 @@ async def test_a_refusal_ends_when_the_server_finds_a_leader(system):
     assert not adapter.hints
 
 
+async def test_a_refusal_ends_when_the_server_names_another_leader(system):
+    """It can leave a cluster with other tokens, and join this one, between two turns."""
+    adapter, node, recorded = system.adapter(), system.node(), system.node().answers
+    async with asking(node, adapter) as turns:
+        node.answers |= NO_TOKEN | {LEADER: returns("192.0.2.9:8300")}
+        assert SELF in (await turns(hashicorp_agent.SETTLED + 2)).hints
+        node.answers = recorded
+        assert SELF not in (await turns(2)).hints
+
+
 async def test_a_refusal_ends_after_a_turn_that_failed(system):
     """The server may have restarted, and have found its leader between two requests of one turn."""
     node = system.node({SELF: returns({}, 500)})
