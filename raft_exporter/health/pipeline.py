@@ -294,6 +294,7 @@ class HealthChecks:
             dict.fromkeys(BY_NAME, WhyCantTell.WARMING_UP) if has_just_woken else findings.cant_tell.checks
         )
         at_risk = findings.firing.get((QUORUM_AT_RISK.name, ""))
+        fresh = {known.own_id or "", *known.reports_within(state.thresholds.suspect_after)}
         return Assessment(
             leader=known.leader.id or "",
             leaderless=known.leader.exists is False,
@@ -308,7 +309,7 @@ class HealthChecks:
                 sorted(name for name, why in reasons.items() if why is not WhyCantTell.NO_SOURCE)
             ),
             cant_tell_members=tuple(sorted(findings.cant_tell.members)),
-            unverified=self.ledger.reported_unverified(),
+            unverified=self.ledger.reported_unverified(fresh),
             resolved=self.ledger.reported_resolved(),
             disabled=tuple(sorted(self.sidecar.disabled)),
             overrides=own_overrides(state),

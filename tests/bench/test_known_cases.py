@@ -85,6 +85,11 @@ LONG_INCIDENTS = {
     "the leader steps down while a voter does not follow": (670041, FaultKind.FIREWALL, FaultKind.POWER_OFF),
     "a sidecar continues behind a firewall": (670747, FaultKind.FIREWALL, FaultKind.FREEZE_SIDECAR),
     "only one sidecar sees a lost quorum end, for a moment": (671933, FaultKind.HANG, FaultKind.FIREWALL),
+    "half of the sidecars find the quorum lost, and half at risk": (
+        980156,
+        FaultKind.HANG,
+        FaultKind.FIREWALL,
+    ),
 }
 """The seed of each, and two faults that it must still have."""
 

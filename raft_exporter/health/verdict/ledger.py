@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from typing import Final
 
 from msgspec.structs import replace
@@ -99,8 +99,16 @@ class Ledger:
             self.resolved[key] for key in ended
         ]
 
-    def reported_unverified(self) -> tuple[UnverifiedProblem, ...]:
-        """Return the unverified problems for the report, so that a sidecar that restarts learns of them."""
+    def reported_unverified(self, fresh: Set[str]) -> tuple[UnverifiedProblem, ...]:
+        """Return the unverified problems for the report, so that a sidecar that restarts learns of them.
+
+        That includes a problem that only one sidecar can detect, as soon as its report is not ``fresh``.
+        """
+        late = {
+            problem.key
+            for problem in self.fired.values()
+            if problem.check.needs_one_sidecar and problem.sidecars.isdisjoint(fresh)
+        }
         return tuple(
             UnverifiedProblem(
                 check=problem.check.name,
@@ -111,7 +119,7 @@ class Ledger:
                 leader=problem.leader,
             )
             for problem in self.open.values()
-            if problem.phase is Phase.UNVERIFIED and not problem.disabled
+            if (problem.phase is Phase.UNVERIFIED or problem.key in late) and not problem.disabled
         )
 
     def reported_resolved(self) -> tuple[Key, ...]:

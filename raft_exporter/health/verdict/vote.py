@@ -164,14 +164,16 @@ class Vote:
         ``own`` are the problems of this sidecar, which have more details than a report.
         """
         pending = self._reporters(lambda received: received.assessment.confirming)
-        failing = self.failing | self._without_leader(voters)
+        outvoted = self._without_quorum(voters)
+        failing = self.failing | self._without_leader(outvoted)
         for key in failing.keys() | pending.keys():
             sidecars = failing.get(key, set())
             problem = own.get(key) or self._reported(key, sidecars, voters)
             awaits_proof = problem.check.means_no_majority and pending[key] and not self.proves(sidecars)
-            if self._is_agreed(problem, sidecars) and not awaits_proof:
+            sees_worse = outvoted if problem.check is QUORUM_AT_RISK else set()
+            if self._is_agreed(problem, sidecars, sees_worse) and not awaits_proof:
                 yield self._agreed(problem, Phase.FIRING, sidecars)
-            elif problem.check.show_pending and self._is_agreed(problem, sidecars | pending[key]):
+            elif problem.check.show_pending and self._is_agreed(problem, sidecars | pending[key], set()):
                 yield self._agreed(problem, Phase.PENDING, sidecars | pending[key])
 
     def wait_of(self, problem: Problem) -> float:
@@ -188,20 +190,25 @@ class Vote:
         able = problem.sidecars & self.fresh.keys() if problem.check.needs_one_sidecar else self.credible
         return any(ballot(self.fresh[reporter], problem) is Ballot.PASSING for reporter in able)
 
-    def _without_leader(self, voters: Mapping[str, Voter]) -> dict[Key, set[str]]:
+    def _without_quorum(self, voters: Mapping[str, Voter]) -> set[str]:
+        """Return the sidecars that find the quorum lost, if the vote on the voters does not confirm that."""
+        possible = sum(voter.standing is not Standing.LOST for voter in voters.values())
+        is_lost = possible < majority(len(self._voters))
+        return set() if is_lost else self.failing.get((QUORUM_LOST.name, ""), set())
+
+    def _without_leader(self, without_quorum: Iterable[str]) -> dict[Key, set[str]]:
         """Count votes for a lost quorum as votes for a missing leader, if the sidecars blame each other.
 
         Otherwise, neither problem would get a majority.
         """
-        lost = self.failing.get((QUORUM_LOST.name, ""), ())
-        sidecars = {reporter for reporter in lost if self.recent[reporter].assessment.leaderless}
-        possible = sum(voter.standing is not Standing.LOST for voter in voters.values())
-        if not sidecars or self.leader or possible < majority(len(self._voters)):
+        sidecars = {reporter for reporter in without_quorum if self.recent[reporter].assessment.leaderless}
+        if not sidecars or self.leader:
             return {}
         key = NO_LEADER.name, ""
         return {key: sidecars | self.failing.get(key, set())}
 
-    def _is_agreed(self, problem: Problem, sidecars: set[str]) -> bool:
+    def _is_agreed(self, problem: Problem, sidecars: set[str], sees_worse: set[str]) -> bool:
+        """Return whether these sidecars outvote the others. One that ``sees_worse`` is not against them."""
         name = problem.check.name
         if problem.check.needs_one_sidecar:
             return bool(sidecars)
@@ -209,7 +216,7 @@ class Vote:
             about = self._missed_by(sidecars) if problem.check.about_voters else []
             problem = replace(problem, members=about)
         against = sum(
-            reporter not in sidecars
+            reporter not in sidecars | sees_worse
             and ballot(received, problem) is Ballot.PASSING
             and (problem.check.means_no_majority or name not in received.assessment.abstains)
             and not (problem.check is NO_LEADER and self.is_down(reporter))  # it hears no leader anyway

@@ -61,6 +61,14 @@ def test_sidecars_that_restart_in_turn_pass_it_on(unverified, store):
         assert statuses_during(unverified.restart(node, store=store), 5) == {"critical"}
 
 
+def test_a_sidecar_that_starts_while_the_report_with_the_problem_is_late_is_never_ok():
+    sidecars = unresponsive()
+    sidecars.stopped = {"n1"}
+    sidecars.run(2).restart("n2")
+    assert sidecars.run(1).statuses() == {"critical"}
+    assert statuses_during(sidecars, 10) == {"critical"}
+
+
 def test_its_sidecar_resolves_it_only_after_a_request_was_served(unverified):
     assert statuses_during(unverified.restart("n1"), 30) == {"critical"}
     unverified.evidence["n1"] = [RequestServed(served=True)]
