@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_exporter.cluster.evidence import Outcome, StatusLost
+from raft_exporter.cluster.evidence import Outcome, Sign, StatusLost
 from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
@@ -69,3 +69,16 @@ def test_the_ticket_beside_a_silent_sidecar_names_it_and_ends_at_once(outcome):
     assert "It is the one on n3" in ticket.summary
     story.run(135.0, leading(), *ALL)
     assert not story.health.published.series
+
+
+def test_the_page_of_a_sidecar_that_does_not_trust_its_server_names_the_file_for_a_new_ca():
+    story = Story()
+    story.run(5.0, leading(), *ALL)
+    story.sidecar = SidecarStatus(
+        api_sign=Sign.OTHER_CA, node_error="TLS: unknown issuer", node_failure="tls"
+    )
+    story.table.inputs.up["node"] = False
+    story.run(70.0, StatusLost(), *ALL, every=1.0)
+    (page,) = [each for each in story.health.active if each.check.name == "writes_unknown"]
+    page = worded(page, story.table, story.sidecar)
+    assert ("does not trust" in page.title, "node.api.tls.ca_file" in page.step) == (True, True)
