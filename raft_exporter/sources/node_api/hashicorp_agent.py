@@ -140,7 +140,7 @@ class Agent(Adapter):
         """The endpoints that refused the token, and the number of turns until the next attempt."""
         self._turns_with_leader = 1
         """The number of successive turns that succeeded and found the same leader."""
-        self._leader = ""
+        self._leader: str | None = None
         self._names: dict[str, str] = {}
         """The name of each known server id. It can be empty."""
         self._servers: tuple[Server, ...] = ()
@@ -184,10 +184,8 @@ class Agent(Adapter):
         members = None if is_waiting else await self._members(api, own, due=due)
         if members is not None:
             self._servers = members.servers
-        if self._leader not in {"", leader_address}:
-            turns_with_leader = (
-                0  # between two turns, the server may have restarted, or joined another cluster
-            )
+        if self._leader and self._leader != leader_address:
+            turns_with_leader = 0  # the server may have restarted, or joined another cluster
         self._leader = leader_address
         self._turns_with_leader = turns_with_leader + 1 if leader_address else 0
         if self._turns_with_leader in {1, SETTLED}:
