@@ -143,7 +143,9 @@ def test_each_fault_raises_its_check_first(story, evidence, first, facts):
     """The fault starts at 5 s."""
     raised = story.run(30.0, probe("n1"), *evidence)
     assert raised[0] == first
-    assert any(names_all(each, *facts) for each in story.summaries())
+    verdict = story.verdict()  # only it has the numbers of the quorum
+    told = (problem.summary for problem in (*verdict.problems, *verdict.suspected))
+    assert any(names_all(each, *facts) for each in (*story.summaries(), *told))
     story.run(45.0, leading(), *ANSWERS)
     assert story.names() == set()
 
