@@ -397,6 +397,7 @@ groups:
           last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2
         )
       )
+    keep_firing_for: 45s
     labels:
       severity: critical
       check: two_clusters

@@ -190,6 +190,7 @@ TWO_CLUSTERS: Final = HealthCheck(
     inhibits=("peer_offline", "peer_unreachable", "replication_stalled", "follower_lagging", "token_refused"),
     covers=("quorum_at_risk", "voters_missing"),  # their advice can destroy the only copy of some writes
     states_effect=True,
+    keep_firing=45,  # it must outlast the page that it covers, which ends when the server votes again
 )
 DEPARTED: Final = Cause(
     "departed",
