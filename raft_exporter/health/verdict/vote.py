@@ -164,13 +164,13 @@ class Vote:
         ``own`` are the problems of this sidecar, which have more details than a report.
         """
         pending = self._reporters(lambda received: received.assessment.confirming)
-        outvoted = self._without_quorum(voters)
-        failing = self.failing | self._without_leader(outvoted)
+        without_quorum = self._without_quorum(voters)
+        failing = self.failing | self._without_leader(without_quorum)
         for key in failing.keys() | pending.keys():
             sidecars = failing.get(key, set())
             problem = own.get(key) or self._reported(key, sidecars, voters)
             awaits_proof = problem.check.means_no_majority and pending[key] and not self.proves(sidecars)
-            sees_worse = outvoted if problem.check is QUORUM_AT_RISK else set()
+            sees_worse = without_quorum if problem.check is QUORUM_AT_RISK else set()
             if self._is_agreed(problem, sidecars, sees_worse) and not awaits_proof:
                 yield self._agreed(problem, Phase.FIRING, sidecars)
             elif problem.check.show_pending and self._is_agreed(problem, sidecars | pending[key], set()):
@@ -216,7 +216,8 @@ class Vote:
             about = self._missed_by(sidecars) if problem.check.about_voters else []
             problem = replace(problem, members=about)
         against = sum(
-            reporter not in sidecars | sees_worse
+            reporter not in sidecars
+            and reporter not in sees_worse
             and ballot(received, problem) is Ballot.PASSING
             and (problem.check.means_no_majority or name not in received.assessment.abstains)
             and not (problem.check is NO_LEADER and self.is_down(reporter))  # it hears no leader anyway
