@@ -6,7 +6,6 @@ import asyncio
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from typing import Final, NamedTuple
-from urllib.parse import urlsplit
 
 import aiohttp
 from msgspec.structs import replace
@@ -17,7 +16,7 @@ from raft_exporter.config.programs import PROGRAMS, with_defaults
 from raft_exporter.config.schema import NodeConfig, TlsConfig
 from raft_exporter.health.inputs.sidecar_status import SEALED_FAILURES
 from raft_exporter.runtime.errors import NodeError
-from raft_exporter.runtime.this_host import is_this_host
+from raft_exporter.runtime.this_host import is_local_url
 from raft_exporter.sources.node_api.adapter import Adapter
 from raft_exporter.sources.node_api.client import Api, socket_of
 from raft_exporter.sources.node_api.described import JsonAdapter
@@ -129,7 +128,7 @@ class Finder:
 
         The reason is empty if nothing listens there, or if the node is known not to run this system.
         """
-        if not socket_of(url) and not is_this_host(urlsplit(url).hostname or ""):
+        if not is_local_url(url):
             return f"{url} is on another host: run the sidecar beside the server"
         tls = tls_of(replace(node.api, url=url))
         try:
