@@ -29,6 +29,8 @@ _PARTS: Final = {
 }
 _FOLDERS: Final = ("", "raft", "server/raft")
 """The names of the files and directories with Raft data, and where the systems keep them."""
+_UNMAPPED: Final = 65534
+"""In a user namespace, as under the systemd unit, the files of all other users seem to have this owner."""
 
 
 class DataDirectory:
@@ -96,6 +98,8 @@ def _raft_folder(path: str) -> tuple[str, str]:
 
 @lru_cache
 def _user(uid: int) -> str:
+    if uid == _UNMAPPED:
+        return ""
     try:
         return pwd.getpwuid(uid).pw_name
     except KeyError:  # the user of a container often has no name

@@ -1,5 +1,6 @@
 """The free space of the node's data directory."""
 
+import os
 import shutil
 import threading
 from types import SimpleNamespace
@@ -112,3 +113,17 @@ async def test_a_part_that_the_sidecar_may_not_list_has_no_size(tmp_path, monkey
         await until(lambda: directory.free is not None)
         await directory.close()
     assert directory.sizes == {"state": 1}
+
+
+@pytest.mark.parametrize(("uid", "owner"), [(0, "root"), (4_000_123, "4000123"), (65534, "")])
+async def test_an_owner_that_a_user_namespace_hides_is_unknown(uid, owner, tmp_path, monkeypatch):
+    real = os.stat
+    folder = SimpleNamespace(st_uid=uid)
+    monkeypatch.setattr(
+        os, "stat", lambda path, **how: folder if path == f"{tmp_path}/raft" else real(path, **how)
+    )
+    directory = DataDirectory(str(tmp_path))
+    directory.start()
+    await until(lambda: directory.server_dir)
+    await directory.close()
+    assert directory.owner == owner
