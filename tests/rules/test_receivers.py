@@ -130,3 +130,16 @@ def test_the_title_of_an_incident_is_the_summary(receiver, tmp_path):
     with alertmanager(receiver, Pager, tmp_path) as sent:
         body = sent([offline("n2", runbook_url=RUNBOOK, dashboard_url=DASHBOARD)], "a/vault: n2 is offline.")
     assert body.splitlines() == ["Start n2.", f"Runbook: {RUNBOOK}", f"Dashboard: {DASHBOARD}"]
+
+
+@pytest.mark.parametrize(("receiver", "shown"), [("pagerduty", "<b>{}</b>"), ("opsgenie", "b{}/b")])
+def test_only_a_pager_that_renders_no_html_gets_angle_brackets(receiver, shown, tmp_path):
+    first, second = shown.format("n2"), shown.format("n3")
+    with alertmanager(receiver, Pager, tmp_path) as sent:
+        alerts = [offline("<b>n2</b>"), offline("<b>n3</b>", dashboard_url="http://<b>n3</b>")]
+        body = sent(alerts, f"a/vault: {first} is offline.")
+    assert body.splitlines() == [
+        f"Start {first}.",
+        f"a/vault: {second} is offline. Start {second}.",
+        f"Dashboard: http://{second}",
+    ]
