@@ -25,6 +25,7 @@ from raft_exporter.views.api_responses import (
     Fault,
     OverrideCleared,
     OverrideSet,
+    Uptime,
     WritePeriods,
 )
 from raft_exporter.views.cluster_view import ClusterView
@@ -49,6 +50,7 @@ _PLAIN: Final = {"text/plain": {"schema": {"type": "string"}}}
 _ANSWERS: Final = (
     ClusterView,
     Checkup,
+    Uptime,
     WritePeriods,
     RestartAdvice,
     Events,
@@ -190,6 +192,7 @@ def _paths() -> _Json:
         "/api/v1/health": {"get": _get("The active health checks.", _json(_ref("HealthView")))},
         "/api/v1/writes": {"get": _get("When writes worked or were blocked.", _json(_ref("WritePeriods")))},
         "/api/v1/checkup": {"get": _get("The diagnostics of the sidecar.", _json(_ref("Checkup")))},
+        "/api/v1/uptime": {"get": _get("How long the sidecar has been running.", _json(_ref("Uptime")))},
         "/api/v1/configuration": {
             "get": _get(
                 "The configuration of the sidecar, without the contents of secret files.",

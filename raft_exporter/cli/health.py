@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+import time
 from collections.abc import Iterator
 from functools import partial
 from typing import Final
@@ -21,6 +22,7 @@ from raft_exporter.views.terminal.problems import Paragraph, problems
 from raft_exporter.web.client import SidecarClient
 
 _EXIT_CODES: Final = {OK: 0, Severity.WARNING: 1, Severity.CRITICAL: 2, UNKNOWN: 3}
+_INTERVAL: Final = 0.25
 
 
 @click.command(epilog="Example: raft-exporter health")
@@ -32,8 +34,9 @@ def health(client: SidecarClient, *, json: bool) -> None:
 
     The exit code is 0 if nothing is wrong, 1 for a warning, 2 for a critical problem, and 3 if that is
     unknown: the sidecar can't tell, or does not answer. Nagios and similar systems use the same exit codes.
+    In the first 10 seconds of a sidecar, the command waits until it can tell.
     """
-    found = client.health()
+    found = _settled(client)
     if json:
         show_json(found)
     else:
@@ -41,6 +44,16 @@ def health(client: SidecarClient, *, json: bool) -> None:
         show(OK if word == MUTED else word)  # scripts read this line, and know no such word
         Terminal().show(*problems(found))
     sys.exit(_EXIT_CODES[found.status])
+
+
+def _settled(client: SidecarClient) -> HealthView:
+    """Return the health. If it is unknown, wait out the first seconds of the sidecar."""
+    found = client.health()
+    deadline = time.monotonic() + (client.first_seconds_left() if found.status == UNKNOWN else 0.0)
+    while found.status == UNKNOWN and time.monotonic() < deadline:
+        time.sleep(_INTERVAL)
+        found = client.health()
+    return found
 
 
 def problems_of(client: SidecarClient) -> Iterator[Paragraph]:

@@ -39,7 +39,7 @@ THIS_NODE: Final = ""
     "patience",
     type=Duration(minimum=0),
     default="0s",
-    help="Wait until it is safe, at most this long.",
+    help="Wait until it is safe, at most this long. It always waits out the first 10 seconds of a sidecar.",
 )
 @click.option(
     "--next",
@@ -65,7 +65,7 @@ def safe_to_restart(
         if choose
         else partial(client.restart_advice, members[0] if members else THIS_NODE)
     )
-    advice = wait_until_safe(ask, patience)
+    advice = wait_until_safe(ask, max(patience, client.first_seconds_left()))
     if choose and advice.safe:
         show(advice.id)
         if advice.unchecked:

@@ -57,6 +57,12 @@ class WritePeriods(Struct, frozen=True):
     periods: tuple[WritePeriod, ...]
 
 
+class Uptime(Struct, frozen=True):
+    """How long the sidecar has been running."""
+
+    seconds: float
+
+
 class ActiveOverride(Struct, frozen=True):
     """An active override. ``set_at`` and ``expires_at`` are Unix times in seconds."""
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import re
+import time
 from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
 from typing import Annotated, Final
@@ -32,6 +33,7 @@ from raft_exporter.views.api_responses import (
     Events,
     OverrideCleared,
     OverrideSet,
+    Uptime,
     WritePeriods,
     named_events,
 )
@@ -100,6 +102,7 @@ class Handlers:
         self._parts = parts
         self._access = access
         self._reading = asyncio.Lock()
+        self._started_at = time.monotonic()
 
     def routes(self) -> list[web.RouteDef]:
         """Return all routes of the API."""
@@ -115,6 +118,7 @@ class Handlers:
             web.get("/api/v1/writes", self._writes),
             web.get("/api/v1/evidence", self._evidence),
             web.get("/api/v1/checkup", self._checkup),
+            web.get("/api/v1/uptime", self._uptime),
             web.get("/api/v1/safe-to-restart", self._safe_to_restart),
             web.get("/api/v1/safe-to-restart/{peer:[^/]*}", self._safe_to_restart),
             web.get("/api/v1/configuration", self._configuration),
@@ -199,6 +203,9 @@ class Handlers:
 
     async def _checkup(self, _: web.Request) -> web.Response:
         return _json(self._parts.checkup())
+
+    async def _uptime(self, _: web.Request) -> web.Response:
+        return _json(Uptime(time.monotonic() - self._started_at))
 
     async def _safe_to_restart(self, request: web.Request) -> web.Response:
         name = request.match_info.get("peer")

@@ -35,6 +35,7 @@ from raft_exporter.views.api_responses import (
     Fault,
     OverrideCleared,
     OverrideSet,
+    Uptime,
 )
 from raft_exporter.views.cluster_view import ClusterView, HealthView
 from raft_exporter.views.discovery import TargetGroup
@@ -47,6 +48,8 @@ MAX_BODY: Final = 3 * 1024 * 1024
 """Bytes of an answer. That of a cluster with 150 members has 2 MiB."""
 _MAX_EVIDENCE: Final = 32 * 1024 * 1024
 _MAX_REASON: Final = 1500
+_FIRST_SECONDS: Final = 10.0
+"""After its start, a sidecar needs up to this long to hear from its node and from the other sidecars."""
 
 _HINT: Final = " (set RAFT_EXPORTER_TOKEN, or RAFT_EXPORTER_USER and RAFT_EXPORTER_PASSWORD)"
 _SOCKET_HINT: Final = f" (or run this as a user who may open {unix_socket.SOCKET})"
@@ -63,6 +66,7 @@ _CLUSTER: Final = Decoder(ClusterView)
 _HEALTH: Final = Decoder(HealthView)
 _EVENTS: Final = Decoder(Events)
 _CHECKUP: Final = Decoder(Checkup)
+_UPTIME: Final = Decoder(Uptime)
 _ADVICE: Final = Decoder(RestartAdvice)
 _OVERRIDES: Final = Decoder(ActiveOverrides)
 _SET: Final = Decoder(OverrideSet)
@@ -157,6 +161,14 @@ class SidecarClient:
     def health(self) -> HealthView:
         """Return the active health checks."""
         return self._request("GET", "health", _HEALTH)
+
+    def first_seconds_left(self) -> float:
+        """Return how long a sidecar that has just started may still lack evidence. This never fails."""
+        try:
+            uptime = self._request("GET", "uptime", _UPTIME).seconds
+        except ClientError:
+            return 0.0
+        return min(max(_FIRST_SECONDS - uptime, 0.0), _FIRST_SECONDS)
 
     def events(self, after: int, limit: int, peer: str | None) -> Events:
         """Return the latest ``limit`` events after the event number ``after``, of all members or of one."""

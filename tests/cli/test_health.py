@@ -5,6 +5,7 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.web.client import SidecarClient
 from tests.cli.commands import API, answer, failure, run
 from tests.web.fake_sidecar import offline_check
 
@@ -44,6 +45,7 @@ SOLVED = replace(OFFLINE, summary="n3 was offline.", ends_in_seconds=110.0)
 )
 def test_each_problem_is_shown_and_the_exit_code_is_the_severity(requests_mock, found, code, output):
     answer(requests_mock, "health", found)
+    requests_mock.get(f"{API}/uptime", status_code=404, json={"error": "Not Found"})  # as a released sidecar
     result = run("health")
     assert (result.exit_code, result.output) == (code, output)
     assert msgspec.json.decode(run("health", "--json").output, type=HealthView) == found
@@ -68,3 +70,26 @@ def test_a_sidecar_that_does_not_answer_is_unknown(requests_mock):
 
 def test_invalid_credentials_are_unknown_and_no_warning():
     assert "expected both RAFT_EXPORTER_USER" in failure("health", code=3, RAFT_EXPORTER_USER="ann")
+
+
+@pytest.mark.parametrize(
+    ("uptime", "known_after", "code", "waited"),
+    [(0.5, 2.0, 0, 2.0), (4.0, 60.0, 3, 6.0), (10.0, 2.0, 3, 0.0), (-1e9, 60.0, 3, 10.0)],
+)
+def test_it_waits_out_the_first_seconds_of_a_sidecar(
+    requests_mock, clock, *, uptime, known_after, code, waited
+):
+    answer(requests_mock, "uptime", {"seconds": uptime})
+    answer(requests_mock, "health", HealthView("unknown", (), "n2 is unknown."))
+    clock.at = [(known_after, lambda: answer(requests_mock, "health", HealthView("ok", ())))]
+    assert (run("health").exit_code, clock.now - 100.0) == (code, waited)
+
+
+def test_a_problem_in_the_first_seconds_is_shown_at_once(requests_mock, clock):
+    answer(requests_mock, "uptime", {"seconds": 0.5})
+    answer(requests_mock, "health", HealthView("critical", (OFFLINE,)))
+    assert (run("health").exit_code, clock.now) == (2, 100.0)
+
+
+def test_a_sidecar_reports_that_it_has_just_started(sidecar):
+    assert 0.0 < SidecarClient(sidecar.url).first_seconds_left() < 10.0

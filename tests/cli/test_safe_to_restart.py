@@ -9,6 +9,11 @@ from tests.cli.commands import API, answer, run
 from tests.web.fake_sidecar import cluster, member, offline_check
 
 
+@pytest.fixture(autouse=True)
+def long_ago_started(requests_mock):
+    answer(requests_mock, "uptime", {"seconds": 3600.0})
+
+
 def advise(requests_mock, peer, *reasons, path=None, **facts):
     """Let the sidecar answer about a member, under its id or another ``path``."""
     advice = {
@@ -88,6 +93,14 @@ def test_it_does_not_wait_for_longer_than_allowed(requests_mock, clock):
     advise(requests_mock, "n2", "n3 is recovering.")
     assert ask("n2", "--wait", "10m").exit_code == 1
     assert clock.now == 700.0
+
+
+@pytest.mark.parametrize(("safe_after", "code", "waited"), [(3.0, 0, 5.0), (60.0, 1, 9.0)])
+def test_it_waits_out_the_first_seconds_of_a_sidecar(requests_mock, clock, safe_after, code, waited):
+    answer(requests_mock, "uptime", {"seconds": 1.0})
+    advise(requests_mock, "n2", "This sidecar has just started.")
+    clock.at = [(safe_after, lambda: advise(requests_mock, "n2"))]
+    assert (ask("n2").exit_code, clock.now - 100.0) == (code, waited)
 
 
 def test_the_default_is_the_server_of_the_sidecar(requests_mock, clock):

@@ -40,6 +40,7 @@ ROUTES = {
     ("GET", "/api/openapi.json"): READ,
     ("GET", "/api/v1/cluster"): READ,
     ("GET", "/api/v1/checkup"): READ,
+    ("GET", "/api/v1/uptime"): READ,
     ("GET", "/api/v1/writes"): READ,
     ("GET", "/api/v1/health"): READ,
     ("GET", "/api/v1/configuration"): READ,
