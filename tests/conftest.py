@@ -9,7 +9,7 @@ import coverage
 import pytest
 from hypothesis import settings
 
-from raft_exporter.runtime import unix_socket
+from raft_exporter.runtime import units, unix_socket
 from raft_exporter.sources.node_api.finder import Finder
 from tests.lab.home import Home
 from tests.lab.network import Network
@@ -56,6 +56,7 @@ def pytest_collection_finish() -> None:
 def no_default_socket(monkeypatch: pytest.MonkeyPatch) -> None:
     """Separate the tests from sidecars that run on this machine. This path can't be created or opened."""
     monkeypatch.setattr(unix_socket, "SOCKET", "/dev/null/sidecar.sock")
+    monkeypatch.setattr(units, "ROOT", Path("/dev/null"))
 
 
 @pytest.fixture(autouse=True)

@@ -12,6 +12,7 @@ contents:
   - {src: build/packages/raft-exporter, dst: /opt/raft-exporter, type: tree}
   - {src: /opt/raft-exporter/bin/raft-exporter, dst: /usr/bin/raft-exporter, type: symlink}
   - {src: build/packages/raft-exporter/systemd/raft-exporter.service, dst: /usr/lib/systemd/system/raft-exporter.service}
+  - {src: build/packages/raft-exporter/systemd/raft-exporter.service, dst: /usr/lib/systemd/system/raft-exporter@.service}
   - {src: build/packages/raft-exporter/systemd/sysusers.d/raft-exporter.conf, dst: /usr/lib/sysusers.d/raft-exporter.conf}
 scripts:
   postinstall: deploy/packages/postinstall

@@ -33,6 +33,8 @@ Each option has an environment variable `RAFT_EXPORTER_<COMMAND>_<OPTION>`, such
 _CONNECTION: Final = f"""\
 By default, they use the sidecar on this host: its Unix socket `{SOCKET}` if you can open it, else
 `{LOCAL_URL}`. If it requires authentication, set `{TOKEN}`, or `{USER}` and `{PASSWORD}`, in the environment.
+On a host with [several systems](installation.md#several-systems-on-one-host), they use the sidecar with
+the lowest port, and name the others on standard error.
 """
 
 

@@ -25,6 +25,7 @@ from raft_exporter.config.schema import WITHOUT_EFFECT
 from raft_exporter.config.urls import parse_api_url, parse_node_url
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.text import unexpected
+from raft_exporter.runtime.units import own_instance
 
 TOKEN: Final = "RAFT_EXPORTER_TOKEN"  # noqa: S105 - the name of the variable
 """The environment variable with the bearer token, for the sidecar and for the commands that query it."""
@@ -116,6 +117,16 @@ def with_flags(config: Config, flags: RunFlags) -> Config:
     if program is not None and not program.names_members and not (config.peers and config.node.raft):
         example = "--raft HOST:PORT for this node, and --peer ID=HOST:PORT for the others"
         raise ConfigError([f"{program.title} does not report its members: add {example}"])
+    return config
+
+
+def with_unit_files(config: Config, environment: Mapping[str, str]) -> Config:
+    """Give an instance of the template unit its own socket and database, unless they are configured."""
+    unit = own_instance(environment)
+    if unit and config.web.socket is None:
+        config = _set(config, "web.socket", str(unit.socket))
+    if unit and config.store.path is None:
+        config = _set(config, "store.path", str(unit.database))
     return config
 
 

@@ -5,8 +5,9 @@ from __future__ import annotations
 import signal
 import sys
 import time
-from contextlib import suppress
-from typing import Final
+from collections.abc import Mapping
+from contextlib import ExitStack, suppress
+from typing import Final, NamedTuple
 
 import click
 from msgspec.structs import replace
@@ -14,8 +15,8 @@ from msgspec.structs import replace
 from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.output import show
 from raft_exporter.cli.override import author_option, describe_sharing
-from raft_exporter.cli.safe_to_restart import THIS_NODE, described, wait_until_safe
-from raft_exporter.cli.sidecar_options import with_client
+from raft_exporter.cli.safe_to_restart import THIS_NODE, are_safe, described, named, wait_until_safe
+from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.cluster.override import IGNORE, MAX_SECONDS
 from raft_exporter.health.advice.restart import RestartAdvice
@@ -30,6 +31,19 @@ _STOP_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 _RESERVED_WITHIN: Final = 10.0
 """Seconds that the sidecars get for the reservation, however short the wait is."""
 _INTERVAL: Final = 0.25
+
+_whole_host_option: Final = click.option(
+    "--whole-host", is_flag=True, help="Cover the servers of all sidecars on this host, as for a reboot."
+)
+
+
+class _Turn(NamedTuple):
+    """The override with which a member waits for its restart. ``is_own``: this command has set it."""
+
+    client: SidecarClient
+    peer: str
+    override: ActiveOverride
+    is_own: bool
 
 
 @click.group()
@@ -60,9 +74,17 @@ def maintenance() -> None:
 )
 @click.option("--reason", default="maintenance", show_default=True, help="Reason, shown to others.")
 @author_option
-@with_client
+@_whole_host_option
+@with_choice
 def start(
-    client: SidecarClient, member: str, *, seconds: float, patience: float, reason: str, author: str
+    sidecars: SidecarChoice,
+    member: str,
+    *,
+    seconds: float,
+    patience: float,
+    reason: str,
+    author: str,
+    whole_host: bool,
 ) -> None:
     """Wait until MEMBER can be stopped without risking the quorum, and mute its alerts.
 
@@ -71,48 +93,85 @@ def start(
     and caught up. The exit code is 1 if it was not safe and reserved in time. An override of the member that
     lasts longer stays as it is.
     """
-    peer = client.restart_advice(member).id
-    previous = _override_of(client, peer)
-    advice: RestartAdvice | None = None
-    if previous is not None and previous.expires_in_seconds >= patience + seconds:
-        override = previous  # it mutes the alerts, and reserves the restart
-        advice = _wait_for_turn(client, peer, patience)
-    else:
-        _interrupt_on_signals()
-        began, own = time.monotonic(), None
-        try:
-            override = own = client.set_override(
-                peer, IGNORE, patience + seconds, author, reason, until_online=True
-            ).override
-            advice = _wait_for_turn(client, peer, patience)
-        finally:
-            if (advice is None or not advice.safe) and _is_active(client, peer, own, (author, reason)):
-                _restore(client, peer, previous, time.monotonic() - began, author)
+    clients = _clients(sidecars, member, whole_host=whole_host)
+    began = time.monotonic()
+    turns: dict[str, _Turn] = {}
+    with ExitStack() as undo:
+        # One after the other, in the same order on each host. Otherwise, two hosts could wait for each other.
+        for system, client in clients.items():
+            left = max(patience - (time.monotonic() - began), 0.0) if turns else patience
+            turns[system] = _queue(client, member, patience + seconds, undo, author=author, reason=reason)
+            advice = _wait_for_turns(turns, left)
+            if not are_safe(advice.values()):
+                break
+        else:
+            undo.pop_all()
     terminal = Terminal()
-    terminal.show(*described(advice))
-    if not advice.safe:
+    if not are_safe(advice.values()):
+        terminal.show(*described(advice))
         sys.exit(1)
-    terminal.show(Paragraph(_muted(override, own=override is not previous)))
-    _warn_if_local(client, advice, override)
+    for system, turn in turns.items():
+        terminal.show(*described({system: advice[system]}), Paragraph(_muted(turn.override, own=turn.is_own)))
+        _warn_if_local(turn.client, advice[system], turn.override)
 
 
 @maintenance.command(epilog="Example: raft-exporter maintenance end n2")
 @click.argument("member", required=False, default=THIS_NODE)
 @click.option("--reason", help="Reason, shown to others.")
 @author_option
-@with_client
-def end(client: SidecarClient, member: str, reason: str | None, author: str) -> None:
+@_whole_host_option
+@with_choice
+def end(sidecars: SidecarChoice, member: str, reason: str | None, author: str, *, whole_host: bool) -> None:
     """End the maintenance of MEMBER before it ends by itself.
 
     MEMBER is its id, name, address or host. Default: the server of this sidecar.
     """
+    failures: list[ClientError] = []
+    for system, client in _clients(sidecars, member, whole_host=whole_host).items():
+        try:
+            _end(client, system, member, reason, author)
+        except ClientError as error:  # the other maintenances must still end
+            failures.append(error)
+    if failures:
+        raise failures[0]
+
+
+def _end(client: SidecarClient, system: str, member: str, reason: str | None, author: str) -> None:
     advice = client.restart_advice(member)
-    override = _override_of(client, advice.id)
-    if override is not None and override.until_online is False:
-        show(f"{advice.name} is not in maintenance. Its override by {override.author} stays.")
-        return
-    client.clear_override(advice.id, author, reason)
-    show(f"the maintenance of {advice.name} has ended")
+    override, name = _override_of(client, advice.id), named(advice, system)
+    if override is None and system:
+        show(f"{name} is not in maintenance")  # it ends by itself, and not at the same time for each system
+    elif override is not None and override.until_online is False:
+        show(f"{name} is not in maintenance. Its override by {override.author} stays.")
+    else:
+        client.clear_override(advice.id, author, reason)
+        show(f"the maintenance of {name} has ended")
+
+
+def _clients(sidecars: SidecarChoice, member: str, *, whole_host: bool) -> dict[str, SidecarClient]:
+    if whole_host and (member or sidecars.url):
+        raise click.UsageError("--whole-host is for this host: expected no MEMBER and no --url")
+    return sidecars.all(with_copies=True) if whole_host else {"": sidecars.one()}
+
+
+def _queue(
+    client: SidecarClient, member: str, seconds: float, undo: ExitStack, *, author: str, reason: str
+) -> _Turn:
+    """Mute a member for some seconds, which also asks for its turn. ``undo`` takes that back."""
+    peer = client.restart_advice(member).id
+    previous = _override_of(client, peer)
+    if previous is not None and previous.expires_in_seconds >= seconds:
+        return _Turn(client, peer, previous, is_own=False)  # it mutes the alerts, and reserves the restart
+    _interrupt_on_signals()
+    began, own = time.monotonic(), None
+
+    @undo.callback
+    def take_back() -> None:
+        if _is_active(client, peer, own, (author, reason)):
+            _restore(client, peer, previous, time.monotonic() - began, author)
+
+    own = client.set_override(peer, IGNORE, seconds, author, reason, until_online=True).override
+    return _Turn(client, peer, own, is_own=True)
 
 
 def _warn_if_local(client: SidecarClient, advice: RestartAdvice, override: ActiveOverride) -> None:
@@ -126,18 +185,22 @@ def _warn_if_local(client: SidecarClient, advice: RestartAdvice, override: Activ
             show(f"raft-exporter: warning: the other hosts can't end this maintenance. {where}", err=True)
 
 
-def _wait_for_turn(client: SidecarClient, peer: str, patience: float) -> RestartAdvice:
-    """Return an advice that is safe only if the other sidecars have also reserved the restart."""
+def _wait_for_turns(turns: Mapping[str, _Turn], patience: float) -> dict[str, RestartAdvice]:
+    """Return the advice of each system. It is safe only if the other sidecars have reserved the restart."""
 
-    def ask() -> RestartAdvice:
-        advice = client.restart_advice(peer)
+    def advice_of(turn: _Turn) -> RestartAdvice:
+        advice = turn.client.restart_advice(turn.peer)
         return replace(advice, safe=False, reasons=(advice.not_reserved,)) if _is_pending(advice) else advice
 
+    *_, last = turns.values()
     began = time.monotonic()
     with suppress(ClientError):  # the wait below reports it
-        while time.monotonic() - began < _RESERVED_WITHIN and _is_pending(client.restart_advice(peer)):
+        while time.monotonic() - began < _RESERVED_WITHIN and _is_pending(
+            last.client.restart_advice(last.peer)
+        ):
             time.sleep(_INTERVAL)
-    return wait_until_safe(ask, max(patience - (time.monotonic() - began), 0.0))
+    left = max(patience - (time.monotonic() - began), 0.0)
+    return wait_until_safe(lambda: {system: advice_of(turn) for system, turn in turns.items()}, left)
 
 
 def _is_pending(advice: RestartAdvice) -> bool:

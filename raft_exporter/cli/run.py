@@ -17,7 +17,7 @@ import click
 
 from raft_exporter import config as configuration
 from raft_exporter.cli.earlier_options import EarlierOptions
-from raft_exporter.cli.flags import TOKEN, variables_without_effect, with_flags
+from raft_exporter.cli.flags import TOKEN, variables_without_effect, with_flags, with_unit_files
 from raft_exporter.config import Config
 from raft_exporter.config.programs import SYSTEM_NAMES
 from raft_exporter.config.protection import check_kept, in_use
@@ -134,7 +134,7 @@ def run(config: Path | None, **flags: str | tuple[str, ...] | None) -> None:
         new = configuration.load(config, warn) if config else Config()
         check_kept(in_use({"keys": loaded != Config()}), in_use({"keys": new != Config()}), f"{config}: ")
         loaded = new
-        return with_flags(new, flags)
+        return with_flags(with_unit_files(new, os.environ), flags)
 
     _use_one_heap()
     warnings = list(variables_without_effect(os.environ))

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Callable, Iterator, Sequence
-from functools import partial
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
 import click
@@ -13,7 +12,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.output import show
-from raft_exporter.cli.sidecar_options import with_client
+from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.runtime.errors import ClientError, UnknownMemberError
@@ -48,37 +47,54 @@ THIS_NODE: Final = ""
     help="Print only which of these MEMBERs to restart next. The leader comes last. "
     "Without a MEMBER, choose from all members and print the id.",
 )
-@with_client
+@with_choice
 def safe_to_restart(
-    client: SidecarClient, members: tuple[str, ...], *, patience: float, choose: bool
+    sidecars: SidecarChoice, members: tuple[str, ...], *, patience: float, choose: bool
 ) -> None:
     """Check that a restart of a server keeps the quorum.
 
-    MEMBER is its id, name, address or host. Default: the server of this sidecar. The exit code is 1 if a
-    restart is not safe now, and the output says why. All other voters must be online, and their logs known
-    and up to date. Only clusters of seven or more voters may have another failure.
+    MEMBER is its id, name, address or host. Default: the server of this sidecar, or all servers of a host
+    with several template units. The exit code is 1 if a restart is not safe now, and the output says why. All
+    other voters must be online, and their logs known and up to date. Only clusters of seven or more voters
+    may have another failure.
     """
     if len(members) > 1 and not choose:
         raise click.UsageError("expected one MEMBER, or --next")
-    ask = (
-        partial(next_advice, client, members)
-        if choose
-        else partial(client.restart_advice, members[0] if members else THIS_NODE)
-    )
-    advice = wait_until_safe(ask, max(patience, client.first_seconds_left()))
-    if choose and advice.safe:
-        show(advice.id)
-        if advice.unchecked:
-            show(advice.unchecked, err=True)
+    clients = {"": sidecars.one()} if members or choose else sidecars.all()
+    member = members[0] if members else THIS_NODE
+
+    def ask() -> dict[str, RestartAdvice]:
+        return {
+            system: next_advice(client, members) if choose else client.restart_advice(member)
+            for system, client in clients.items()
+        }
+
+    advice = wait_until_safe(ask, max(patience, *(each.first_seconds_left() for each in clients.values())))
+    if choose and are_safe(advice.values()):
+        show(advice[""].id)
+        if advice[""].unchecked:
+            show(advice[""].unchecked, err=True)
         return
     Terminal().show(*described(advice))
-    if not advice.safe:
+    if not are_safe(advice.values()):
         sys.exit(1)
 
 
-def described(advice: RestartAdvice) -> Iterator[Paragraph]:
-    """Yield the lines of the advice."""
-    return map(Paragraph, _lines(advice))
+def are_safe(advice: Iterable[RestartAdvice]) -> bool:
+    """Return whether all these restarts are safe."""
+    return all(each.safe for each in advice)
+
+
+def described(advice: Mapping[str, RestartAdvice]) -> Iterator[Paragraph]:
+    """Yield the lines of the advice of each system. A yes is not shown beside a no."""
+    refusals = {system: each for system, each in advice.items() if not each.safe}
+    for system, each in (refusals or advice).items():
+        yield from map(Paragraph, _lines(replace(each, name=named(each, system))))
+
+
+def named(advice: RestartAdvice, system: str) -> str:
+    """Return the name of the member, with its system if the command asks several."""
+    return f"{advice.name} ({system})" if system else advice.name
 
 
 def _lines(advice: RestartAdvice) -> list[str]:
@@ -109,13 +125,14 @@ def next_advice(client: SidecarClient, members: Sequence[str]) -> RestartAdvice:
     return next((each for each in first if each.safe), first[0])
 
 
-def wait_until_safe(ask: Callable[[], RestartAdvice], patience: float) -> RestartAdvice:
-    """Return an advice that was safe for a while, or the last one after ``patience`` seconds.
+def wait_until_safe(ask: Callable[[], dict[str, RestartAdvice]], patience: float) -> dict[str, RestartAdvice]:
+    """Return the advice of each system when all were safe for a while, or after ``patience`` seconds.
 
     Meanwhile, print what it waits for to standard error.
     """
     began = time.monotonic()
-    chosen, safe_since = "", began
+    chosen: list[str] = []
+    safe_since = began
     shown, shown_at = "", began
     while True:
         now = time.monotonic()
@@ -124,18 +141,26 @@ def wait_until_safe(ask: Callable[[], RestartAdvice], patience: float) -> Restar
         except ClientError as error:
             if now - began >= patience or isinstance(error, UnknownMemberError):
                 raise
-            chosen, obstacle = "", str(error)
+            chosen, obstacle = [], str(error)
         else:
-            obstacle = " ".join(advice.reasons)
-            if not advice.safe:
-                chosen = ""
+            obstacle, ids = _obstacle(advice), [each.id for each in advice.values()]
+            if not are_safe(advice.values()):
+                chosen = []
                 if now - began >= patience:
                     return advice
-            elif advice.id != chosen:
-                chosen, safe_since = advice.id, now
+            elif ids != chosen:
+                chosen, safe_since = ids, now
             elif now - safe_since >= _CONFIRMED_AFTER:
                 return advice
         if obstacle and (obstacle != shown or now - shown_at >= _REPEAT):
             show(f"waiting, {duration(began + patience - now)} left: {obstacle}", err=True)
             shown, shown_at = obstacle, now
         time.sleep(_INTERVAL)
+
+
+def _obstacle(advice: Mapping[str, RestartAdvice]) -> str:
+    return " ".join(
+        f"{system and f'{system}: '}{' '.join(each.reasons)}"
+        for system, each in advice.items()
+        if each.reasons
+    )

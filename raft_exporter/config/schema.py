@@ -291,7 +291,8 @@ class WebConfig(Struct, frozen=True):
         SocketPath | None,
         Meta(
             description="Unix socket for commands on the same host. Users who can open it can set overrides. "
-            f"An empty string disables it. Default: '{SOCKET}', if possible."
+            f"An empty string disables it. Default: '{SOCKET}', if possible. An instance of the "
+            "template unit has its own."
         ),
     ] = None
     token_file: Annotated[
@@ -447,8 +448,8 @@ class StoreConfig(Struct, frozen=True):
     path: Annotated[
         FilePath | None,
         Meta(
-            description="Database file. Without it, nothing is stored. The sidecar renames a damaged file, "
-            "and creates a new one."
+            description="Database file. Without it, only an instance of the template unit stores anything. "
+            "The sidecar renames a damaged file, and creates a new one."
         ),
     ] = None
     journal_rows: Annotated[

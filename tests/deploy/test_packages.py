@@ -10,7 +10,11 @@ import yaml
 
 ROOT = Path(__file__).parents[2]
 PACKAGE = yaml.safe_load((ROOT / "deploy/packages/nfpm.yaml").read_text())
-FILES = {"etc/raft-exporter/raft-exporter.yml", "var/lib/raft-exporter/raft-exporter.db"}
+FILES = {
+    "etc/raft-exporter/raft-exporter.yml",
+    "var/lib/raft-exporter/raft-exporter.db",
+    "var/lib/raft-exporter@nomad/raft-exporter.db",
+}
 STEPS = {
     "deb upgrade": ["preremove upgrade", "postremove upgrade", "postinstall configure"],
     "rpm upgrade": ["postinstall 2", "preremove 1", "postremove 1"],
@@ -36,9 +40,9 @@ def run(root, steps):
     [
         ("deb upgrade", ["try-restart"], FILES),
         ("rpm upgrade", ["try-restart"], FILES),
-        ("deb removal", ["disable", "stop"], FILES),
-        ("rpm removal", ["disable", "stop"], FILES),
-        ("deb purge", ["disable", "stop"], set()),
+        ("deb removal", ["disable", "disable", "stop"], FILES),
+        ("rpm removal", ["disable", "disable", "stop"], FILES),
+        ("deb purge", ["disable", "disable", "stop"], set()),
     ],
 )
 def test_only_a_removal_stops_the_sidecar_and_only_a_purge_deletes_its_files(tmp_path, change, actions, kept):

@@ -18,6 +18,10 @@ from tests.lab.raftnodes.cluster import Settings
 pytestmark = pytest.mark.slow
 
 
+def advice_of(client, members):
+    return {"": next_advice(client, members)}
+
+
 @pytest.fixture(scope="module")
 def cluster(module_home, raftnodes):
     return module_home.cluster()
@@ -30,7 +34,7 @@ def test_one_node_after_the_other_restarts_and_the_leader_last(home, raftnodes):
     with Writer(cluster.nodes.values()) as writer:
         while left:
             client = cluster.sidecars[left[-1]].client
-            advice = wait_until_safe(partial(next_advice, client, left), PATIENCE)
+            advice = wait_until_safe(partial(advice_of, client, left), PATIENCE)[""]
             assert advice.safe, advice.reasons
             assert client.cluster().quorum.failure_tolerance == 2
             cluster.nodes[advice.id].stop()

@@ -1,0 +1,58 @@
+"""The sidecars that systemd runs on this host."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import Final, NamedTuple
+from urllib.parse import urlsplit
+
+from raft_exporter import config as configuration
+from raft_exporter.config import Config
+from raft_exporter.config.addresses import parse_listen_address
+from raft_exporter.config.schema import DEFAULT_LISTEN
+from raft_exporter.runtime.errors import ConfigError
+from raft_exporter.runtime.this_host import is_local_url
+from raft_exporter.runtime.units import PLAIN, Unit, units
+
+_LAST: Final = 1 << 16
+
+
+class HostSidecar(NamedTuple):
+    """The sidecar of a unit. ``port`` is None if this user can't read its configuration."""
+
+    unit: Unit
+    url: str
+    port: int | None
+
+    def is_at(self, url: str) -> bool:
+        """Return whether a URL leads to this sidecar."""
+        return url == self.url or (is_on_host(url) and (urlsplit(url).port or -1) == self.port)
+
+
+def is_on_host(url: str) -> bool:
+    """Return whether a URL is valid, and leads to this host."""
+    with suppress(ValueError):
+        return urlsplit(url).port != 0 and is_local_url(url)
+    return False
+
+
+def host_sidecars() -> list[HostSidecar]:
+    """Return the sidecars in the order of their ports, which is the same on all hosts of a cluster."""
+    return sorted(map(sidecar_of, units()), key=lambda sidecar: sidecar.port or _LAST)
+
+
+def sidecar_of(unit: Unit) -> HostSidecar:
+    """Return how commands reach the sidecar of a unit."""
+    try:
+        config = configuration.load(unit.config)
+    except ConfigError:
+        return HostSidecar(unit, f"unix:{unit.socket}", None)
+    has_default_socket = config.web.socket is None and (unit.instance or unit == PLAIN)
+    socket = str(unit.socket) if has_default_socket else config.web.socket
+    port = port_of(config)
+    return HostSidecar(unit, f"unix:{socket}" if socket else f"http://127.0.0.1:{port}", port)
+
+
+def port_of(config: Config) -> int:
+    """Return the first TCP port of a sidecar."""
+    return parse_listen_address((config.web.listen or (DEFAULT_LISTEN,))[0])[1]
