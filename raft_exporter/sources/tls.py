@@ -26,14 +26,17 @@ _SIGNS: Final = {
 """The meaning of OpenSSL's X509_V_ERR codes."""
 
 
-def tls_context(tls: TlsConfig) -> ssl.SSLContext:
-    """Create the context for client connections. NodeError if a file is not valid."""
+def tls_context(tls: TlsConfig, authorities: str | None = None) -> ssl.SSLContext:
+    """Create the context for client connections. NodeError if a file is not valid.
+
+    ``authorities`` are trusted CAs as PEM, in place of a file.
+    """
     file = None
     try:
         for file in filter(None, tls.files):
             Path(file).open("rb").close()  # OpenSSL does not say which file is missing
         file = tls.ca_file
-        context = ssl.create_default_context(cafile=file)
+        context = ssl.create_default_context(cafile=file, cadata=authorities)
         if tls.cert_file is not None:
             file = tls.cert_file
             context.load_cert_chain(file, tls.key_file, password=_no_passphrase)
@@ -43,6 +46,8 @@ def tls_context(tls: TlsConfig) -> ssl.SSLContext:
         raise NodeError("tls", f"TLS files: {reason}: {file}") from error
     # Python 3.13 rejects private CAs without a key usage or authority key identifier. Go and curl do not.
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    # An issuing CA is enough without its root, as for Go. Python does that only since 3.13.
+    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     if not tls.verify:
         context.check_hostname = False
         context.verify_mode = ssl.CERT_NONE

@@ -3,17 +3,18 @@
 import ssl
 
 import pytest
+import trustme
 
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.runtime.errors import NodeError
-from raft_exporter.sources.tls import tls_context
+from raft_exporter.sources.tls import TlsLayer, tls_context
 
 
 def test_private_cas_without_optional_extensions_are_accepted(monkeypatch):
     create = ssl.create_default_context
 
-    def create_as_python_313(cafile=None):
-        context = create(cafile=cafile)
+    def create_as_python_313(**trusted):
+        context = create(**trusted)
         context.verify_flags |= ssl.VERIFY_X509_STRICT | ssl.VERIFY_X509_PARTIAL_CHAIN
         return context
 
@@ -22,6 +23,22 @@ def test_private_cas_without_optional_extensions_are_accepted(monkeypatch):
     assert not context.verify_flags & ssl.VERIFY_X509_STRICT
     assert context.verify_flags & ssl.VERIFY_X509_PARTIAL_CHAIN
     assert context.verify_mode is ssl.CERT_REQUIRED
+
+
+def test_the_issuing_ca_is_enough_without_its_root(tmp_path):
+    issuer = trustme.CA().create_child_ca()
+    issuer.cert_pem.write_to_path(tmp_path / "ca.pem")
+    server = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+    issuer.issue_cert("a.example").configure_cert(server)
+    incoming, outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
+    accepting = server.wrap_bio(incoming, outgoing, server_side=True)
+    client = TlsLayer(tls_context(TlsConfig(ca_file=str(tmp_path / "ca.pem"))), "a.example")
+    client.begin()
+    incoming.write(client.outgoing())
+    with pytest.raises(ssl.SSLWantReadError):
+        accepting.do_handshake()
+    client.received(outgoing.read())
+    assert client.established
 
 
 @pytest.mark.parametrize("name", ["missing", "empty"])
