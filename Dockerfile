@@ -16,7 +16,7 @@ COPY rules/*.yml rules/
 COPY rules/optional rules/optional/
 COPY docs/*.md docs/
 COPY deploy/alertmanager deploy/alertmanager
-COPY deploy/examples/openbao/policy.hcl deploy/examples/openbao/
+COPY deploy/examples deploy/examples
 COPY grafana/dashboards grafana/dashboards
 COPY grafana/provisioning grafana/provisioning
 RUN /build/bin/pip wheel --no-deps --no-build-isolation --no-index --wheel-dir /dist . \

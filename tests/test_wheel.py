@@ -10,6 +10,7 @@ import pytest
 import requests
 
 from raft_exporter import __version__
+from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS
 from raft_exporter.demo.cluster import Process, until
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.packaged_files import RULE_FILES
@@ -149,9 +150,12 @@ def test_the_installed_sidecar_serves_metrics_and_the_status_page_and_is_healthy
     assert run(program, "healthcheck", "--url", url, cwd=tmp_path) == f"{url}/-/healthy: ok\n"
 
 
-def test_the_wheel_contains_the_files_of_the_demo_and_the_licence(wheel):
+def test_the_wheel_contains_the_files_of_the_demo_and_of_setup_and_the_licence(wheel):
     inside = contents(wheel)
-    for place in ("deploy/alertmanager/alertmanager.yml", "deploy/examples/openbao/policy.hcl"):
+    for place in (
+        "deploy/alertmanager/alertmanager.yml",
+        *(f"deploy/examples/{each}/policy.hcl" for each in SERVER_SYSTEMS),
+    ):
         assert inside[f"raft_exporter/{place}"] == (ROOT / place).read_bytes()
     information = f"raft_exporter-{__version__}.dist-info"
     assert inside[f"{information}/licenses/LICENSE"] == (ROOT / "LICENSE").read_bytes()

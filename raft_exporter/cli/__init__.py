@@ -18,7 +18,7 @@ from raft_exporter.cli.exit_codes import reported
 
 _CONTEXT: Final = {"auto_envvar_prefix": "RAFT_EXPORTER", "help_option_names": ["-h", "--help"]}
 _TASKS: Final = {
-    "Set up": ("run", "check-config", "rules", "dashboards", "demo"),
+    "Set up": ("setup", "run", "check-config", "rules", "dashboards", "demo"),
     "Check the monitoring": ("doctor", "test-alert", "healthcheck", "probe"),
     "Handle an incident": ("health", "status", "events", "recovery-plan"),
     "Do planned work": ("safe-to-restart", "maintenance", "override"),
@@ -65,6 +65,6 @@ class _Main(click.Group):
 def main() -> None:
     """Monitor HashiCorp Raft clusters with Prometheus.
 
-    "run" starts the sidecar. The other commands query a running sidecar, check its configuration, or write
-    the alert rules and dashboards.
+    "setup" sets up the sidecars of a host, and "run" starts one. The other commands query a running sidecar,
+    check its configuration, or write the alert rules and dashboards.
     """

@@ -48,13 +48,13 @@ def doctor(client: SidecarClient, *, no_log: bool, unit: str | None) -> None:
     terminal = Terminal()
     if failed:
         terminal.show(Styled("Fix this:", "bold"))
-        terminal.print(_table(failed))
+        terminal.print(checks_table(failed))
     else:
         terminal.show(Styled("The sidecar works. No check fails.", "bold"))
     for title, section in (("Optional:", optional), ("Other checks:", passed + notes)):
         if section:
             terminal.show("", Styled(title, "bold"))
-            terminal.print(_table(section))
+            terminal.print(checks_table(section))
     if found := list(problems_of(client)):
         terminal.show("", *found)
     if checkup.troubled and not no_log:
@@ -79,7 +79,7 @@ def _log(server: TroubledServer, unit: str | None, *, is_local: bool) -> Iterato
         yield f"  sudo {log.command} --lines={2 * LINES}"
 
 
-def _table(checks: Sequence[Check]) -> Table:
+def checks_table(checks: Sequence[Check]) -> Table:
     """Return the checks as a table. Those with the same hint stand together, and show it once."""
     table = Table(box=None, pad_edge=False, padding=(0, 1), show_header=False)
     table.add_column(no_wrap=True)

@@ -90,6 +90,14 @@ class UnusableDatabaseError(StoreError):
     """The file is damaged, of another program or of a later version. A retry does not help."""
 
 
+class SetupError(RaftExporterError):
+    """A host can't be set up. ``status`` is the HTTP status of a server's answer."""
+
+    def __init__(self, message: str, status: int | None = None) -> None:
+        self.is_refusal = status in {401, 403}
+        super().__init__(message)
+
+
 class DemoError(RaftExporterError):
     """The demo could not build, start or reach its cluster."""
 

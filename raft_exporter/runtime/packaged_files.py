@@ -54,9 +54,14 @@ def alertmanager_text() -> str:
     return _text("deploy/alertmanager", "alertmanager.yml")
 
 
+def policy_text(system: str) -> str:
+    """Return the minimal policy for the sidecar's token in Vault, OpenBao, Consul or Nomad."""
+    return _text(f"deploy/examples/{system}", "policy.hcl")
+
+
 def openbao_policy() -> str:
-    """Return the minimal OpenBao policy for the sidecar's token."""
-    return _text("deploy/examples/openbao", "policy.hcl")
+    """Return the policy for the demo."""
+    return policy_text("openbao")
 
 
 def write_out(directory: Path, texts: dict[str, str]) -> Iterator[Path]:

@@ -1,9 +1,10 @@
-"""Reads when the sidecar's own client certificates and CAs expire."""
+"""Reads when the sidecar's own client certificates and CAs expire, and the names in a certificate."""
 
 from __future__ import annotations
 
 import asyncio
 import base64
+import ipaddress
 import re
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
@@ -19,8 +20,9 @@ _INTERVAL: Final = 5.0
 """Seconds between two looks for changed files."""
 _MAX_BYTES: Final = 4 << 20
 _PEM: Final = re.compile(rb"-----BEGIN CERTIFICATE-----([A-Za-z0-9+/=\s]+)-----END CERTIFICATE-----")
-_VERSION, _UTC_TIME = 0xA0, 0x17
+_VERSION, _EXTENSIONS, _UTC_TIME, _DNS_NAME, _IP_ADDRESS = 0xA0, 0xA3, 0x17, 0x82, 0x87
 """Tags of DER."""
+_ALTERNATIVE_NAMES: Final = bytes((0x55, 0x1D, 0x11))
 
 
 class CertificateFiles:
@@ -67,12 +69,33 @@ def read(key: str, path: str) -> CertificateFile | None:
     return None
 
 
+def names_in(der: bytes) -> list[str]:
+    """Return the DNS names and IP addresses of a certificate (RFC 5280, 4.2.1.6). Empty if it is damaged."""
+    with suppress(ValueError, LookupError):
+        for _, extension in _content(dict(_signed_part(der))[_EXTENSIONS]):
+            (_, kind), *_, (_, value) = _elements(extension)
+            if kind == _ALTERNATIVE_NAMES:
+                return [
+                    name.decode().lower() if tag == _DNS_NAME else str(ipaddress.ip_address(name))
+                    for tag, name in _content(value)
+                    if tag in {_DNS_NAME, _IP_ADDRESS}
+                ]
+    return []
+
+
+def _content(der: bytes) -> list[tuple[int, bytes]]:
+    """Return the elements of a sequence."""
+    return _elements(_elements(der)[0][1])
+
+
+def _signed_part(der: bytes) -> list[tuple[int, bytes]]:
+    return _elements(_content(der)[0][1])
+
+
 def _validity(der: bytes) -> Certificate:
     """Return the validity of a certificate (RFC 5280, 4.1). The module ``ssl`` can't read it from a file."""
-    _, certificate = _elements(der)[0]
-    _, signed = _elements(certificate)[0]
     _serial, _algorithm, _issuer, validity, *_ = (
-        value for tag, value in _elements(signed) if tag != _VERSION
+        value for tag, value in _signed_part(der) if tag != _VERSION
     )
     start, end = (_unix_time(*element) for element in _elements(validity))
     return Certificate(start, end)

@@ -1,6 +1,7 @@
 """The order of the steps, and the script that the examination takes from the docs."""
 
 import random
+from types import SimpleNamespace
 
 import pytest
 import yaml
@@ -50,7 +51,10 @@ def test_the_script_of_the_docs_gets_the_hosts():
 @pytest.mark.parametrize("system", ["openbao", "vault", "consul", "nomad"])
 def test_the_default_variant_has_the_configuration_of_getting_started(system, tmp_path):
     assert VARIANTS[variants_of(system)[0]].getting_started
-    config = yaml.safe_load(getting_started.configuration(system))
+    server = SimpleNamespace(local="127.0.0.1", data=tmp_path, store=tmp_path)
+    for name in ("api_port", "reports_data_dir", "requires_client_certificate"):
+        setattr(server, name, getattr(SYSTEMS[system], name))
+    config = yaml.safe_load(getting_started.configuration_for(server))
     assert set(config) == {"cluster", "node", "reports", "store", "web"}
     getting_started.write_secrets(tmp_path)
     assert (tmp_path / config["reports"]["token_file"]).read_text()

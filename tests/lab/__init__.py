@@ -5,6 +5,7 @@
 | find a program | ``programs`` |
 | start Vault, OpenBao, Consul, Nomad or rqlite | ``servers.cluster`` |
 | start nodes of the demo, which need only milliseconds | ``raftnodes.cluster`` |
+| run the package and servers under a real systemd | ``machines`` |
 | cause a fault | ``faults`` |
 | write through each server | ``writer`` |
 | receive notifications | ``monitoring.Alerting`` |

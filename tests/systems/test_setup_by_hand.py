@@ -1,4 +1,4 @@
-"""The commands of docs/getting-started.md deliver a test alert from a server with TLS and a token."""
+"""The commands of "Set up by hand" in docs/installation.md deliver a test alert from a secured server."""
 
 import os
 import re
@@ -28,6 +28,9 @@ from tests.lab.servers.variants import EXAMPLE, EXAMPLES
 
 ROOT = Path(__file__).parents[2]
 PAGE = (ROOT / "docs" / "getting-started.md").read_text()
+BY_HAND = (
+    (ROOT / "docs" / "installation.md").read_text().partition("\n## Set up by hand")[2].partition("\n## ")[0]
+)
 HOST = Network.address(1)
 PATIENCE = 60.0
 
@@ -50,7 +53,7 @@ class Host:
             (self.root / name).mkdir(parents=True)
         self.bin = self.root / "usr/bin"
         self.env = {"PATH": f"{self.bin}:{os.environ['PATH']}", "HOME": str(self.root)}
-        for command in ("DOCTOR", "STATUS", "TEST_ALERT"):
+        for command in ("DOCTOR", "TEST_ALERT"):
             self.env[f"RAFT_EXPORTER_{command}_URL"] = f"unix:{self.root}/sidecar.sock"
         script(self.bin / "systemctl", "true")
         script(self.bin / "systemd-sysusers", self.real('test -f "/usr/lib/sysusers.d/$1"'))
@@ -134,7 +137,8 @@ def test_the_page_delivers_a_test_alert(system, host, monkeypatch):
     tool = "vault" if system == "openbao" else system
     (host.bin / tool).symlink_to(find(SYSTEMS[system].program))
     monkeypatch.setenv("PATH", host.env["PATH"])
-    _, prepare, vault, consul, nomad, install, check, rules, reload, test_alert = blocks("sh")
+    prepare, vault, consul, nomad, install = blocks("sh", BY_HAND)
+    *_, check, rules, reload, test_alert = blocks("sh")
     host.install_package()
 
     # Step 4 comes early, because Prometheus needs some seconds to find its targets.

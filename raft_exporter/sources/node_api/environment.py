@@ -57,6 +57,11 @@ class Variables(Struct, frozen=True):
             verify=not self._is("SKIP_VERIFY", _YES) and not self._is("HTTP_SSL_VERIFY", _NO),
         )
 
+    @property
+    def ca_path(self) -> str | None:
+        """The directory with CA certificates."""
+        return self._text("CAPATH")
+
     def _text(self, name: str) -> str | None:
         values = (os.environ.get(f"{prefix}{name}") for prefix in (self.prefix, self.fallback) if prefix)
         return next(filter(None, values), None)

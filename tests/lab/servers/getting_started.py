@@ -1,39 +1,29 @@
-"""The sidecar configuration that the commands of docs/getting-started.md write."""
+"""The files of a sidecar after docs/getting-started.md: those that ``raft-exporter setup`` writes."""
 
-import re
 import secrets
-from pathlib import Path
 
-from raft_exporter.runtime.errors import DemoError
+from raft_exporter.cli.host_setup.files import CA, NODE_TOKEN, OWN_SECRETS, TLS_FILES
+from raft_exporter.cli.host_setup.sidecar_config import configuration_text
+from tests.lab.network import SIDECAR_PORT
 
-TOKEN_FILE = "node.token"
-_PAGE = Path(__file__).parents[3] / "docs" / "getting-started.md"
-
-
-def configuration(system):
-    """Return the text of raft-exporter.yml. It names the token and the TLS files relative to itself."""
-    heading = "### Vault" if system == "openbao" else f"### {system.title()}"
-    return _written_after("## 2. ") + _written_after(heading)
+TOKEN_FILE = NODE_TOKEN
 
 
 def configuration_for(server):
-    """Return the same text with the directories, the API port and the certificate name of a server."""
-    text = re.sub(r"127\.0\.0\.1:\d+", f"{server.local}:{server.api_port}", configuration(server.system))
-    text = text.replace("/opt/vault/data", str(server.data))
-    text = text.replace("SERVER_NAME", "127.0.0.1")
-    return text.replace("/var/lib/raft-exporter", str(server.store))
+    """Return the text of raft-exporter.yml. It names the token and the TLS files relative to itself."""
+    return configuration_text(
+        cluster="prod",
+        url=f"https://{server.local}:{server.api_port}",
+        server_name=None,
+        data_dir="" if server.reports_data_dir else str(server.data),
+        port=SIDECAR_PORT,
+        database=server.store / "raft-exporter.db",
+        files=[NODE_TOKEN, *(TLS_FILES if server.requires_client_certificate else [CA])],
+    )
 
 
 def write_secrets(directory):
-    """Create the files that the page fills with random text."""
-    for name in re.findall(r"openssl rand -hex 32 > (\S+)", _PAGE.read_text()):
+    """Create the files that have random text."""
+    for name in OWN_SECRETS:
         (directory / name).touch(mode=0o600)
         (directory / name).write_text(secrets.token_hex(32))
-
-
-def _written_after(heading):
-    section = _PAGE.read_text().partition(f"\n{heading}")[2].partition("\n##")[0]
-    command = re.search(r"cat >>? raft-exporter\.yml <<EOF\n(.*?\n)EOF\n", section, re.DOTALL)
-    if command is None:
-        raise DemoError(f'{_PAGE.name}: expected a command that writes raft-exporter.yml after "{heading}"')
-    return command[1]

@@ -1,0 +1,97 @@
+"""The secrets and TLS files of a sidecar."""
+
+from __future__ import annotations
+
+import os
+import re
+import tempfile
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Final
+
+import click
+
+from raft_exporter.runtime.errors import SetupError, system_reason
+from raft_exporter.runtime.secret import Secret, secret_lines
+
+NODE_TOKEN: Final = "node.token"  # noqa: S105 - the name of the file
+WEB_TOKEN: Final = "web.token"  # noqa: S105 - the name of the file
+SECRET: Final = "sidecars.secret"  # noqa: S105 - the name of the file
+CA, CERT, KEY = "ca.pem", "client.pem", "client.key"
+OWN_SECRETS: Final = (SECRET, WEB_TOKEN)
+"""Random texts that all sidecars of a cluster share."""
+TLS_FILES: Final = (CA, CERT, KEY)
+FILE_NAMES: Final = (*OWN_SECRETS, *TLS_FILES, NODE_TOKEN)
+
+_MAX_BYTES: Final = 4 << 20
+_BLOCK: Final = re.compile(r"-----BEGIN ([A-Z ]+)-----\n[^-]+\n-----END \1-----")
+
+
+@dataclass(frozen=True)
+class Content:
+    """The text of a file, and how a message names where it is from."""
+
+    text: str = field(repr=False)
+    origin: str
+
+    @property
+    def token(self) -> Secret:
+        """The text as a token. SetupError if it can't be sent in a header."""
+        if not re.fullmatch("[!-~]+", self.text.strip()):
+            raise SetupError(f"{self.origin}: expected only a token, without spaces")
+        return Secret(self.text.strip())
+
+
+def read_file(name: str, path: Path) -> Content:
+    """Read one of the :data:`FILE_NAMES`."""
+    return read_pem(name, path) if name in TLS_FILES else read_secret(path)
+
+
+def read_secret(path: Path) -> Content:
+    """Read a token or a secret."""
+    lines = secret_lines(str(path))
+    if not lines:
+        raise SetupError(f"{path}: expected a secret, but the file is empty")
+    return Content("".join(f"{line}\n" for line in lines), str(path))
+
+
+def read_pem(name: str, path: Path) -> Content:
+    """Read only the key, or only the certificates. So a CA's key in the same file is never copied."""
+    kind = "PRIVATE KEY" if name == KEY else "CERTIFICATE"
+    text = "\n".join(map(str.strip, read_text(path).splitlines()))
+    blocks = [block[0] for block in _BLOCK.finditer(text) if block[1].endswith(kind)]
+    if not blocks or "BEGIN ENCRYPTED" in blocks[0]:
+        raise SetupError(f"{path}: expected a {kind.lower()} as PEM, without a passphrase")
+    return Content("".join(f"{block}\n" for block in blocks), str(path))
+
+
+def read_text(path: Path) -> str:
+    """Return a text without its byte order mark. ``-`` is standard input. SetupError if that fails."""
+    try:
+        with click.open_file(str(path), "rb") as file:
+            content: bytes = file.read(_MAX_BYTES)
+            return content.decode("utf-8-sig", errors="replace")
+    except OSError as error:
+        raise SetupError(f"{path}: {system_reason(error)}") from error
+
+
+def write_file(path: Path, text: str, group: int | None = None) -> None:
+    """Write a file completely or not at all. Only its owner and ``group`` can read it."""
+    try:
+        if group is not None and not path.parent.exists():
+            path.parent.mkdir()
+            os.chown(path.parent, -1, group)
+            path.parent.chmod(0o750)
+        with tempfile.TemporaryDirectory(prefix=".setup-", dir=path.parent) as folder:
+            new = Path(folder, path.name)
+            with new.open("w", encoding="utf-8") as file:
+                file.write(text)
+                file.flush()
+                os.fsync(file.fileno())
+            os.chown(new, -1, -1 if group is None else group)
+            new.chmod(0o600 if group is None else 0o640)
+            new.replace(path)
+    except OSError as error:
+        raise SetupError(
+            f"can't write {path}: {system_reason(error)}. Fix that, and run setup again"
+        ) from error

@@ -1,0 +1,51 @@
+"""The file with which the other hosts join. It is JSON, and contains secrets."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Annotated, Final
+
+import msgspec
+from msgspec import Meta, Struct
+
+from raft_exporter.cli.host_setup.files import FILE_NAMES, OWN_SECRETS, read_text
+from raft_exporter.runtime.errors import SetupError
+
+DEFAULT_JOIN_FILE: Final = Path("raft-exporter.join")
+
+
+@dataclass(frozen=True)
+class SharedSettings:
+    """What all sidecars of a cluster have in common. ``identity`` and ``members`` tell clusters apart."""
+
+    cluster: str
+    port: Annotated[int, Meta(ge=1, le=65535)]
+    identity: list[str]
+    members: list[str]
+    files: dict[str, str] = field(repr=False)
+
+
+class _JoinFile(Struct):
+    raft_exporter_join: dict[str, SharedSettings]
+    """The settings by the name of their system."""
+
+
+def join_text(systems: dict[str, SharedSettings]) -> str:
+    """Return the text of the file."""
+    return msgspec.json.format(msgspec.json.encode(_JoinFile(systems))).decode() + "\n"
+
+
+def read_join_file(path: Path) -> dict[str, SharedSettings]:
+    """Return the settings by system. SetupError, which shows nothing of the file, if it is not complete."""
+    fault = SetupError(f"{path}: expected a complete join file, as raft-exporter setup --export writes it")
+    try:
+        systems = msgspec.json.decode(read_text(path), type=_JoinFile).raft_exporter_join
+    except (msgspec.DecodeError, RecursionError):
+        raise fault from None
+    for each in systems.values():
+        if not set(OWN_SECRETS) <= each.files.keys() <= set(FILE_NAMES) or not all(
+            map(str.strip, each.files.values())
+        ):
+            raise fault
+    return systems

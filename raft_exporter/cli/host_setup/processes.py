@@ -1,0 +1,84 @@
+"""Finds the servers on this host, in /proc.
+
+A running process shows where it listens and where its data is, whatever the format of its configuration. The
+API would not do: a Vault standby reports the settings of the active server.
+"""
+
+from __future__ import annotations
+
+import ipaddress
+import os
+import re
+import sys
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS, ServerSystem
+from raft_exporter.runtime.errors import SetupError
+
+_RAFT_FILE: Final = re.compile(r"(.+)/raft/(raft\.db|wal/[^/]+)")
+"""Only a server with Raft storage has such a file open. A client agent and a command do not."""
+_LISTENING: Final = "0A"
+
+
+class LocalServer(NamedTuple):
+    """A running server. ``data_dir`` is empty if it has that path only in its container."""
+
+    system: ServerSystem
+    listeners: tuple[tuple[str, int], ...]
+    data_dir: str
+
+
+def local_servers(proc: Path = Path("/proc")) -> list[LocalServer]:
+    """Return the servers that listen in the network of this host. SetupError for two of one system."""
+    listeners = dict(_listeners(proc))
+    servers = []
+    for system in SERVER_SYSTEMS.values():
+        found = [server for path in proc.glob("[0-9]*") if (server := _server(path, system, listeners))]
+        if len(found) > 1:
+            raise SetupError(f"expected one {system.title} server on this host, found {len(found)}")
+        servers += found
+    return servers
+
+
+def _server(
+    process: Path, system: ServerSystem, listeners: Mapping[str, tuple[str, int]]
+) -> LocalServer | None:
+    try:
+        if not (process / "comm").read_bytes().startswith(system.program.encode()):
+            return None
+        files = dict(_open_files(process))
+    except OSError:  # it has ended
+        return None
+    own = sorted({listeners[name] for name in files if name in listeners})
+    raft = next(filter(None, map(_RAFT_FILE.fullmatch, files)), None)
+    if not own or raft is None:
+        return None
+    with suppress(OSError):
+        if files[raft[0]].samefile(raft[0]):
+            return LocalServer(system, tuple(own), raft[1])
+    return LocalServer(system, tuple(own), "")
+
+
+def _open_files(process: Path) -> Iterator[tuple[str, Path]]:
+    for link in (process / "fd").iterdir():
+        with suppress(OSError):  # it was closed
+            yield os.readlink(link), link
+
+
+def _listeners(proc: Path) -> Iterator[tuple[str, tuple[str, int]]]:
+    """Yield each listening socket as its link in /proc names it, with the host and port that reach it."""
+    for table in filter(Path.exists, (proc / "net/tcp", proc / "net/tcp6")):
+        for fields in map(str.split, table.read_text().splitlines()[1:]):
+            if fields[3] == _LISTENING:
+                host, port = fields[1].split(":")
+                yield f"socket:[{fields[9]}]", (_host(host), int(port, 16))
+
+
+def _host(text: str) -> str:
+    """Decode an address, which the kernel prints as 32-bit numbers. Go's ``[::]`` also accepts IPv4."""
+    words = (int(text[at : at + 8], 16).to_bytes(4, sys.byteorder) for at in range(0, len(text), 8))
+    address = ipaddress.ip_address(b"".join(words))
+    return "127.0.0.1" if address.is_unspecified else str(getattr(address, "ipv4_mapped", None) or address)

@@ -1,0 +1,104 @@
+"""The administrator's shell: the variables and files that the system's own command uses."""
+
+from __future__ import annotations
+
+import os
+import re
+import ssl
+from pathlib import Path
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from raft_exporter.cli.host_setup.connection import ServerConnection
+from raft_exporter.cli.host_setup.files import CA, CERT, KEY, Content, read_pem, read_secret
+from raft_exporter.cli.host_setup.systems import POLICY, ServerSystem
+from raft_exporter.runtime.errors import SetupError
+from raft_exporter.sources.tls import tls_context
+
+
+class Administrator(NamedTuple):
+    """The connection with the administrator's token. ``policy``: the rules that the cluster already has."""
+
+    system: ServerSystem
+    api: ServerConnection
+    policy: str | None
+
+    @property
+    def keeps_other_policy(self) -> bool:
+        """Whether the cluster has a policy with our name, and other rules."""
+        return self.policy is not None and _rules(self.policy) != _rules(self.system.policy)
+
+    def create_token(self) -> str:
+        """Create the policy unless it exists, and return a new token. SetupError if that fails."""
+        try:
+            if self.policy is None:
+                self.system.create_policy(self.api)
+            return self.system.create_token(self.api, has_own_policy=not self.keeps_other_policy)
+        except SetupError as error:
+            hint = "Use a token that may write policies and create tokens" if error.is_refusal else "Fix that"
+            raise SetupError(
+                f"can't create the token {POLICY}: {error}. {hint}, and run setup again"
+            ) from error
+
+
+def administrator(system: ServerSystem, identity: list[str]) -> Administrator:
+    """Connect to the address in the variables. The token is sent only if its cluster has this identity."""
+    names = system.variables[0]
+    url = next((each.url for each in system.variables if os.environ.get(each.address)), None)
+    token = _token(system)
+    if url is None or token is None:
+        raise SetupError(
+            f"to create the token for {system.title}, set {names.address} and {names.token} "
+            "(sudo needs -E). Or use --token-file, or --join"
+        )
+    api = ServerConnection(url, _context(system) if url.startswith("https:") else None, names.tls.server_name)
+    if not set(system.identity(api)) & set(identity):
+        raise SetupError(
+            f"{names.address} leads to another cluster than that of the server on this host: {url}"
+        )
+    api = api._replace(token_header=system.token_header, token=token.token)
+    try:
+        return Administrator(system, api, system.existing_policy(api))
+    except SetupError as error:
+        if not error.is_refusal:
+            raise
+        raise SetupError(
+            f"{system.title} rejects the token in {token.origin}: expected an administrator's"
+        ) from error
+
+
+def tls_files(system: ServerSystem) -> dict[str, Content]:
+    """Return the CAs and the client certificate that the variables name."""
+    tls = system.variables[0].tls
+    paths = {CA: tls.ca_file, CERT: tls.cert_file, KEY: tls.cert_file and (tls.key_file or tls.cert_file)}
+    found = {name: read_pem(name, Path(path)) for name, path in paths.items() if path}
+    if CA not in found and (folder := system.variables[0].ca_path):
+        files = sorted(filter(Path.is_file, Path(folder).rglob("*")))
+        if not files:
+            raise SetupError(f"{folder}: expected a directory with CA certificates")
+        found[CA] = Content("".join(read_pem(CA, file).text for file in files), folder)
+    return found
+
+
+def _context(system: ServerSystem) -> ssl.SSLContext:
+    """Return a context that trusts what the system's own command trusts."""
+    authorities = tls_files(system).get(CA)
+    return tls_context(
+        replace(system.variables[0].tls, ca_file=None), authorities.text if authorities else None
+    )
+
+
+def _token(system: ServerSystem) -> Content | None:
+    for names in system.variables:
+        if secret := names.secret:
+            return Content(secret.reveal(), names.token)
+    if system.name == "consul" and (path := os.environ.get("CONSUL_HTTP_TOKEN_FILE")):
+        return read_secret(Path(path))
+    after_login = Path(os.path.expanduser("~/.vault-token"))
+    return read_secret(after_login) if system.name in {"vault", "openbao"} and after_login.exists() else None
+
+
+def _rules(policy: str) -> str:
+    """Return a policy without its comments and its layout."""
+    return re.sub(r"(?m)^\s*(#|//).*|\s", "", policy)

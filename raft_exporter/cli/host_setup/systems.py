@@ -1,0 +1,189 @@
+"""What ``setup`` asks each system, and how it creates the policy and the token."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from typing import Any, Final
+
+from raft_exporter.cli.host_setup.connection import ServerConnection, field
+from raft_exporter.runtime.errors import SetupError
+from raft_exporter.runtime.packaged_files import policy_text
+from raft_exporter.sources.node_api.consul import ConsulAdapter
+from raft_exporter.sources.node_api.environment import Variables
+from raft_exporter.sources.node_api.nomad import NomadAdapter
+from raft_exporter.sources.node_api.vault import VaultAdapter
+
+POLICY: Final = "raft-exporter"
+_DESCRIPTION: Final = "raft-exporter sidecars"
+
+
+class ServerSystem(ABC):
+    """A system. Its methods raise SetupError if a request fails."""
+
+    name: str
+    title: str
+    program: str
+    token_header: str
+    variables: tuple[Variables, ...]
+    """Those of its command. The first that is set applies."""
+    api_ports: tuple[int, ...]
+    other_ports: tuple[int, ...]
+    """The usual ports without the API. The server would log a request to them."""
+    reports_data_dir = True
+
+    @property
+    def policy(self) -> str:
+        """The read-only policy for the sidecar."""
+        return policy_text(self.name)
+
+    @abstractmethod
+    def identity(self, api: ServerConnection) -> list[str]:
+        """Return texts that no other cluster has. It needs no token."""
+
+    @abstractmethod
+    def needs_token(self, api: ServerConnection) -> bool:
+        """Return whether the sidecar needs a token."""
+
+    @abstractmethod
+    def members(self, api: ServerConnection) -> dict[str, bool]:
+        """Return each member's Raft address, and whether it votes. This also tests the sidecar's token."""
+
+    @abstractmethod
+    def is_administrator(self, api: ServerConnection) -> bool:
+        """Return whether the token has all rights."""
+
+    @abstractmethod
+    def existing_policy(self, api: ServerConnection) -> str | None:
+        """Return the rules of the policy in the cluster, or None."""
+
+    @abstractmethod
+    def create_policy(self, api: ServerConnection) -> None:
+        """Write the policy."""
+
+    @abstractmethod
+    def create_token(self, api: ServerConnection, *, has_own_policy: bool) -> str:
+        """Return a new token for the sidecars. ``has_own_policy``: the cluster's policy is :attr:`policy`."""
+
+
+class _Vault(ServerSystem):
+    """Requests name no namespace: the policy and the token must be in the root namespace."""
+
+    name, title, program = "vault", "Vault", "vault"
+    token_header = "X-Vault-Token"  # noqa: S105 - the name of the header
+    variables: tuple[Variables, ...] = VaultAdapter.variables[:1]
+    api_ports, other_ports = (8200,), (8201,)
+    reports_data_dir = False
+    _POLICY: Final = f"/v1/sys/policies/acl/{POLICY}"
+
+    def identity(self, api: ServerConnection) -> list[str]:
+        status = api.call("GET", "/v1/sys/seal-status")
+        if field(status, "sealed"):
+            raise SetupError(f"{self.title} at {api.url} is sealed: unseal it, and run setup again")
+        return [str(field(status, "cluster_id"))]
+
+    def needs_token(self, api: ServerConnection) -> bool:
+        return True
+
+    def members(self, api: ServerConnection) -> dict[str, bool]:
+        servers = field(api.call("GET", "/v1/sys/storage/raft/configuration"), "data", "config", "servers")
+        return {str(field(each, "address")): bool(field(each, "voter")) for each in servers}
+
+    def is_administrator(self, api: ServerConnection) -> bool:
+        answer = api.send("GET", "/v1/auth/token/lookup-self")
+        return answer.status == 200 and "root" in field(answer.body, "data", "policies")
+
+    def existing_policy(self, api: ServerConnection) -> str | None:
+        return _unless_missing(api, self._POLICY, "data", "policy")
+
+    def create_policy(self, api: ServerConnection) -> None:
+        api.call("PUT", self._POLICY, {"policy": self.policy})
+
+    def create_token(self, api: ServerConnection, *, has_own_policy: bool) -> str:
+        # Another policy may rely on the default policy for the right to renew the token.
+        body = {
+            "policies": [POLICY],
+            "no_default_policy": has_own_policy,
+            "period": "24h",
+            "display_name": POLICY,
+        }
+        return str(field(api.call("POST", "/v1/auth/token/create-orphan", body), "auth", "client_token"))
+
+
+class _OpenBao(_Vault):
+    name, title, program = "openbao", "OpenBao", "bao"
+    variables = VaultAdapter.variables[::-1]
+
+
+class _Agent(ServerSystem):
+    def identity(self, api: ServerConnection) -> list[str]:
+        """Without a token, only the addresses of the servers identify a cluster."""
+        peers = api.call("GET", "/v1/status/peers")
+        if not isinstance(peers, list) or not peers:
+            raise SetupError(f"{self.title} at {api.url} names no servers: has it joined its cluster?")
+        return sorted(map(str, peers))
+
+    def needs_token(self, api: ServerConnection) -> bool:
+        return api.send("GET", "/v1/agent/self").status != 200
+
+    def members(self, api: ServerConnection) -> dict[str, bool]:
+        api.call("GET", "/v1/agent/self")
+        return dict.fromkeys(self.identity(api), True)
+
+
+class _Consul(_Agent):
+    name, title, program = "consul", "Consul", "consul"
+    token_header = "X-Consul-Token"  # noqa: S105 - the name of the header
+    variables = ConsulAdapter.variables
+    api_ports, other_ports = (8500, 8501), (8300, 8301, 8302, 8502, 8503, 8600)
+
+    def is_administrator(self, api: ServerConnection) -> bool:
+        policies = _own_token(api).get("Policies") or ()
+        return any(field(each, "Name") == "global-management" for each in policies)
+
+    def existing_policy(self, api: ServerConnection) -> str | None:
+        # For a missing policy, some versions answer as for a wrong token. The list tells these apart.
+        if all(field(each, "Name") != POLICY for each in api.call("GET", "/v1/acl/policies")):
+            return None
+        return str(field(api.call("GET", f"/v1/acl/policy/name/{POLICY}"), "Rules"))
+
+    def create_policy(self, api: ServerConnection) -> None:
+        api.call("PUT", "/v1/acl/policy", {"Name": POLICY, "Description": _DESCRIPTION, "Rules": self.policy})
+
+    def create_token(self, api: ServerConnection, *, has_own_policy: bool) -> str:
+        body = {"Description": _DESCRIPTION, "Policies": [{"Name": POLICY}]}
+        return str(field(api.call("PUT", "/v1/acl/token", body), "SecretID"))
+
+
+class _Nomad(_Agent):
+    name, title, program = "nomad", "Nomad", "nomad"
+    token_header = "X-Nomad-Token"  # noqa: S105 - the name of the header
+    variables = NomadAdapter.variables
+    api_ports, other_ports = (4646,), (4647, 4648)
+    _POLICY: Final = f"/v1/acl/policy/{POLICY}"
+
+    def is_administrator(self, api: ServerConnection) -> bool:
+        return _own_token(api).get("Type") == "management"
+
+    def existing_policy(self, api: ServerConnection) -> str | None:
+        return _unless_missing(api, self._POLICY, "Rules")
+
+    def create_policy(self, api: ServerConnection) -> None:
+        api.call("POST", self._POLICY, {"Name": POLICY, "Description": _DESCRIPTION, "Rules": self.policy})
+
+    def create_token(self, api: ServerConnection, *, has_own_policy: bool) -> str:
+        body = {"Name": _DESCRIPTION, "Type": "client", "Policies": [POLICY]}
+        return str(field(api.call("POST", "/v1/acl/token", body), "SecretID"))
+
+
+def _own_token(api: ServerConnection) -> dict[str, Any]:
+    body = api.send("GET", "/v1/acl/token/self").body
+    return body if isinstance(body, dict) else {}
+
+
+def _unless_missing(api: ServerConnection, path: str, *keys: str) -> str | None:
+    answer = api.send("GET", path)
+    return None if answer.status == 404 else str(field(api.accepted(path, answer), *keys))
+
+
+SERVER_SYSTEMS: Final = {each.name: each for each in (_Consul(), _Nomad(), _Vault(), _OpenBao())}
+"""In the order in which the sidecars of one host get their ports."""

@@ -1,0 +1,160 @@
+"""The command ``setup``."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+import click
+
+from raft_exporter.cli.host_setup.changes import changes_for
+from raft_exporter.cli.host_setup.files import read_secret
+from raft_exporter.cli.host_setup.join_file import DEFAULT_JOIN_FILE, read_join_file
+from raft_exporter.cli.host_setup.next_steps import other_hosts, run_doctor, scrape_job
+from raft_exporter.cli.host_setup.plan import SetupOptions, SidecarPlan, plan_host
+from raft_exporter.cli.host_setup.processes import LocalServer, local_servers
+from raft_exporter.cli.host_setup.systems import POLICY, SERVER_SYSTEMS
+from raft_exporter.cli.output import show
+from raft_exporter.runtime.errors import SetupError
+
+_FILE = click.Path(path_type=Path, dir_okay=False)
+
+
+@click.command(epilog="Example: raft-exporter setup --cluster prod")
+@click.option(
+    "--cluster",
+    metavar="NAME",
+    help="Name of the cluster, on the first host. With several systems, each gets SYSTEM-NAME.",
+)
+@click.option(
+    "--join", type=_FILE, help="On the other hosts: the join file of the first one. - is standard input."
+)
+@click.option(
+    "--export",
+    type=_FILE,
+    help=f"Write the join file there. Default: {DEFAULT_JOIN_FILE}, and only in the first run.",
+)
+@click.option(
+    "--system",
+    type=click.Choice(list(SERVER_SYSTEMS), case_sensitive=False),
+    metavar="NAME",
+    help=f"Set up only this system: {', '.join(SERVER_SYSTEMS)}. Default: all that run on this host.",
+)
+@click.option(
+    "--token-file", type=_FILE, help="A ready token for the sidecar. The cluster is then not changed."
+)
+@click.option("--yes", is_flag=True, help="Create the policy and the token without asking.")
+@click.option("--dry-run", is_flag=True, help="Show the changes, and make none.")
+def setup(
+    *,
+    cluster: str | None,
+    join: Path | None,
+    export: Path | None,
+    system: str | None,
+    token_file: Path | None,
+    yes: bool,
+    dry_run: bool,
+) -> None:
+    """Set up this host's sidecars for Vault, OpenBao, Consul or Nomad.
+
+    Run it as root. On the first host, use a shell in which the system's own command works with an
+    administrator's token. It creates a read-only policy and a token after asking, writes the secrets and the
+    configuration, starts the unit, and runs doctor. It keeps each existing file, so you can run it again.
+    """
+    if join and cluster:
+        raise click.UsageError("expected --cluster or --join: the join file has the name")
+    if os.geteuid() != 0:
+        raise SetupError("setup needs root: use sudo -E, which keeps your variables")
+    options = SetupOptions(
+        cluster, read_secret(token_file) if token_file else None, read_join_file(join) if join else {}
+    )
+    servers = local_servers()
+    plans = plan_host(servers, _chosen(servers, system, options, is_joining=bool(join)), options)
+    if not (export or join) and any(plan.config_text for plan in plans):
+        export = DEFAULT_JOIN_FILE
+    changes = changes_for(plans, export)
+    show(*(f"Found {plan.system.title} at {plan.api.url}, for the cluster {plan.cluster}." for plan in plans))
+    _warn(*(text for plan in plans for text in _kept(plan)))
+    show("Changes:" if changes else "Nothing to change.")
+    for change in changes:
+        show(f"- {change.text}", *(f"    {line}" for line in change.details))
+    if dry_run:
+        show("This was a dry run. Nothing has changed.")
+        return
+    if not yes and any(plan.administrator for plan in plans):
+        _confirm()
+    for change in changes:
+        change.make()
+    _finish(plans, join, export)
+
+
+def _chosen(
+    servers: Sequence[LocalServer], system: str | None, options: SetupOptions, *, is_joining: bool
+) -> list[str]:
+    """Return the names of the systems to set up."""
+    running = [server.system.name for server in servers if system in {None, server.system.name}]
+    if not running:
+        wanted = SERVER_SYSTEMS[system].title if system else "Vault, OpenBao, Consul or Nomad"
+        raise SetupError(f"found no running {wanted} server with Raft storage on this host")
+    chosen = [name for name in running if name in options.joined or not is_joining]
+    if not chosen:
+        raise SetupError(f"the join file is not for {' or '.join(running)}, which this host runs")
+    if options.token and len(chosen) > 1:
+        raise SetupError(f"--token-file is for one system: add --system {' or '.join(chosen)}")
+    _warn(*(f"{name} gets no sidecar: it is not in the join file" for name in running if name not in chosen))
+    if system is None:
+        _warn(
+            *(
+                f"{name} gets no sidecar: it does not run here"
+                for name in options.joined
+                if name not in running
+            )
+        )
+    return chosen
+
+
+def _kept(plan: SidecarPlan) -> Iterator[str]:
+    for path in plan.differing:
+        yield f"{path} stays, although it differs from what you gave. To replace it, delete it first"
+    if plan.administrator and plan.administrator.policy is not None and plan.config_text:
+        yield (
+            f"{plan.system.title} already has the policy {POLICY}. If another host has a sidecar, use its "
+            "join file instead: sidecars with different secrets do not work together"
+        )
+    if plan.administrator and plan.administrator.keeps_other_policy:
+        yield f"the policy {POLICY} in {plan.system.title} stays, although it differs from ours"
+
+
+def _warn(*texts: str) -> None:
+    show(*(f"raft-exporter: warning: {text}" for text in texts), err=True)
+
+
+def _confirm() -> None:
+    try:
+        is_confirmed = click.confirm("Make these changes?")
+    except click.Abort:
+        is_confirmed = False
+        show("")
+    if not is_confirmed:
+        raise SetupError("nothing has changed. In a script, add --yes")
+
+
+def _finish(plans: Sequence[SidecarPlan], join: Path | None, export: Path | None) -> None:
+    show("")
+    works = [run_doctor(plan) for plan in plans]
+    for plan in plans:
+        if sum(plan.members.values()) == 1:
+            _warn(
+                f"{plan.cluster} has only one voter, so any failure stops it. If it should have more, "
+                "check that the other servers have joined it"
+            )
+    if export:
+        show("", *other_hosts(plans, export))
+    if join is None:
+        show("", *scrape_job(plans))
+    elif join.is_file():
+        show(f"{join} is a secret. Delete it now.")
+    if not all(works):
+        sys.exit(1)

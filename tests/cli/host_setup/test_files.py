@@ -1,0 +1,121 @@
+"""The files that setup reads and writes."""
+
+import json
+from pathlib import Path
+
+import pytest
+import trustme
+
+from raft_exporter import config
+from raft_exporter.cli.host_setup.files import CA, CERT, FILE_NAMES, KEY, Content, read_pem
+from raft_exporter.cli.host_setup.join_file import SharedSettings, join_text, read_join_file
+from raft_exporter.cli.host_setup.listener import refuse_certificate_of_server
+from raft_exporter.cli.host_setup.sidecar_config import configuration_text
+from raft_exporter.runtime.errors import SetupError
+
+AUTHORITY = trustme.CA()
+SECRETS = {"sidecars.secret": "hush\n", "web.token": "hush\n"}
+SHARED = {"vault": SharedSettings("prod", 19641, ["id"], ["10.0.0.1:8201"], SECRETS)}
+SAVED = pytest.mark.parametrize(
+    "saved",
+    [
+        str,
+        lambda text: "\ufeff" + text.replace("\n", "\r\n"),
+        lambda text: text.replace("\n", " \n  ").strip(),
+    ],
+    ids=["plain", "BOM and CRLF", "indented"],
+)
+
+
+def written(tmp_path, text):
+    (tmp_path / "file").write_bytes(text.encode())
+    return tmp_path / "file"
+
+
+@SAVED
+def test_a_join_file_is_read_as_people_save_it(saved, tmp_path):
+    assert read_join_file(written(tmp_path, saved(join_text(SHARED)))) == SHARED
+    assert "hush" not in repr(SHARED) + repr(Content("hush", "file"))
+
+
+def changed(**fields):
+    return json.dumps(
+        {
+            "raft_exporter_join": {
+                "vault": json.loads(join_text(SHARED))["raft_exporter_join"]["vault"] | fields
+            }
+        }
+    )
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        *("", "hush", "[" * 100_000, join_text(SHARED)[:-20], changed(port="hush"), changed(port=0)),
+        changed(files={"web.token": "hush"}),
+        changed(files=SECRETS | {"sidecars.secret": "\n"}),
+        changed(files=SECRETS | {"../hush": "hush"}),
+    ],
+    ids=range(9),
+)
+def test_a_damaged_join_file_is_refused_and_not_shown(text, tmp_path):
+    with pytest.raises(SetupError, match="expected a complete join file") as error:
+        read_join_file(written(tmp_path, text))
+    assert "hush" not in str(error.value)
+
+
+@SAVED
+def test_only_the_wanted_part_of_a_pem_file_is_copied(saved, tmp_path):
+    certificate, key = AUTHORITY.cert_pem.bytes().decode(), AUTHORITY.private_key_pem.bytes().decode()
+    path = written(tmp_path, saved(f"Subject: a CA\n{key}{certificate}"))
+    assert [read_pem(name, path).text for name in (CA, CERT, KEY)] == [certificate, certificate, key]
+
+
+@pytest.mark.parametrize(
+    "text", ["", "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----"]
+)
+def test_a_key_that_the_sidecar_could_not_use_is_refused(text, tmp_path):
+    with pytest.raises(SetupError, match="expected a private key as PEM, without a passphrase"):
+        read_pem(KEY, written(tmp_path, text))
+
+
+@pytest.mark.parametrize("text", ["Secret ID = hush", "hush\nhush", "hüsh"])
+def test_a_token_with_other_text_is_refused_and_not_shown(text):
+    with pytest.raises(SetupError, match=r"^file: expected only a token, without spaces$"):
+        _ = Content(text, "file").token
+
+
+def client(*names):
+    return Content(AUTHORITY.issue_cert(*names).cert_chain_pems[0].bytes().decode(), "cli.pem")
+
+
+@pytest.mark.parametrize("name", ["server.dc1.consul", "SERVER.global.nomad", "vault.example", "10.0.0.2"])
+def test_a_client_certificate_must_not_have_the_name_of_a_server(name):
+    servers = ["vault.example", "10.0.0.2", "localhost", "127.0.0.1"]
+    refuse_certificate_of_server(client("cli.dc1.consul", "localhost", "127.0.0.1"), servers)
+    with pytest.raises(SetupError, match=rf"cli.pem is the certificate of a server \({name.lower()}\)"):
+        refuse_certificate_of_server(client("localhost", name), servers)
+
+
+@pytest.mark.parametrize(
+    "name", ["prod", "vault-prod", "no", "007", "1e3", "a: b # c", "null", 'ü "x"', "a-b:"]
+)
+def test_the_configuration_has_each_text_as_it_is(name):
+    text = configuration_text(
+        cluster=name,
+        url="https://[fd00::1]:4646",
+        server_name="::1",
+        data_dir=f"/opt/{name}",
+        port=19642,
+        database=Path("/var/lib/raft-exporter@nomad/raft-exporter.db"),
+        files=FILE_NAMES,
+        folder="nomad",
+    )
+    found = config.parse(text, "")
+    assert (found.cluster.name, found.cluster.restart_time, found.node.data_dir) == (
+        name,
+        300.0,
+        f"/opt/{name}",
+    )
+    assert found.node.api.tls.files == ("nomad/ca.pem", "nomad/client.pem", "nomad/client.key")
+    assert (found.web.listen, found.reports.url) == ((":19642",), "http://{host}:19642")
