@@ -3,7 +3,7 @@ name: raft-exporter
 version: ${VERSION}
 arch: ${ARCH}
 description: Prometheus exporter for clusters that use HashiCorp Raft
-license: Apache-2.0
+license: Apache-2.0 # /opt/raft-exporter/licenses has those of the bundled packages
 maintainer: The raft-exporter authors
 section: net
 umask: 0o022
@@ -14,12 +14,13 @@ contents:
   - {src: build/packages/raft-exporter/systemd/raft-exporter.service, dst: /usr/lib/systemd/system/raft-exporter.service}
   - {src: build/packages/raft-exporter/systemd/raft-exporter.service, dst: /usr/lib/systemd/system/raft-exporter@.service}
   - {src: build/packages/raft-exporter/systemd/sysusers.d/raft-exporter.conf, dst: /usr/lib/sysusers.d/raft-exporter.conf}
+  - {src: /opt/raft-exporter/licenses, dst: /usr/share/doc/raft-exporter/licenses, type: symlink}
 scripts:
   postinstall: deploy/packages/postinstall
   preremove: deploy/packages/preremove
   postremove: deploy/packages/postremove
 overrides: # the unit needs /bin/kill
   deb:
-    depends: [libc6 (>= 2.28), systemd, procps]
+    depends: [libc6 (>= 2.28), libgcc-s1 | libgcc1, libstdc++6, systemd, procps]
   rpm:
-    depends: [glibc >= 2.28, systemd, util-linux]
+    depends: [glibc >= 2.28, 'libgcc_s.so.1()(64bit)', 'libstdc++.so.6()(64bit)', systemd, util-linux]
