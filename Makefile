@@ -90,6 +90,7 @@ lint: setup ## Run all linters
 	$(VENV)/bin/ruff format --check
 	$(VENV)/bin/mypy
 	$(VENV)/bin/bandit --quiet --configfile pyproject.toml --recursive raft_exporter
+	cd deploy/ansible && PATH="$(CURDIR)/$(VENV)/bin:$$PATH" ansible-lint --offline -q
 	$(VENV)/bin/hadolint Dockerfile observer/Dockerfile
 	cd observer && unformatted=$$("$$(go env GOROOT)/bin/gofmt" -l . ../bench/go ../tests/observer) && if [ -n "$$unformatted" ]; then echo "not gofmt'ed: $$unformatted" >&2; exit 1; fi
 	cd observer && go vet ./...

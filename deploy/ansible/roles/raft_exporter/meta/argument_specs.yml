@@ -1,0 +1,30 @@
+---
+argument_specs:
+  main:
+    short_description: Set up raft-exporter
+    description:
+      - Installs the package, and runs C(raft-exporter setup). The hosts of the play must be the servers of one cluster.
+    options:
+      raft_exporter_cluster:
+        description: Name of the cluster. With several systems on the hosts, each gets SYSTEM-NAME.
+        type: str
+        required: true
+      raft_exporter_package:
+        description: The .deb or the .rpm on the controller. If it is empty, the package must be installed already.
+        type: str
+        default: ""
+      raft_exporter_system:
+        description: Set up only this system. By default, all that run on the hosts.
+        type: str
+        choices: ["", vault, openbao, consul, nomad]
+        default: ""
+      raft_exporter_setup_environment:
+        description:
+          - The variables of an administrator on the first host, such as VAULT_ADDR, VAULT_TOKEN and VAULT_CACERT.
+          - Only the first run needs them.
+        type: dict
+        default: {}
+      raft_exporter_first_host:
+        description: The host whose secrets the others get. By default, the first host of the play that has a sidecar.
+        type: str
+        default: ""

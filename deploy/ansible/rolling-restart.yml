@@ -1,0 +1,51 @@
+---
+# Restarts the servers one at a time, the leader last. It stops if a restart does not become safe in time.
+# It never unseals: without auto-unseal, unseal each server while the playbook waits.
+- name: Find the leaders
+  hosts: "{{ raft_exporter_hosts | default('raft_servers') }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Check the variables
+      ansible.builtin.assert:
+        that: raft_exporter_restart_service is defined
+        fail_msg: Set raft_exporter_restart_service to the unit of the server, such as consul.
+        quiet: true
+
+    - name: Ask the sidecars
+      become: true
+      ansible.builtin.command: raft-exporter safe-to-restart --wait {{ raft_exporter_restart_wait | default('10m') }}
+      register: raft_exporter_advice
+      changed_when: false
+      check_mode: false
+
+    - name: Put the leaders last
+      ansible.builtin.group_by:
+        key: raft_exporter_{{ 'last' if 'It is the leader' in raft_exporter_advice.stdout else 'first' }}
+      changed_when: false
+
+- name: Restart the servers
+  hosts: raft_exporter_first:raft_exporter_last
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  become: true
+  tasks:
+    - name: Wait until the restart is safe
+      ansible.builtin.command: raft-exporter safe-to-restart --wait {{ raft_exporter_restart_wait | default('10m') }}
+      changed_when: false
+
+    - name: Restart the server
+      ansible.builtin.systemd_service:
+        name: "{{ raft_exporter_restart_service }}"
+        state: restarted
+
+- name: Wait for the last server
+  hosts: raft_exporter_first:raft_exporter_last
+  gather_facts: false
+  become: true
+  tasks:
+    # The answer is yes on each host only if all servers have caught up.
+    - name: Wait until all servers are back
+      ansible.builtin.command: raft-exporter safe-to-restart --wait {{ raft_exporter_restart_wait | default('10m') }}
+      changed_when: false

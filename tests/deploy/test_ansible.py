@@ -1,0 +1,132 @@
+"""deploy/ansible, on three hosts with a real systemd."""
+
+import json
+import os
+import re
+import shlex
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+import yaml
+
+from tests.lab.machines import booted
+from tests.lab.programs import find, need
+from tests.lab.waiting import require, within
+from tests.systems.test_getting_started import clusters_on, monitoring, scrape_job
+
+FOLDER = Path(__file__).parents[2] / "deploy" / "ansible"
+ROLE = FOLDER / "roles" / "raft_exporter"
+NOTIFIED_WITHIN = 45.0
+"""Seconds that include the delay of a page without a restart time."""
+
+
+def test_the_defaults_are_those_of_the_argument_specs():
+    options = yaml.safe_load((ROLE / "meta/argument_specs.yml").read_text())["argument_specs"]["main"][
+        "options"
+    ]
+    defaults = {name: each["default"] for name, each in options.items() if "default" in each}
+    assert defaults == yaml.safe_load((ROLE / "defaults/main.yml").read_text())
+
+
+class Controller:
+    """Runs playbooks. In place of SSH, a script enters the machines."""
+
+    def __init__(self, machines, home):
+        self._home, hosts = home, {}
+        for machine in machines:
+            ssh = home / f"ssh-{machine.name}"
+            shell = (
+                f"env -i PATH=/usr/bin:/usr/sbin HOME=/root LANG=C.UTF-8 {shlex.join(machine.enter)} sh -c"
+            )
+            ssh.write_text(f'#!/bin/sh\nfor command; do :; done\nexec {shell} "cd; $command"\n')
+            ssh.chmod(0o755)
+            hosts[machine.name] = {"ansible_ssh_executable": str(ssh)}
+        connection = {
+            "ssh_transfer_method": "piped",
+            "pipelining": True,
+            "python_interpreter": "/usr/bin/python3",
+        }
+        settings = {f"ansible_{name}": value for name, value in connection.items()} | {"ansible_user": "root"}
+        (home / "inventory.json").write_text(json.dumps({"raft_servers": {"hosts": hosts, "vars": settings}}))
+
+    def play(self, name, *flags, code=0, **variables):
+        """Return the output with all details, and the number of changes on each host."""
+        (self._home / "variables.json").write_text(json.dumps(variables))
+        command = [Path(sys.executable).with_name("ansible-playbook"), "-vvv", "-i", "inventory.json", *flags]
+        command += ["-e", "@variables.json", FOLDER / name]
+        environment = os.environ | {"ANSIBLE_HOME": str(self._home / "ansible"), "LC_ALL": "C.UTF-8"}
+        result = subprocess.run(
+            command,
+            cwd=self._home,
+            env=environment,
+            input="",
+            capture_output=True,
+            text=True,
+            check=False,
+            timeout=900,
+        )
+        output = result.stdout + result.stderr
+        (self._home / "playbook.log").write_text(output)
+        assert result.returncode == code, output[-5000:]
+        return output, [int(count) for count in re.findall(r" changed=(\d+) ", output)]
+
+
+@pytest.mark.part("other")
+@pytest.mark.parametrize("systems", [["vault"], ["consul", "nomad"]], ids=" and ".join)
+def test_the_role_sets_up_the_hosts_once_and_a_rolling_restart_is_silent(systems, namespaces, tmp_path):
+    need("python3-apt", lambda: next(Path("/usr/lib/python3/dist-packages").glob("apt_pkg*"), None))
+    find("prometheus")
+    with booted(3, tmp_path, *systems) as machines, clusters_on(machines, tmp_path, *systems) as clusters:
+        first, controller = machines[0], Controller(machines, tmp_path)
+        (package,) = (first.root / "root").glob("*.deb")
+        administrator, first.variables = first.variables, {}
+        settings = {"raft_exporter_cluster": "prod", "raft_exporter_package": str(package)}
+
+        output, _ = controller.play("setup.yml", code=2, **settings)
+        assert "raft-exporter: " in output.partition("fatal: [n1")[2]
+        output, changes = controller.play(
+            "setup.yml", "--limit", "n2,n3", raft_exporter_setup_environment=administrator, **settings
+        )
+        assert [bool(each) for each in changes] == [True, True]
+        later, changes = controller.play("setup.yml", **settings)  # the new host is the first of the play
+        assert [bool(each) for each in changes] == [True, False, False]
+        again, changes = controller.play(
+            "setup.yml", raft_exporter_setup_environment=administrator, **settings
+        )
+        assert changes == [0, 0, 0]
+        assert controller.play("setup.yml", "--check", **settings)[1] == [0, 0, 0]
+
+        tokens = [value for name, value in administrator.items() if name.endswith("TOKEN")]
+        secrets = first.run(r"find /etc/raft-exporter -regex '.*\.\(token\|secret\)' -exec cat {} +").split()
+        assert len(secrets) == 3 * len(systems)
+        for machine in machines:
+            logged = output + later + again + machine.run("journalctl --all --output verbose")
+            assert [each for each in (*tokens, *secrets) if each in logged] == []
+            assert (
+                machine.sh(
+                    "grep -rlsD skip raft_exporter_join /etc /root /run /var --exclude-dir=journal"
+                ).stdout
+                == ""
+            )
+
+        cluster, system = clusters[-1], systems[-1]
+        with (
+            monitoring(first, scrape_job(first.run("raft-exporter setup"))) as receiver,
+            ThreadPoolExecutor() as pool,
+        ):
+            require(
+                "all sidecars are scraped",
+                lambda: '"health":"up"' in first.run("curl -s localhost:9090/api/v1/targets"),
+            )
+            leader = cluster.leader().id
+            restart = pool.submit(
+                controller.play, "rolling-restart.yml", raft_exporter_restart_service=system
+            )
+            within(900, lambda: cluster.unseal(cluster.servers) or restart.done(), 3.0)
+            order = re.findall(r"^changed: \[(n\d)\]", restart.result()[0], re.MULTILINE)
+            assert sorted(order) == ["n1", "n2", "n3"]
+            assert order[-1] == leader or len(systems) > 1  # the leader of the other system also comes late
+            assert within(NOTIFIED_WITHIN, lambda: receiver.notifications) is None
