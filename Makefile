@@ -11,7 +11,7 @@ VENV := .venv
 PYTHON_BIN := $(VENV)/bin/python
 # What is passed on, as in: make demo ARGS="--for 30s --check"
 ARGS ?=
-# In the module of raftnode, the observer is built with hashicorp/raft 1.7.3. In its own, it is built with 1.7.0.
+# In the module of raftnode, the observer is built with hashicorp/raft 1.7.3. In its own, it is built with 1.3.9.
 RAFTNODE := observer/cmd/raftnode
 OBSERVER := github.com/raft-exporter/raft-exporter/observer
 

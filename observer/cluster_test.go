@@ -17,7 +17,6 @@ import (
 	"time"
 
 	armon "github.com/armon/go-metrics"
-	"github.com/hashicorp/go-hclog"
 	hashicorp "github.com/hashicorp/go-metrics"
 	"github.com/hashicorp/raft"
 )
@@ -50,12 +49,14 @@ func eventually(t *testing.T, what string, ok func() bool) {
 
 // testFSM counts applied entries and stores the configuration index.
 type testFSM struct {
+	gate
 	mu      sync.Mutex
 	applied int
 	index   uint64
 }
 
 func (f *testFSM) Apply(*raft.Log) any {
+	f.pass()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.applied++
@@ -75,12 +76,38 @@ func (f *testFSM) configurationIndex() uint64 {
 }
 
 func (f *testFSM) Snapshot() (raft.FSMSnapshot, error) { return nil, fmt.Errorf("not in this test") }
-func (f *testFSM) Restore(source io.ReadCloser) error  { return source.Close() }
+func (f *testFSM) Restore(source io.ReadCloser) error  { f.pass(); return source.Close() }
+
+// gate blocks the calls of pass while it is held.
+type gate struct{ lock sync.RWMutex }
+
+func (g *gate) pass() {
+	g.lock.RLock()
+	defer g.lock.RUnlock()
+}
+
+// hold closes the gate, and returns a function that opens it.
+func (g *gate) hold() func() {
+	g.lock.Lock()
+	return sync.OnceFunc(g.lock.Unlock)
+}
+
+type testStore struct {
+	*raft.InmemStore
+	gate
+}
+
+func (s *testStore) StoreLogs(entries []*raft.Log) error {
+	s.pass()
+	return s.InmemStore.StoreLogs(entries)
+}
 
 type testNode struct {
 	id        string
 	raft      *raft.Raft
 	fsm       *testFSM
+	wrapped   raft.FSM
+	store     *testStore
 	transport *raft.InmemTransport
 }
 
@@ -91,12 +118,12 @@ func newTestNode(t *testing.T, id string) *testNode {
 	config.HeartbeatTimeout = 100 * time.Millisecond
 	config.ElectionTimeout = 100 * time.Millisecond
 	config.LeaderLeaseTimeout = 50 * time.Millisecond
-	config.Logger = hclog.NewNullLogger()
+	config.LogOutput = io.Discard
 	_, transport := raft.NewInmemTransport(raft.ServerAddress("addr-" + id))
 	n := &testNode{id: id, fsm: &testFSM{}, transport: transport}
-	store := raft.NewInmemStore()
+	n.store, n.wrapped = &testStore{InmemStore: raft.NewInmemStore()}, WrapFSM(n.fsm)
 	var err error
-	n.raft, err = raft.NewRaft(config, n.fsm, store, store, raft.NewInmemSnapshotStore(), transport)
+	n.raft, err = raft.NewRaft(config, n.wrapped, n.store, n.store, raft.NewInmemSnapshotStore(), transport)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -150,7 +177,7 @@ func connect(nodes ...*testNode) {
 }
 
 func (n *testNode) config(socket string) Config {
-	return Config{NodeID: n.id, Address: string(n.transport.LocalAddr()), Socket: socket}
+	return Config{NodeID: n.id, Address: string(n.transport.LocalAddr()), Socket: socket, FSM: n.wrapped}
 }
 
 func (n *testNode) apply(t *testing.T) {
@@ -256,6 +283,13 @@ func (s *sidecar) read(c net.Conn) {
 		default:
 		}
 	}
+}
+
+// send writes a line to the latest connection.
+func (s *sidecar) send(text string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	fmt.Fprintln(s.conns[len(s.conns)-1], text)
 }
 
 // hangUp closes the connections, but keeps listening.

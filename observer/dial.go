@@ -6,6 +6,8 @@ import (
 	"math/rand"
 	"net"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -32,7 +34,7 @@ type conn interface {
 // dialer validates Config.Socket and returns a function that connects to it.
 func dialer(socket string) (func(context.Context) (conn, error), error) {
 	if socket == "" {
-		socket = DefaultSocket
+		return func(ctx context.Context) (conn, error) { return dialDefault(ctx, DefaultSocket, userFolder()) }, nil
 	}
 	network, address, _ := strings.Cut(socket, ":")
 	switch network {
@@ -56,6 +58,31 @@ func dialer(socket string) (func(context.Context) (conn, error), error) {
 	}
 	d := net.Dialer{Timeout: dialTimeout, Control: onlyLocal}
 	return func(ctx context.Context) (conn, error) { return d.DialContext(ctx, network, address) }, nil
+}
+
+// userFolder has the socket of a sidecar that this user runs without root. It does not depend on the
+// environment, which can differ between the service and the sidecar.
+func userFolder() string { return fmt.Sprintf("/tmp/raft-exporter-%d", os.Geteuid()) }
+
+// dialDefault connects to socket, or else to the socket in folder, unless another user can have put it there.
+func dialDefault(ctx context.Context, socket, folder string) (conn, error) {
+	d := net.Dialer{Timeout: dialTimeout}
+	c, err := d.DialContext(ctx, "unix", strings.TrimPrefix(socket, "unix:"))
+	if err == nil {
+		return c, nil
+	}
+	info, missing := os.Lstat(folder)
+	if missing != nil {
+		return nil, err
+	}
+	if !info.IsDir() || !isOwn(info) || info.Mode().Perm()&0o022 != 0 {
+		return nil, fmt.Errorf("%w; %s: expected a directory that only this user can write", err, folder)
+	}
+	c, userErr := d.DialContext(ctx, "unix", filepath.Join(folder, "observer.sock"))
+	if userErr != nil {
+		return nil, fmt.Errorf("%w; %w", err, userErr)
+	}
+	return c, nil
 }
 
 // onlyLocal rejects connections if localhost does not resolve to a loopback address.

@@ -1,6 +1,7 @@
 package observer
 
 import (
+	"reflect"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -44,8 +45,19 @@ func newEvent(data any, at time.Time) (event, bool) {
 		}, true
 	case raft.RequestVoteRequest:
 		return event{at: at, kind: "request_vote", term: d.Term, candidate: string(d.ID)}, true
-	case raft.RequestPreVoteRequest:
-		return event{at: at, kind: "request_pre_vote", term: d.Term, candidate: string(d.ID)}, true
 	}
-	return event{}, false
+	return preVote(data, at)
+}
+
+// preVote converts a raft.RequestPreVoteRequest. It uses reflection, because the type is new in hashicorp/raft 1.7.
+func preVote(data any, at time.Time) (event, bool) {
+	request := reflect.ValueOf(data)
+	if request.Kind() != reflect.Struct || request.Type().Name() != "RequestPreVoteRequest" {
+		return event{}, false
+	}
+	term, id := request.FieldByName("Term"), request.FieldByName("ID")
+	if !term.CanUint() || id.Kind() != reflect.Slice {
+		return event{}, false
+	}
+	return event{at: at, kind: "request_pre_vote", term: term.Uint(), candidate: string(id.Bytes())}, true
 }

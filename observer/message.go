@@ -27,6 +27,8 @@ type helloMessage struct {
 	HeartbeatTimeoutMS float64 `json:"heartbeat_timeout_ms"`
 	ElectionTimeoutMS  float64 `json:"election_timeout_ms"`
 	LibraryVersion     string  `json:"library_version"`
+	Groups             int     `json:"groups"`
+	Views              bool    `json:"views"`
 }
 
 type statsMessage struct {
@@ -36,6 +38,26 @@ type statsMessage struct {
 	LeaderAddress      string            `json:"leader_address"`
 	InstallingSnapshot bool              `json:"installing_snapshot"`
 	Timers             []timerEntry      `json:"timers,omitempty"`
+	Groups             int               `json:"groups"`
+	MainLoopAgeMS      *float64          `json:"main_loop_age_ms,omitempty"`
+	ApplyingMS         float64           `json:"applying_ms,omitempty"`
+}
+
+// sidecarMessage has the fields of all messages from the sidecar.
+type sidecarMessage struct {
+	header
+	Reason   string        `json:"reason"`
+	LeaderID string        `json:"leader_id"`
+	Members  []memberEntry `json:"members"`
+}
+
+type memberEntry struct {
+	serverEntry
+	State            State    `json:"state"`
+	Reason           string   `json:"reason"`
+	SinceAgeMS       float64  `json:"since_age_ms"`
+	LastContactAgeMS *float64 `json:"last_contact_age_ms"`
+	Overridden       bool     `json:"overridden"`
 }
 
 type timerEntry struct {
@@ -118,6 +140,11 @@ func (e event) message(now time.Time) observationMessage {
 // age returns the milliseconds from then to now, at least 0.
 func age(then, now time.Time) float64 {
 	return max(0, milliseconds(now.Sub(then)))
+}
+
+// before returns the time at which something happened that is so many milliseconds old.
+func before(now time.Time, ageMS float64) time.Time {
+	return now.Add(-time.Duration(ageMS * float64(time.Millisecond)))
 }
 
 func milliseconds(d time.Duration) float64 {

@@ -1,6 +1,6 @@
 // Package observer sends the status and observations of a hashicorp/raft node to its
-// raft-exporter sidecar. It never blocks Raft, uses bounded memory while the sidecar is down,
-// and reconnects automatically.
+// raft-exporter sidecar, and returns the sidecar's view of the members. It never blocks Raft,
+// uses bounded memory while the sidecar is down, and reconnects automatically.
 package observer
 
 import (
@@ -24,7 +24,9 @@ type settings struct {
 	writeTimeout time.Duration
 	// configurationRepeat is the interval at which an unchanged configuration is sent again.
 	configurationRepeat time.Duration
-	backoff             backoff
+	// viewValid is the time after which a view is stale. The sidecar sends one each second.
+	viewValid time.Duration
+	backoff   backoff
 }
 
 func defaults() settings {
@@ -33,6 +35,7 @@ func defaults() settings {
 		queue:               4096,
 		writeTimeout:        time.Second,
 		configurationRepeat: 10 * time.Second,
+		viewValid:           3 * time.Second,
 		backoff:             backoff{first: 50 * time.Millisecond, last: 500 * time.Millisecond},
 	}
 }
@@ -45,7 +48,7 @@ type Config struct {
 	Address string
 	// Socket is the address of the sidecar: "unix:/path" or "tcp:127.0.0.1:19640". Only
 	// loopback addresses are allowed, because the stream is not encrypted. The default is
-	// DefaultSocket.
+	// DefaultSocket, or else the socket of a sidecar that the same user runs without root.
 	Socket string
 	// ConfigurationIndex returns the log index of the last committed configuration. It must
 	// not block. Optional. hashicorp/raft up to 1.7.3 does not report this index, but passes
@@ -53,6 +56,8 @@ type Config struct {
 	ConfigurationIndex func() uint64
 	// Logger logs when the connection to the sidecar is established or lost. Optional.
 	Logger *slog.Logger
+	// FSM is the result of WrapFSM that was given to raft.NewRaft. Optional.
+	FSM raft.FSM
 }
 
 // Observer sends the observations of one Raft node to its sidecar.
@@ -63,7 +68,9 @@ type Observer struct {
 	dial       func(context.Context) (conn, error)
 	log        *slog.Logger
 	registered *raft.Observer
-	heartbeats *tally
+	tally      *tally
+	fsm        *fsmCalls
+	views      *views
 	events     *queue
 	pairing    pairing
 	// droppedSent is the number of dropped events that was reported to the sidecar. Only the writer uses it.
@@ -99,7 +106,14 @@ func newObserver(r *raft.Raft, c Config, s settings) (*Observer, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &Observer{settings: s, raft: r, config: c, dial: dial, log: c.Logger, events: newQueue(s.queue)}
+	fsm, err := callsOf(c.FSM)
+	if err != nil {
+		return nil, err
+	}
+	o := &Observer{
+		settings: s, raft: r, config: c, dial: dial, log: c.Logger, events: newQueue(s.queue),
+		fsm: fsm, views: newViews(r),
+	}
 	if o.log == nil {
 		o.log = slog.New(slog.NewTextHandler(io.Discard, nil))
 	}
@@ -110,7 +124,7 @@ func (o *Observer) start() {
 	observations := make(chan raft.Observation, o.channel)
 	o.registered = raft.NewObserver(observations, false, nil)
 	o.raft.RegisterObserver(o.registered)
-	o.heartbeats = Sink().attach()
+	o.tally = Sink().attach(func() bool { return o.raft.State() == raft.Leader })
 
 	ctx, stop := context.WithCancel(context.Background())
 	o.stop = stop
@@ -126,20 +140,26 @@ func (o *Observer) start() {
 }
 
 // Stop stops the observer and waits until its goroutines have ended. Queued events are not
-// sent. It can be called more than once, and before or after raft.Shutdown.
+// sent, and the channels of Watch are closed. It can be called more than once, and before or after raft.Shutdown.
 func (o *Observer) Stop() {
 	o.once.Do(func() {
 		o.stop()
 		o.running.Wait()
 		o.raft.DeregisterObserver(o.registered)
-		Sink().detach(o.heartbeats)
+		Sink().detach(o.tally)
+		o.views.close()
 	})
 }
 
-// pump moves observations from raft's channel to the queue, with their time. It never blocks.
+// pump moves observations from raft's channel to the queue, with their time. It also
+// notices when the view becomes stale. It never blocks.
 func (o *Observer) pump(ctx context.Context, observations <-chan raft.Observation) {
+	check := time.NewTicker(o.viewValid / 6)
+	defer check.Stop()
 	for {
 		select {
+		case now := <-check.C:
+			o.views.expireBefore(now.Add(-o.viewValid))
 		case observation := <-observations:
 			if e, ok := newEvent(observation.Data, time.Now()); ok {
 				o.events.put(e)

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
+	"path/filepath"
 	"runtime/debug"
 	"strings"
 	"sync"
@@ -61,6 +63,35 @@ func TestGoodSockets(t *testing.T) {
 			t.Errorf("%q: %v", socket, err)
 		}
 	}
+}
+
+func TestDefaultSocketFallsBackToAFolderOfTheUser(t *testing.T) {
+	folder := filepath.Dir(socketPath(t))
+	listen(t, "unix", filepath.Join(folder, "observer.sock"), true)
+	link := filepath.Join(filepath.Dir(socketPath(t)), "link")
+	if err := os.Symlink(folder, link); err != nil {
+		t.Fatal(err)
+	}
+	expect := func(why, folder, want string) {
+		t.Helper()
+		c, err := dialDefault(t.Context(), "unix:/nowhere/s", folder)
+		if err == nil {
+			c.Close()
+		}
+		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
+			t.Errorf("%s: %v", why, err)
+		}
+	}
+	expect("its own folder", folder, "")
+	expect("no folder", "/nowhere", "/nowhere/s")
+	expect("no socket", filepath.Dir(link), "observer.sock")
+	expect("a link", link, "only this user can write")
+	if os.Chown(folder, os.Geteuid()+1, -1) == nil { // only root can
+		expect("another owner", folder, "only this user can write")
+		os.Chown(folder, os.Geteuid(), -1)
+	}
+	os.Chmod(folder, 0o770)
+	expect("a group can write", folder, "only this user can write")
 }
 
 func TestNameThatDoesNotResolveToLoopbackIsRefused(t *testing.T) {
@@ -251,6 +282,12 @@ func TestRaftsOwnDropsCount(t *testing.T) {
 	}
 }
 
+// RequestPreVoteRequest has the name and the fields of the type in hashicorp/raft 1.7.
+type RequestPreVoteRequest struct {
+	raft.RPCHeader
+	Term uint64
+}
+
 func TestEveryObservationConverts(t *testing.T) {
 	at := time.Now()
 	now := at.Add(250 * time.Millisecond)
@@ -267,7 +304,7 @@ func TestEveryObservationConverts(t *testing.T) {
 		`"kind":"peer","peer":"<&>","address":"","suffrage":"Voter","removed":false`:        raft.PeerObservation{Peer: raft.Server{ID: "<&>"}},
 		`"kind":"request_vote","term":7,"candidate":"n2"`:                                   raft.RequestVoteRequest{RPCHeader: header, Term: 7},
 		`"kind":"request_vote","term":0,"candidate":""`:                                     raft.RequestVoteRequest{},
-		`"kind":"request_pre_vote","term":18446744073709551615,"candidate":"n2"`:            raft.RequestPreVoteRequest{RPCHeader: header, Term: 1<<64 - 1},
+		`"kind":"request_pre_vote","term":18446744073709551615,"candidate":"n2"`:            RequestPreVoteRequest{RPCHeader: header, Term: 1<<64 - 1},
 	} {
 		e, ok := newEvent(data, at)
 		if !ok {
@@ -282,8 +319,11 @@ func TestEveryObservationConverts(t *testing.T) {
 			t.Errorf("%T:\n got %s\nwant %s", data, buffer.String(), whole)
 		}
 	}
-	if e, ok := newEvent(42, at); ok {
-		t.Errorf("an unknown kind became %v", e)
+	type RequestPreVoteRequest struct{ Term string }
+	for _, unknown := range []any{42, nil, raft.AppendEntriesRequest{}, RequestPreVoteRequest{}} {
+		if e, ok := newEvent(unknown, at); ok {
+			t.Errorf("%T became %v", unknown, e)
+		}
 	}
 }
 
@@ -433,6 +473,25 @@ func TestComingAndGoingIsLoggedOnce(t *testing.T) {
 	}
 }
 
+func TestRefusalIsLoggedOnceWithItsReason(t *testing.T) {
+	node := newCluster(t, 1)[0]
+	s := newSidecar(t)
+	var log lockedBuffer
+	config := node.config(s.socket)
+	config.Logger = slog.New(slog.NewTextHandler(&log, nil))
+	o := observe(t, node.raft, config, nil)
+	for attempt := range 3 {
+		eventually(t, "the observer connects", func() bool { return s.connected() > attempt })
+		s.send(`{"type":"refused","age_ms":0,"reason":"n7 uses this socket"}`)
+	}
+	eventually(t, "the observer connects", func() bool { return s.connected() > 3 })
+	s.send(viewLine("online"))
+	eventually(t, "a view", func() bool { return !o.Members().Stale })
+	if text := log.String(); strings.Count(text, "n7 uses this socket") != 1 || strings.Count(text, "\n") != 3 {
+		t.Errorf("the log says:\n%s", text)
+	}
+}
+
 type lockedBuffer struct {
 	mu     sync.Mutex
 	buffer bytes.Buffer
@@ -475,13 +534,13 @@ func TestServeEndsAtTheFirstFailure(t *testing.T) {
 	for allowed := range 8 {
 		Sink().heartbeat(nodes[1].id, 1)
 		c := &brokenConn{closed: make(chan struct{}), allowed: allowed}
-		if err := o.serve(t.Context(), c); err == nil || !strings.Contains(err.Error(), "broken") {
+		if err := o.serve(t.Context(), c, nil); err == nil || !strings.Contains(err.Error(), "broken") {
 			t.Errorf("after %d writes: %v", allowed, err)
 		}
 	}
 	want := errors.New("no deadline")
 	c := &brokenConn{closed: make(chan struct{}), deadline: want}
-	if err := o.serve(t.Context(), c); !errors.Is(err, want) {
+	if err := o.serve(t.Context(), c, nil); !errors.Is(err, want) {
 		t.Errorf("%v", err)
 	}
 }

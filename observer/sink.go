@@ -2,7 +2,9 @@ package observer
 
 import (
 	"math"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/raft-exporter/raft-exporter/observer/internal/metrics"
@@ -24,18 +26,35 @@ func Sink() *HeartbeatSink { return &processSink }
 // HeartbeatSink collects what raft only reports through go-metrics: successful heartbeats, the
 // duration of commits and writes, how busy the threads are, and whether the node is installing a
 // snapshot. It ignores other metrics. It is safe for concurrent use.
+//
+// A sample does not name its Raft node. If a process has several observers, the sink drops each
+// sample that more than one of their nodes can have reported.
 type HeartbeatSink struct {
-	mu         sync.Mutex
-	readers    map[*tally]struct{}
-	installing int
+	// heard is whether raft has reported any sample since the last call of takeMainLoop.
+	heard atomic.Bool
+
+	mu      sync.Mutex
+	readers []*tally
 }
 
-// tally has the heartbeats that one Observer has not sent yet. Each Observer in a process has
-// its own.
+// tally has the samples of one Raft node that its Observer has not sent yet.
 type tally struct {
-	peers  map[string]*heartbeats
-	timers map[string]*timer
+	leads      func() bool
+	peers      map[string]*heartbeats
+	timers     map[string]*timer
+	installing int
+	// mainLoopAt is the time of the last sample that only the main loop reports.
+	mainLoopAt time.Time
 }
+
+// origin is which nodes report a sample.
+type origin int
+
+const (
+	anyNode origin = iota
+	leaders
+	followers
+)
 
 // timer summarizes the samples of one timer of raft.
 type timer struct {
@@ -44,17 +63,19 @@ type timer struct {
 }
 
 // timerName returns the name under which a timer is sent, or "" if it is not. The key may have a prefix.
-func timerName(key []string) string {
+func timerName(key []string) (string, origin) {
 	switch n := len(key); {
 	case n >= 2 && key[n-2] == "raft" && key[n-1] == "commitTime":
-		return "commit"
-	case n >= 3 && key[n-3] == "raft" && key[n-2] == "leader" && key[n-1] == "dispatchLog",
-		n >= 4 && key[n-4] == "raft" && key[n-2] == "appendEntries" && key[n-1] == "storeLogs":
-		return "store_logs" // these exist with every log store
+		return "commit", leaders
+	// The next two exist with every log store.
+	case n >= 3 && key[n-3] == "raft" && key[n-2] == "leader" && key[n-1] == "dispatchLog":
+		return "store_logs", leaders
+	case n >= 4 && key[n-4] == "raft" && key[n-2] == "appendEntries" && key[n-1] == "storeLogs":
+		return "store_logs", followers
 	case n >= 4 && key[n-4] == "raft" && key[n-3] == "thread" && key[n-1] == "saturation":
-		return key[n-2]
+		return key[n-2], anyNode
 	}
-	return ""
+	return "", anyNode
 }
 
 // heartbeats summarizes the successful heartbeats to one peer.
@@ -80,23 +101,47 @@ func (h *heartbeats) add(ms float64, at time.Time) {
 	h.buckets[len(bucketBounds)]++
 }
 
-func (s *HeartbeatSink) attach() *tally {
+// attach returns the tally of a node. leads must not block.
+func (s *HeartbeatSink) attach(leads func() bool) *tally {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.readers) == 0 {
-		s.readers = make(map[*tally]struct{})
-		// If an earlier Raft stopped during a transfer, the end of the transfer was never reported.
-		s.installing = 0
+	for _, other := range s.readers {
+		// The next sign of its main loop, and the end of its transfer, may be dropped.
+		other.mainLoopAt, other.installing = time.Time{}, 0
 	}
-	t := &tally{peers: make(map[string]*heartbeats), timers: make(map[string]*timer)}
-	s.readers[t] = struct{}{}
+	t := &tally{leads: leads, peers: make(map[string]*heartbeats), timers: make(map[string]*timer)}
+	s.readers = append(s.readers, t)
 	return t
 }
 
 func (s *HeartbeatSink) detach(t *tally) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.readers, t)
+	s.readers = slices.DeleteFunc(s.readers, func(other *tally) bool { return other == t })
+}
+
+// groups returns the number of Raft nodes in this process that have an observer.
+func (s *HeartbeatSink) groups() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.readers)
+}
+
+// owner returns the tally of the only node that can have reported a sample, or nil. The caller holds the lock.
+func (s *HeartbeatSink) owner(from origin) *tally {
+	if len(s.readers) == 1 {
+		return s.readers[0]
+	}
+	var found *tally
+	for _, t := range s.readers {
+		if from == anyNode || t.leads() == (from == leaders) {
+			if found != nil {
+				return nil
+			}
+			found = t
+		}
+	}
+	return found
 }
 
 // take returns the heartbeats since the last call.
@@ -117,10 +162,18 @@ func (s *HeartbeatSink) takeTimers(t *tally) map[string]*timer {
 	return taken
 }
 
-func (s *HeartbeatSink) installingSnapshot() bool {
+// takeMainLoop returns when the main loop last worked, or zero if that is unknown. It also returns
+// whether raft has reported anything since the last call.
+func (s *HeartbeatSink) takeMainLoop(t *tally) (at time.Time, heard bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.installing > 0
+	return t.mainLoopAt, s.heard.Swap(false)
+}
+
+func (s *HeartbeatSink) installingSnapshot(t *tally) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return t.installing > 0
 }
 
 // AddSampleWithLabels implements metrics.MetricSink. The value of a timer is in milliseconds.
@@ -129,8 +182,11 @@ func (s *HeartbeatSink) AddSampleWithLabels(key []string, val float32, labels []
 }
 
 func addSample[L anyLabel](s *HeartbeatSink, key []string, val float32, labels []L) {
-	if name := timerName(key); name != "" {
-		s.timer(name, float64(val))
+	if !s.heard.Load() && slices.Contains(key, "raft") {
+		s.heard.Store(true)
+	}
+	if name, from := timerName(key); name != "" {
+		s.timer(name, from, float64(val))
 		return
 	}
 	// The key may have a prefix: a service name, a host name or a type.
@@ -140,6 +196,8 @@ func addSample[L anyLabel](s *HeartbeatSink, key []string, val float32, labels [
 	switch family, name := key[len(key)-2], key[len(key)-1]; {
 	case family == "replication" && name == "heartbeat":
 		s.heartbeat(label(labels, "peer_id"), float64(val))
+	case family == "leader" && name == "lastContact":
+		s.leaseChecked()
 	case family == "net" && name == "rpcEnqueue" && label(labels, "rpcType") == "InstallSnapshot":
 		s.install(1)
 	case family == "net" && name == "rpcRespond" && label(labels, "rpcType") == "InstallSnapshot":
@@ -154,31 +212,48 @@ func (s *HeartbeatSink) heartbeat(peer string, ms float64) {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for t := range s.readers {
-		h, known := t.peers[peer]
-		if !known {
-			if len(t.peers) >= maxPeers {
-				continue
-			}
-			h = new(heartbeats)
-			t.peers[peer] = h
-		}
-		h.add(ms, now)
+	t := s.owner(leaders)
+	if t == nil {
+		return
 	}
+	if t.peers[peer] == nil {
+		if len(t.peers) >= maxPeers {
+			return
+		}
+		t.peers[peer] = new(heartbeats)
+	}
+	t.peers[peer].add(ms, now)
 }
 
-func (s *HeartbeatSink) timer(name string, value float64) {
+func (s *HeartbeatSink) timer(name string, from origin, value float64) {
 	if value < 0 || math.IsNaN(value) || math.IsInf(value, 0) {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for t := range s.readers {
-		if t.timers[name] == nil {
-			t.timers[name] = new(timer)
-		}
-		t.timers[name].count++
-		t.timers[name].sum += value
+	t := s.owner(from)
+	if t == nil {
+		return
+	}
+	sum := t.timers[name]
+	if sum == nil {
+		sum = new(timer)
+		t.timers[name] = sum
+	}
+	sum.count++
+	sum.sum += value
+	if name == "main" {
+		t.mainLoopAt = time.Now()
+	}
+}
+
+// leaseChecked adds a sign of the leader's main loop, which comes more often than its saturation. It counts
+// only after a sample of the saturation: without these, the signs would end when the leader steps down.
+func (s *HeartbeatSink) leaseChecked() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if t := s.owner(anyNode); t != nil && !t.mainLoopAt.IsZero() {
+		t.mainLoopAt = time.Now()
 	}
 }
 
@@ -187,7 +262,13 @@ func (s *HeartbeatSink) timer(name string, value float64) {
 func (s *HeartbeatSink) install(delta int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.installing = max(0, s.installing+delta)
+	if t := s.owner(followers); t != nil {
+		t.installing = max(0, t.installing+delta)
+		return
+	}
+	for _, t := range s.readers {
+		t.installing = 0 // this can be the end of its transfer
+	}
 }
 
 func label[L anyLabel](labels []L, name string) string {

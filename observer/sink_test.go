@@ -4,7 +4,10 @@ package observer
 
 import (
 	"fmt"
+	"maps"
 	"math"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -22,9 +25,12 @@ func rpcLabel(kind string) []metrics.Label {
 	return []metrics.Label{{Name: "rpcType", Value: kind}}
 }
 
+func following() bool { return false }
+func leading() bool   { return true }
+
 func TestSinkCountsOnlyLabelledHeartbeats(t *testing.T) {
 	s := new(HeartbeatSink)
-	reader := s.attach()
+	reader := s.attach(following)
 	s.AddSampleWithLabels([]string{"raft", "replication", "heartbeat"}, 1, peerLabel("plain"))
 	s.AddSampleWithLabels([]string{"service", "timer", "raft", "replication", "heartbeat"}, 1, peerLabel("prefixed"))
 	s.AddSampleWithLabels([]string{"raft", "replication", "heartbeat"}, 1, append(rpcLabel("x"), peerLabel("second")...))
@@ -53,7 +59,7 @@ func TestSinkCountsOnlyLabelledHeartbeats(t *testing.T) {
 
 func TestSinkWithinEachGoMetrics(t *testing.T) {
 	s := new(HeartbeatSink)
-	reader := s.attach()
+	reader := s.attach(following)
 	key := []string{"raft", "replication", "heartbeat"}
 	a, err := armon.New(&armon.Config{ServiceName: "service", EnableTypePrefix: true, FilterDefault: true}, LabelSink[armon.Label]{s})
 	if err != nil {
@@ -73,7 +79,7 @@ func TestSinkWithinEachGoMetrics(t *testing.T) {
 
 func TestSinkSummarizesTimers(t *testing.T) {
 	s := new(HeartbeatSink)
-	reader := s.attach()
+	reader := s.attach(following)
 	for _, key := range [][]string{{"raft", "commitTime"}, {"service", "timer", "raft", "commitTime"}} {
 		s.AddSampleWithLabels(key, 2.5, nil)
 	}
@@ -104,7 +110,7 @@ func TestSinkSummarizesTimers(t *testing.T) {
 
 func TestSinkBuckets(t *testing.T) {
 	s := new(HeartbeatSink)
-	reader := s.attach()
+	reader := s.attach(following)
 	for _, ms := range []float64{0, 0.5, 0.75, 2.5, 3, 10000, 10001} {
 		s.heartbeat("n2", ms)
 	}
@@ -115,31 +121,89 @@ func TestSinkBuckets(t *testing.T) {
 	}
 }
 
-func TestSinkGivesEachReaderItsOwnDeltas(t *testing.T) {
+func TestSinkGivesAReaderItsDeltas(t *testing.T) {
 	s := new(HeartbeatSink)
-	s.heartbeat("n2", 100) // nobody reads yet
-	one, two := s.attach(), s.attach()
+	s.heartbeat("n2", 100) // before the first reader
+	reader := s.attach(leading)
 	s.heartbeat("n2", 9)
-	if h := s.take(one)["n2"]; h.count != 1 || h.max != 9 {
-		t.Errorf("first reader, first read: %+v", h)
+	if h := s.take(reader)["n2"]; h.count != 1 || h.max != 9 {
+		t.Errorf("first read: %+v", h)
 	}
 	s.heartbeat("n2", 2)
-	if h := s.take(one)["n2"]; h.count != 1 || h.max != 2 {
-		t.Errorf("first reader, second read: %+v", h)
+	if h := s.take(reader)["n2"]; h.count != 1 || h.max != 2 {
+		t.Errorf("second read: %+v", h)
 	}
-	if h := s.take(two)["n2"]; h.count != 2 || h.max != 9 || h.sum != 11 {
-		t.Errorf("second reader: %+v", h)
-	}
-	s.detach(two)
+	s.detach(reader)
 	s.heartbeat("n2", 1)
-	if len(two.peers) != 0 || len(s.take(one)) != 1 || len(s.take(one)) != 0 {
-		t.Error("a reader that left goes on counting, or one that stayed counts twice")
+	if len(s.take(reader)) != 0 {
+		t.Error("a reader that left goes on counting")
 	}
+}
+
+func TestSinkCountsNoSampleForTheWrongGroup(t *testing.T) {
+	const ofLeader, ofFollower = "commit heartbeat store_logs", "installing store_logs"
+	for name, c := range map[string]struct {
+		groups []func() bool
+		want   []string
+	}{
+		"one leads":     {[]func() bool{leading, following}, []string{ofLeader, ofFollower}},
+		"both lead":     {[]func() bool{leading, leading}, []string{"", ""}},
+		"both follow":   {[]func() bool{following, following}, []string{"", ""}},
+		"one of three":  {[]func() bool{following, leading, following}, []string{"", ofLeader, ""}},
+		"two of three":  {[]func() bool{leading, following, leading}, []string{"", ofFollower, ""}},
+		"a single node": {[]func() bool{leading}, []string{"commit fsm heartbeat installing main main_loop store_logs"}},
+	} {
+		s := new(HeartbeatSink)
+		var readers []*tally
+		for _, leads := range c.groups {
+			readers = append(readers, s.attach(leads))
+		}
+		for _, key := range []string{
+			"commitTime", "leader.dispatchLog", "leader.lastContact", "rpc.appendEntries.storeLogs",
+			"thread.main.saturation", "thread.fsm.saturation", "replication.heartbeat", "net.rpcEnqueue",
+		} {
+			s.AddSampleWithLabels(strings.Split("raft."+key, "."), 1, append(peerLabel("n2"), rpcLabel("InstallSnapshot")...))
+		}
+		for i, reader := range readers {
+			got := slices.Collect(maps.Keys(s.takeTimers(reader)))
+			at, _ := s.takeMainLoop(reader)
+			for what, has := range map[string]bool{
+				"heartbeat": len(s.take(reader)) > 0, "installing": s.installingSnapshot(reader), "main_loop": !at.IsZero(),
+			} {
+				if has {
+					got = append(got, what)
+				}
+			}
+			if slices.Sort(got); strings.Join(got, " ") != c.want[i] {
+				t.Errorf("%s: group %d has %q, want %q", name, i, got, c.want[i])
+			}
+		}
+	}
+}
+
+func TestSinkKnowsTheMainLoopOnlyWhileItsSignsArrive(t *testing.T) {
+	s := new(HeartbeatSink)
+	reader := s.attach(leading)
+	expect := func(why string, known, heard bool) {
+		t.Helper()
+		if at, was := s.takeMainLoop(reader); at.IsZero() == known || was != heard {
+			t.Errorf("%s: at %v, heard %t", why, at, was)
+		}
+	}
+	s.AddSampleWithLabels([]string{"http", "request"}, 1, nil)
+	expect("a sample of the service", false, false)
+	s.AddSampleWithLabels([]string{"raft", "leader", "lastContact"}, 1, nil)
+	expect("a sign that only leaders have", false, true)
+	s.AddSampleWithLabels([]string{"raft", "thread", "main", "saturation"}, 0, nil)
+	expect("the saturation", true, true)
+	expect("no further sample", true, false)
+	s.detach(s.attach(following))
+	expect("after a second group", false, false)
 }
 
 func TestSinkHoldsSoManyPeers(t *testing.T) {
 	s := new(HeartbeatSink)
-	reader := s.attach()
+	reader := s.attach(following)
 	for i := range 3 * maxPeers {
 		s.heartbeat(fmt.Sprint(i), 1)
 	}
@@ -152,12 +216,12 @@ func TestSinkHoldsSoManyPeers(t *testing.T) {
 
 func TestSinkTellsASnapshotInFlight(t *testing.T) {
 	s := new(HeartbeatSink)
-	reader := s.attach()
+	reader := s.attach(following)
 	begin := func(kind string) { s.AddSampleWithLabels([]string{"raft", "net", "rpcEnqueue"}, 1, rpcLabel(kind)) }
 	end := func(kind string) { s.AddSampleWithLabels([]string{"raft", "net", "rpcRespond"}, 1, rpcLabel(kind)) }
 	expect := func(want bool) {
 		t.Helper()
-		if s.installingSnapshot() != want {
+		if s.installingSnapshot(reader) != want {
 			t.Errorf("installing is %t", !want)
 		}
 	}
@@ -176,16 +240,22 @@ func TestSinkTellsASnapshotInFlight(t *testing.T) {
 
 	begin("InstallSnapshot") // cut off by a shutdown: no end will come
 	s.detach(reader)
-	s.attach()
+	reader = s.attach(following)
 	expect(false)
+
+	// With two followers, the end of a transfer can't be assigned. It must not stay open forever.
+	leads := true
+	s.attach(func() bool { return leads })
 	begin("InstallSnapshot")
-	s.attach() // a second reader must not forget what the first one sees
 	expect(true)
+	leads = false
+	end("InstallSnapshot")
+	expect(false)
 }
 
 func TestSinkIsSafeForConcurrentUse(t *testing.T) {
 	s := new(HeartbeatSink)
-	reader := s.attach()
+	reader := s.attach(leading)
 	const writers, each = 8, 500
 	var group sync.WaitGroup
 	for range writers {
@@ -195,8 +265,8 @@ func TestSinkIsSafeForConcurrentUse(t *testing.T) {
 			for i := range each {
 				s.AddSampleWithLabels([]string{"raft", "replication", "heartbeat"}, 1, peerLabel(fmt.Sprint(i%7)))
 				s.AddSampleWithLabels([]string{"raft", "net", "rpcEnqueue"}, 1, rpcLabel("InstallSnapshot"))
-				s.installingSnapshot()
-				s.detach(s.attach())
+				s.installingSnapshot(reader)
+				s.detach(s.attach(following))
 			}
 		}()
 	}
@@ -220,7 +290,7 @@ func TestSinkIsSafeForConcurrentUse(t *testing.T) {
 
 func BenchmarkSinkIgnoresAnotherSample(b *testing.B) {
 	s := new(HeartbeatSink)
-	s.attach()
+	s.attach(following)
 	key := []string{"service", "raft", "fsm", "apply"}
 	b.ReportAllocs()
 	for b.Loop() {
@@ -230,7 +300,7 @@ func BenchmarkSinkIgnoresAnotherSample(b *testing.B) {
 
 func BenchmarkSinkHeartbeat(b *testing.B) {
 	s := new(HeartbeatSink)
-	s.attach()
+	s.attach(following)
 	key, labels := []string{"service", "raft", "replication", "heartbeat"}, peerLabel("n2")
 	b.ReportAllocs()
 	for b.Loop() {

@@ -1,10 +1,12 @@
 package observer
 
 import (
+	"bufio"
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
-	"io"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -18,18 +20,34 @@ const (
 	eventBurst = 256
 	// heartbeatsPerLine keeps lines shorter than maxLine.
 	heartbeatsPerLine = 128
+	// maxViewLine is enough for the largest configuration that the sidecar accepts.
+	maxViewLine = 4 * maxLine
+	// lastWords is how long the observer still reads after a write has failed.
+	lastWords = 20 * time.Millisecond
 )
+
+// refusal is the reason for which the sidecar does not accept this node.
+type refusal string
+
+func (r refusal) Error() string { return string(r) }
 
 // run connects to the sidecar, and reconnects until ctx ends.
 func (o *Observer) run(ctx context.Context) {
-	reported := false
+	var reported bool
+	var refused refusal
 	for {
 		c, err := o.dial(ctx)
 		if err == nil {
 			began := time.Now()
-			o.log.Info("observer connected to the sidecar")
-			reported = false
-			err = o.serve(ctx, c)
+			// After a refusal, the first view shows that the sidecar has accepted the connection.
+			connected := sync.OnceFunc(func() {
+				o.log.Info("observer connected to the sidecar")
+				reported, refused = false, ""
+			})
+			if refused == "" {
+				connected()
+			}
+			err = o.serve(ctx, c, connected)
 			// Keep the backoff if the sidecar closes connections immediately.
 			if time.Since(began) > o.backoff.last {
 				o.backoff.reset()
@@ -38,18 +56,20 @@ func (o *Observer) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		if !reported {
+		if !errors.As(err, &refused) && !reported {
 			o.log.Warn("observer can't reach the sidecar, retrying", "error", err)
-			reported = true
+		} else if !reported {
+			o.log.Error("observer was refused by the sidecar, retrying", "reason", err)
 		}
+		reported = true
 		if !o.backoff.wait(ctx) {
 			return
 		}
 	}
 }
 
-// serve sends on one connection until it fails or ctx ends, then closes it.
-func (o *Observer) serve(ctx context.Context, c conn) error {
+// serve uses one connection until it fails or ctx ends, then closes it. It calls viewed for each view.
+func (o *Observer) serve(ctx context.Context, c conn, viewed func()) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watchers sync.WaitGroup
 	watchers.Add(2)
@@ -61,18 +81,42 @@ func (o *Observer) serve(ctx context.Context, c conn) error {
 	}()
 	go func() {
 		defer watchers.Done()
-		// The sidecar never sends data, so this returns when it closes the connection.
-		_, _ = io.Copy(io.Discard, c)
-		cancel(errors.New("the sidecar closed the connection"))
+		cancel(o.receive(c, viewed))
+		o.views.expire()
 	}()
 	s := &stream{o: o, c: c}
 	err := s.run(ctx)
-	if cause := context.Cause(ctx); cause != nil {
-		err = cause
+	// A write can fail before the reason for it is read.
+	select {
+	case <-ctx.Done():
+	case <-time.After(lastWords):
 	}
 	cancel(err)
 	watchers.Wait()
-	return err
+	return context.Cause(ctx)
+}
+
+// receive reads the messages of the sidecar, and returns why they have ended. It skips those that it does not know.
+func (o *Observer) receive(c conn, viewed func()) error {
+	lines := bufio.NewScanner(c)
+	lines.Buffer(nil, maxViewLine)
+	for lines.Scan() {
+		var message sidecarMessage
+		if json.Unmarshal(lines.Bytes(), &message) != nil {
+			continue
+		}
+		switch message.Type {
+		case "view":
+			viewed()
+			o.views.set(message.view(time.Now()))
+		case "refused":
+			return refusal(message.Reason)
+		}
+	}
+	if errors.Is(lines.Err(), bufio.ErrTooLong) {
+		return fmt.Errorf("the sidecar sent a line of more than %d bytes", maxViewLine)
+	}
+	return errors.New("the sidecar closed the connection")
 }
 
 // stream is the state of one connection.
@@ -155,6 +199,8 @@ func (s *stream) hello() error {
 		HeartbeatTimeoutMS: milliseconds(timeouts.HeartbeatTimeout),
 		ElectionTimeoutMS:  milliseconds(timeouts.ElectionTimeout),
 		LibraryVersion:     libraryVersion(),
+		Groups:             Sink().groups(),
+		Views:              true,
 	})
 }
 
@@ -162,18 +208,33 @@ func (s *stream) stats() error {
 	state := s.o.raft.State()
 	address, id := s.o.raft.LeaderWithID()
 	var timers []timerEntry
-	for name, t := range Sink().takeTimers(s.o.heartbeats) {
+	for name, t := range Sink().takeTimers(s.o.tally) {
 		timers = append(timers, timerEntry{name, t.count, t.sum})
 	}
+	installing := Sink().installingSnapshot(s.o.tally) || s.o.fsm.restoring.Load()
 	return s.writeOptional(statsMessage{
 		header:        header{Type: "stats"},
 		Stats:         s.o.raft.Stats(),
 		LeaderID:      string(id),
 		LeaderAddress: string(address),
-		// The sink sees all nodes of the process. Leaders and stopped nodes do not receive snapshots.
-		InstallingSnapshot: state != raft.Leader && state != raft.Shutdown && Sink().installingSnapshot(),
+		// Leaders and stopped nodes do not receive snapshots.
+		InstallingSnapshot: installing && state != raft.Leader && state != raft.Shutdown,
 		Timers:             timers,
+		Groups:             Sink().groups(),
+		MainLoopAgeMS:      s.mainLoopAge(),
+		ApplyingMS:         milliseconds(s.o.fsm.applying()),
 	})
+}
+
+// mainLoopAge returns the milliseconds since the last sign of the main loop, or nil if the sink would not get one.
+// Heartbeats cause samples even while the main loop hangs. Without any, the service may have replaced the sink.
+func (s *stream) mainLoopAge() *float64 {
+	at, heard := Sink().takeMainLoop(s.o.tally)
+	if at.IsZero() || (!heard && len(s.sent) > 1) {
+		return nil
+	}
+	ms := age(at, time.Now())
+	return &ms
 }
 
 // servers returns the latest configuration, and its log index if raft reports it.
@@ -212,9 +273,9 @@ func (s *stream) configuration() error {
 }
 
 // heartbeats sends the heartbeats since the last tick if this node leads. The sink also counts
-// those of other Raft nodes in the process.
+// those of a Raft node in the process that has no observer.
 func (s *stream) heartbeats() error {
-	taken := Sink().take(s.o.heartbeats)
+	taken := Sink().take(s.o.tally)
 	isLeader := s.o.raft.State() == raft.Leader
 	send := isLeader || s.wasLeader
 	s.wasLeader = isLeader

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -27,6 +28,7 @@ func TestConnectionBeginsWithHelloConfigurationStats(t *testing.T) {
 	for field, want := range map[string]any{
 		"type": "hello", "age_ms": 0.0, "stream_version": 1.0, "node_id": follower.id,
 		"address": "addr-" + follower.id, "heartbeat_timeout_ms": 100.0, "election_timeout_ms": 100.0,
+		"groups": 1.0, "views": true,
 	} {
 		if hello[field] != want {
 			t.Errorf("hello: %s is %v, want %v", field, hello[field], want)
@@ -100,7 +102,7 @@ func TestHeartbeatsOfStrangersAreNotTold(t *testing.T) {
 	o := observe(t, nodes[0].raft, nodes[0].config(s.socket), nil)
 	Sink().heartbeat("stranger", 1)
 	Sink().heartbeat(nodes[0].id, 1)
-	taken := func() bool { Sink().mu.Lock(); defer Sink().mu.Unlock(); return o.heartbeats.peers["stranger"] == nil }
+	taken := func() bool { Sink().mu.Lock(); defer Sink().mu.Unlock(); return o.tally.peers["stranger"] == nil }
 	eventually(t, "the tally is read", taken)
 	s.forget()
 	s.await(t, "two more ticks", func(l line) bool { return l.is("stats") })
@@ -148,7 +150,9 @@ func TestElectionIsTold(t *testing.T) {
 	s.await(t, "a vote asked for", func(l line) bool {
 		return l.kind("request_vote") && l["term"].(float64) > 1 && strings.HasPrefix(l["candidate"].(string), "n")
 	})
-	s.await(t, "a pre-vote asked for", func(l line) bool { return l.kind("request_pre_vote") && l["candidate"] != "" })
+	if _, hasPreVote := reflect.TypeFor[raft.Config]().FieldByName("PreVoteDisabled"); hasPreVote {
+		s.await(t, "a pre-vote asked for", func(l line) bool { return l.kind("request_pre_vote") && l["candidate"] != "" })
+	}
 	s.await(t, "a peer", func(l line) bool { return l.kind("peer") && l["removed"] == false && l["suffrage"] == "Voter" })
 }
 
@@ -341,6 +345,44 @@ func TestInstallingSnapshotIsOfNodesThatCanReceiveOne(t *testing.T) {
 	followerSide.await(t, "installing", func(l line) bool { return l["installing_snapshot"] == true })
 	leaderSide.forget()
 	leaderSide.await(t, "not installing", func(l line) bool { return l.is("stats") && l["installing_snapshot"] == false })
+}
+
+func TestAgeOfTheMainLoopGrowsWhileTheStoreHangs(t *testing.T) {
+	node := newCluster(t, 1)[0]
+	s := newSidecar(t)
+	observe(t, node.raft, node.config(s.socket), nil)
+	ageOf := func(l line) (float64, bool) { ms, ok := l["main_loop_age_ms"].(float64); return ms, ok }
+	s.await(t, "a sign of the main loop", func(l line) bool { _, ok := ageOf(l); return ok })
+
+	release := node.store.hold()
+	defer release()
+	node.raft.Apply(nil, 0)
+	s.await(t, "more than the pause between two signs", func(l line) bool { ms, _ := ageOf(l); return ms > 1500 })
+	release()
+	s.forget()
+	s.await(t, "a new sign", func(l line) bool { ms, ok := ageOf(l); return ok && ms < 1000 })
+}
+
+func TestMainLoopIsUnknownWithoutSamplesOrWithSeveralGroups(t *testing.T) {
+	node := newTestNode(t, "n1")
+	node.raft.Shutdown().Error()
+	o := observe(t, node.raft, node.config("unix:/nowhere/s"), nil)
+	s := &stream{o: o, sent: make([]serverEntry, 3)}
+	Sink().AddSampleWithLabels([]string{"raft", "thread", "main", "saturation"}, 0, nil)
+	if s.mainLoopAge() == nil {
+		t.Error("unknown after a sign")
+	}
+	if s.mainLoopAge() != nil {
+		t.Error("known, although the sink gets no samples")
+	}
+
+	side := newSidecar(t)
+	observe(t, node.raft, node.config(side.socket), nil)
+	side.await(t, "two groups", func(l line) bool { return l.is("stats") && l["groups"] == 2.0 })
+	Sink().AddSampleWithLabels([]string{"raft", "thread", "main", "saturation"}, 0, nil)
+	if s.mainLoopAge() != nil {
+		t.Error("known, although the sign can be that of the other group")
+	}
 }
 
 func TestStreamOutlivesRaft(t *testing.T) {

@@ -103,7 +103,7 @@ class Sidecar:
         self.state = ClusterState(thresholds, _static_members(config), now=self._now())
         self.health = HealthChecks()
         self._writes = WriteHistory()
-        self._observer = ObserverSource(self._take, self.state.inputs)
+        self._observer = ObserverSource(self._take, self.state.inputs, self._now)
         self._evidence = EvidenceLog(self.state, _static_members(config), self._wall)
         self._store = Store(config.store, self._to_store, self._restore, self._wall)
         self._stored_node: str | None = None
@@ -207,7 +207,7 @@ class Sidecar:
         around = DiagnosticsInput(
             kind=self._node.system,
             readings=self._node.readings,
-            advice=self._node.advice,
+            advice=self._advice(),
             hints=self._node.hints,
             node_error=self._node.error,
             sources=tuple(source for source, wanted in configured.items() if wanted),
@@ -225,6 +225,7 @@ class Sidecar:
             unix_time=self._wall(),
             server=server if self._node.is_on_this_host else None,
             problems=[*self.health.ledger.fired.values(), *self.health.active],
+            observer_trouble=self._observer.trouble,
         )
         return checkup(self.state, around, self._now())
 
@@ -283,6 +284,8 @@ class Sidecar:
         self.overrides.update(members_known=known, finished=self.health.maintenance.finished)
         self._probing.update(now)
         self._others.update(now)
+        web = self._access.settings
+        self._observer.send_view(self.state, is_public=not (web.users or web.requires_certificate))
 
     def _check_health(self, now: float) -> None:
         failed = self.health.errors.keys()
@@ -293,6 +296,8 @@ class Sidecar:
         if self.health.errors.keys() - self.health.sidecar.disabled:
             INTERNAL_ERRORS.total += 1
         self._writes.add(self.health.writes, self._wall())
+        for measurement in self.health.measured:
+            self._writes.add_measured(measurement, self._wall() - now)
         self._events.raised(began)
         self._events.cleared(ended)
 
@@ -319,6 +324,9 @@ class Sidecar:
         groups = target_groups(self.state, self._others.urls()) or ()
         return own_url(groups, self.state.node.id, self._config, self._server.urls)
 
+    def _advice(self) -> dict[str, str]:
+        return {**self._node.advice, **self._observer.advice}
+
     def _tls_settings(self) -> dict[str, TlsConfig | None]:
         return {
             "node.api.tls": self._node.api_tls,
@@ -342,7 +350,7 @@ class Sidecar:
             refused_token=self._node.refused_token,
             token_file=self._config.node.api.token_file or "",
             token_ends_in=self._node.token_ends_in,
-            advice=self._node.advice,
+            advice=self._advice(),
             server_dir=self._node.server_dir or self._data.server_dir,
             data_owner=self._data.owner,
             profile=self._node.profile,
@@ -361,7 +369,7 @@ class Sidecar:
     def _restore(self, stored: Stored) -> None:
         """Restore the stored state. It is not evidence: members keep their state until there is some."""
         self._events.log.restore(stored.events)
-        self._writes.restore(stored.writes)
+        self._writes.restore(stored.writes, stored.measured_writes)
         stored_node = stored.memory.node if stored.memory is not None else None
         if None not in {stored_node, self.state.node.id} and stored_node != self.state.node.id:
             event(_log, logging.WARNING, _FOREIGN, stored=stored_node, node=self.state.node.id)
@@ -388,6 +396,7 @@ class Sidecar:
             self._wall(),
             self.overrides.entries(),
             writes=tuple(self._writes.periods),
+            measured_writes=tuple(self._writes.measured),
             roster=self.state.roster.remember() if is_trusted else None,
         )
 
@@ -421,6 +430,7 @@ class Sidecar:
             events=self._events.log,
             overrides=self.overrides,
             writes=lambda: self._writes.periods,
+            measured_writes=lambda: self._writes.measured,
             mutes=self._mutes,
             save=self._store.save,
             report=lambda: self._others.report(

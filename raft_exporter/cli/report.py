@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path, PurePosixPath
 
 import click
@@ -13,7 +13,6 @@ from msgspec.structs import replace
 
 from raft_exporter.cli.bundle_file import CLUSTER, ERROR, EVENTS, INDEX, WRITES, Index, read
 from raft_exporter.cli.duration import Duration
-from raft_exporter.health.verdict.write_history import WritePeriod
 from raft_exporter.runtime.errors import StoreError
 from raft_exporter.runtime.text import one_line
 from raft_exporter.views import incident
@@ -29,7 +28,7 @@ class _Sidecar:
     name: str
     events: tuple[Event, ...] | None = None
     view: ClusterView | None = None
-    writes: tuple[WritePeriod, ...] = ()
+    writes: WritePeriods = field(default_factory=lambda: WritePeriods(()))
 
 
 class _Bundle(Struct, frozen=True):
@@ -56,8 +55,9 @@ def report(file: Path, seconds: float) -> None:
         events = {each.name: each.events for each in bundle.sidecars if each.events is not None}
         health = [each.view.health for each in bundle.sidecars if each.view is not None]
         until = max([bundle.written_at, *(each[-1].at for each in events.values() if each)])
-        writes = [period for sidecar in bundle.sidecars for period in sidecar.writes]
-        text = incident.report(events, health, until - seconds, until, writes)
+        writes = [period for sidecar in bundle.sidecars for period in sidecar.writes.periods]
+        measured = [period for sidecar in bundle.sidecars for period in sidecar.writes.measured]
+        text = incident.report(events, health, until - seconds, until, writes, measured=measured)
         if gaps := [f"- {incident.escaped(each)}\n" for each in _gaps(bundle, until - seconds)]:
             text += f"\n## Not in this report\n\n{''.join(gaps)}"
     except MemoryError as error:
@@ -82,7 +82,7 @@ def _load(file: Path) -> _Bundle:
                 sidecar.events = tuple(replace(event, evidence={}) for event in entries)
                 changed_at = max(changed_at, each.changed_at)
             elif each.path.name == WRITES:
-                sidecar.writes = each.decoded(WritePeriods, file).periods
+                sidecar.writes = each.decoded(WritePeriods, file)
             elif each.path.name == CLUSTER:
                 view = each.decoded(ClusterView, file)
                 known |= {

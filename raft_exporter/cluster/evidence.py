@@ -119,6 +119,7 @@ class NodeStatus(Struct, frozen=True, tag=True):
     contact with the leader, None on the leader. ``heartbeats`` means that the same source reports heartbeats:
     while it is up, missing heartbeats count. Otherwise, :class:`TelemetryHeard` decides.
     ``still_active``: the server offers itself to clients as the leader, although its Raft does not lead.
+    ``applying_for`` is the number of seconds for which the state machine has been in one call.
     """
 
     role: Role
@@ -137,6 +138,7 @@ class NodeStatus(Struct, frozen=True, tag=True):
     heartbeats: bool = True
     forgeable: bool = False
     still_active: bool = False
+    applying_for: float = 0.0
 
     @property
     def log_index(self) -> int | None:
@@ -150,10 +152,12 @@ class StatusLost(Struct, frozen=True, tag=True):
     """The source of the node's status disconnected.
 
     ``sealed``: the node runs, but waits to be unsealed. ``refused``: the port of its API is closed.
+    ``main_loop``: this source has also reported the main loop.
     """
 
     sealed: bool = False
     refused: bool = False
+    main_loop: bool = False
 
 
 class ServerOpinion(Struct, frozen=True, tag=True):
@@ -259,12 +263,14 @@ class MainLoopWorked(Struct, frozen=True, tag=True):
 
     ``within``: the counter grew at an unknown moment in so many seconds before that.
     ``installs_snapshot``: the main loop does nothing else.
+    ``any_group``: it can be the main loop of another Raft group in the same process.
     """
 
     age: float = 0.0
     forgeable: bool = False
     within: float = 0.0
     installs_snapshot: bool = False
+    any_group: bool = False
 
 
 class MemberLog(Struct, frozen=True, tag=True):
@@ -326,7 +332,8 @@ class ProbeResult(Struct, frozen=True, tag=True):
     ``answered_id`` is the id in the answer of a member that is only known by its address. ``sign`` is why the
     probe failed, if the error shows that. ``sealed``: its sidecar has no report,
     because the member has been sealed since that sidecar started. ``new_ip``: this is the first result
-    since its host name has led to a different IP address.
+    since its host name has led to a different IP address. ``guessed``: no system or setting names the
+    protocol of the port.
     """
 
     peer: str
@@ -345,6 +352,7 @@ class ProbeResult(Struct, frozen=True, tag=True):
     certificate_lifetime: float | None = None
     new_ip: bool = False
     sign: Sign | None = None
+    guessed: bool = False
 
 
 class ReportedMember(Struct, frozen=True):
@@ -356,7 +364,7 @@ class ReportedMember(Struct, frozen=True):
     between the first and the last of them. ``host`` is the time since the last answer of its host, and
     ``unanswered`` means that its main loop does not answer, although its host does. ``unconnected`` is the
     time for which the probes can't connect to its Raft port, None if they can. ``never_connected``: they
-    never could.
+    never could. ``port_answered``: its Raft port has ever answered or closed a probe of any sidecar.
     """
 
     peer: str
@@ -369,6 +377,7 @@ class ReportedMember(Struct, frozen=True):
     unanswered: bool = False
     unconnected: float | None = None
     never_connected: bool = False
+    port_answered: bool = False
 
 
 class SidecarPaused(Struct, frozen=True, tag=True):

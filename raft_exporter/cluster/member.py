@@ -104,6 +104,8 @@ class Member:
         """Whether a recovery with ``peers.json`` removed it. Its old data can form a second cluster."""
         self.is_replaced = False
         """Whether a voter has joined since it failed."""
+        self.port_answered = False
+        """Whether its Raft port has ever answered or closed a probe of any sidecar."""
         self.detected = Detected.unknown(now)
         self.returned_at = now
         """When it last became online after at least T in other states."""
@@ -207,6 +209,7 @@ class Member:
             flapping=self.is_flapping(now),
             host_name=self.host_name,
             is_replaced=self.is_replaced,
+            port_answered=self.port_answered,
         )
 
     def restore(self, remembered: RememberedMember, age: float, now: float) -> None:
@@ -215,6 +218,12 @@ class Member:
         An offline member stays offline until new evidence contradicts it. All others are unknown until then.
         """
         self.host_name = self.host_name or remembered.host_name
+        if (
+            remembered.contact_age is not None
+            if remembered.port_answered is None
+            else remembered.port_answered
+        ):
+            self.trust_silence()
         if self.evidence.contact_at > NEVER:
             return
         offline = remembered.state is State.OFFLINE
@@ -231,6 +240,12 @@ class Member:
         self._failures.extend(now - age - failure_age for failure_age in failures)
         if remembered.contact_age is not None:
             self.restored_contact_at = now - age - remembered.contact_age
+
+    def trust_silence(self) -> None:
+        """Record that its Raft port has answered. From now on, a probe without an answer counts."""
+        if not self.port_answered:
+            self.port_answered = True
+            self.evidence.opaque_at = self.evidence.vouched_at = NEVER
 
     def rearm(self, now: float) -> None:
         """Restart the time without contact: until now, the network of this node was the cause."""
@@ -323,6 +338,10 @@ class Member:
         if result.new_ip and self._probe_failed:  # a new IP without a failure is only round-robin DNS
             self.moved_at = at
         self._probe_failed = result.outcome is not Outcome.OK
+        if result.outcome in {Outcome.OK, Outcome.BAD_ANSWER}:
+            self.trust_silence()
+        elif _is_ignored(result) and not self.port_answered:
+            result = replace(result, outcome=Outcome.BAD_ANSWER)  # like any port with another protocol
         if self._probe_failed:
             self._add_failure(result, at, thresholds)
         else:
@@ -394,6 +413,8 @@ class Member:
         heard_at, main_loop_at, host_at = (
             at if at >= known.armed_at else NEVER for at in (heard_at, known.main_loop_at, self._host_at)
         )
+        if known.main_loop_stopped:  # this shows the hang, even if it began before this sidecar
+            main_loop_at = known.main_loop_at
         other_process = known.bad_answers and known.path_proven
         failed = known.unanswered or other_process or known.refusals or self._expects(heartbeats)
         if not failed and now - max(heard_at, main_loop_at) >= thresholds.suspect_after:
@@ -412,6 +433,7 @@ class Member:
             or (known.asks_main_loop and probe_unanswered(known, thresholds)),
             unconnected=self.unconnected_for(thresholds, now),
             never_connected=self.never_connected,
+            port_answered=self.port_answered,
         )
 
     def unconnected_for(self, thresholds: Thresholds, now: float) -> float | None:
@@ -452,6 +474,18 @@ class Member:
     def main_loop_heard_at(self) -> float:
         """The last answer of its main loop to any sidecar."""
         return max(self.evidence.main_loop_at, self.evidence.reported_main_loop_at)
+
+    @property
+    def speaks_raft(self) -> bool:
+        """Whether a probe of its Raft port shows its main loop."""
+        known = self.evidence
+        return self.port_answered and max(known.opaque_at, known.vouched_at, known.process_at) == NEVER
+
+    def ignores_probe(self, thresholds: Thresholds) -> bool:
+        """Return whether its main loop has worked long after its host received the unanswered probe."""
+        known = self.evidence
+        worked_after = self.main_loop_heard_at - known.asked_at >= thresholds.suspect_after
+        return worked_after and known.unanswered > 0 and known.host_at > known.asked_at
 
     @property
     def hangs(self) -> bool:
@@ -600,6 +634,11 @@ class Member:
     def _reset_refusals(self) -> None:
         self.evidence.refusals = 0
         self.evidence.first_refusal_at = self.evidence.last_refusal_at = NEVER
+
+
+def _is_ignored(result: ProbeResult) -> bool:
+    """Return whether a port is open and silent, and may only be waiting for a request in its own protocol."""
+    return result.guessed and result.outcome is Outcome.TIMEOUT and result.host_age is not None
 
 
 def age(at: float, now: float) -> float | None:

@@ -29,6 +29,8 @@ class RememberedMember(Struct, frozen=True):
     mutes: tuple[Mute, ...] = ()
     host_name: str = ""
     is_replaced: bool = False
+    port_answered: bool | None = None
+    """None: an earlier version has stored the member."""
 
 
 class Memory(Struct, frozen=True):

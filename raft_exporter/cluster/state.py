@@ -480,11 +480,19 @@ class ClusterState:
             self.mutes.take(report, self.expected, now)
             if row := next((entry for entry in report.members if entry.peer == report.reporter), None):
                 reporter.add_own_report(row, now - report.age)
+            self._take_answered_ports(report)
             if log := report.log:
                 reporter.add_own_log(log.index, log.term, now - report.age - log.age)
             self._take_names(report)
             self.members.add_replacements(report.assessment.signs if report.assessment else ())
             self._update_remaining_members(now)
+
+    def _take_answered_ports(self, report: Report) -> None:
+        """Use which ports have answered. Earlier versions show that only with the age of the answer."""
+        for row in report.members:
+            was_probed = row.raft is not None and row.peer != report.reporter
+            if (row.port_answered or was_probed) and (member := self.members.get(row.peer)):
+                member.trust_silence()
 
     def _take_other_report(self, other: OtherReport, now: float) -> None:
         if other.peer in self.members:
@@ -558,6 +566,8 @@ class ClusterState:
     def _lose_status(self, lost: StatusLost, now: float) -> None:
         self.node.status_at = NEVER
         self.node.sealed_at = now if lost.sealed else NEVER
+        if lost.main_loop:  # the next process may not report it
+            self.node.main_loop_at = NEVER
         self.node.closed_since = (self.node.closed_since or now) if lost.refused else None
         if own := self.own:
             own.evidence.status_at = NEVER
@@ -603,7 +613,10 @@ class ClusterState:
         elif self.node.main_loop_seen_at >= at - worked.within:
             return  # other telemetry has shown when the counter grew
         self.node.snapshot = at, (at + worked.within + TELEMETRY_GAP if worked.installs_snapshot else NEVER)
-        self._add_main_loop(at, worked.within)
+        if worked.any_group and self.own is not None and self.own.speaks_raft:
+            self.node.main_loop_at = max(self.node.main_loop_at, at)  # it must not overrule the probe
+        else:
+            self._add_main_loop(at, worked.within)
 
     def _add_main_loop(self, at: float, within: float = 0.0) -> None:
         self.node.main_loop_at = max(self.node.main_loop_at, at)

@@ -31,6 +31,7 @@ from raft_exporter.health.verdict.ledger import Ledger
 from raft_exporter.health.verdict.verdict import Verdict, judge
 from raft_exporter.health.verdict.vote import Vote
 from raft_exporter.health.verdict.write_history import SAMPLE_INTERVAL, WriteSample, sample_of
+from raft_exporter.health.verdict.write_meter import Measurement, WriteMeter
 from raft_exporter.health.voters.cause_signs import ObservedSigns, all_signs, own_signs
 from raft_exporter.health.voters.standing import (
     MemberFaults,
@@ -62,6 +63,9 @@ class HealthChecks:
         """What the sidecar last reported about itself."""
         self.writes = WriteSample(NEVER, None)
         """What the last verdict proved about the writes."""
+        self.measured: Sequence[Measurement] = ()
+        """What the observer has shown about them at the last update."""
+        self._meter = WriteMeter()
         self._trends = Trends()
         self._last: tuple[Verdict | None, dict[str, Override]] = None, {}
         self._updated_at = self._critical_at = NEVER
@@ -117,13 +121,15 @@ class HealthChecks:
         self, state: ClusterState, now: float, sidecar: SidecarStatus = _NOTHING
     ) -> tuple[list[Problem], list[Problem]]:
         """Check the cluster at the observed time ``now``. Return the problems that began and ended."""
-        self.sidecar, self._updated_at = sidecar, now
+        self.sidecar, self._updated_at, self.measured = sidecar, now, ()
         try:
             self._trends.update(state, now, sidecar)
             seen = self._seen(state, now)
             self.findings.update(seen, self.ledger.open)
             self.maintenance.update(seen)
             self.absences.update(seen, self.findings.firing)
+            stuck_since = self._trends.state_machine.stuck_since
+            self.measured = self._meter.update(state, now, works=self.writes.work, stuck_since=stuck_since)
             return self._enter_verdict(state, now)
         except Exception as error:  # all sidecars see the same cluster, so they would all end together
             self.fail(error)

@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 import errno
+import os
 import socket
+import stat
+from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
 SOCKET: Final = "/run/raft-exporter/sidecar.sock"
 """The default socket of a sidecar, for commands on the same host."""
 LOCAL_URL: Final = "http://127.0.0.1:19641"
+_OWN_FOLDER: Final = "/tmp/raft-exporter-{}"  # noqa: S108  # nosec B108 - own_folder checks its owner
+"""It does not depend on the environment, because the observer has to find it too."""
 
 
 def bind(path: Path, kind: socket.SocketKind = socket.SOCK_STREAM, *, mode: int = 0o660) -> socket.socket:
@@ -31,6 +36,17 @@ def bind(path: Path, kind: socket.SocketKind = socket.SOCK_STREAM, *, mode: int 
         sock.close()
         raise
     return sock
+
+
+def own_folder() -> Path:
+    """Return a directory for this user's sockets, and create it. OSError if another user can write there."""
+    folder = Path(_OWN_FOLDER.format(os.geteuid()))
+    with suppress(FileExistsError):
+        folder.mkdir(mode=0o700)
+    found = folder.lstat()
+    if not stat.S_ISDIR(found.st_mode) or found.st_uid != os.geteuid() or found.st_mode & 0o022:
+        raise OSError(None, f"{folder}: expected a directory that only this user can write")
+    return folder
 
 
 def connect(path: str, timeout: float = 1.0) -> socket.socket:

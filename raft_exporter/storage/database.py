@@ -11,7 +11,7 @@ import glob
 import math
 import os
 import sqlite3
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final, TypeVar
 
@@ -49,7 +49,7 @@ PRAGMA user_version = {SCHEMA_VERSION};
 COMMIT;
 """
 
-_WRITES: Final = "CREATE TABLE IF NOT EXISTS writes (value TEXT NOT NULL)"
+_WRITES: Final = "CREATE TABLE IF NOT EXISTS {} (value TEXT NOT NULL)"
 _ROSTER: Final = "CREATE TABLE IF NOT EXISTS roster (value TEXT NOT NULL)"
 """These tables are optional, and need no new version: earlier releases ignore them."""
 
@@ -89,6 +89,7 @@ class Stored(Struct, frozen=True):
     overrides: tuple[Override, ...] = ()
     events: tuple[Entry, ...] = ()
     writes: tuple[WritePeriod, ...] = ()
+    measured_writes: tuple[WritePeriod, ...] = ()
     roster: StoredRoster | None = None
 
 
@@ -114,8 +115,9 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
     overrides, bad_overrides = _values(connection, _OVERRIDE, "overrides")
     entries, bad_entries = _values(connection, _ENTRY, f"journal ORDER BY row DESC LIMIT {events}")
     tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master")}
-    writes, bad_writes = (
-        _values(connection, _PERIOD, "writes ORDER BY rowid") if "writes" in tables else ([], 0)
+    (writes, bad_writes), (measured, bad_measured) = (
+        _values(connection, _PERIOD, f"{table} ORDER BY rowid") if table in tables else ([], 0)
+        for table in ("writes", "measured_writes")
     )
     rosters, bad_rosters = _values(connection, _SEATS, "roster") if "roster" in tables else ([], 0)
     known = tuple(each for each in overrides if each.cleared or each.state in FORCED)
@@ -125,9 +127,10 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
         overrides=known,
         events=tuple(reversed(entries)),
         writes=tuple(writes),
+        measured_writes=tuple(measured),
         roster=next(iter(rosters), None),
     )
-    bad = bad_members + bad_overrides + bad_entries + bad_writes + bad_rosters
+    bad = bad_members + bad_overrides + bad_entries + bad_writes + bad_measured + bad_rosters
     return stored, bad + len(overrides) - len(known)
 
 
@@ -136,6 +139,14 @@ def events(path: Path, after: int, before: int, limit: int, peer: str | None) ->
     wanted = "journal WHERE id > ?1 AND id < ?2 AND (?3 IS NULL OR peer = ?3) ORDER BY row DESC LIMIT ?4"
     with read_only(path) as connection:
         return _values(connection, _ENTRY, wanted, after, before, peer, limit)[0][::-1]
+
+
+def _replace_periods(connection: sqlite3.Connection, table: str, periods: Sequence[WritePeriod]) -> None:
+    if periods:
+        connection.execute(_WRITES.format(table))
+        connection.execute(f"DELETE FROM {table}")  # noqa: S608  # nosec B608 - the table is a constant
+        rows = [(_json(period),) for period in periods]
+        connection.executemany(f"INSERT INTO {table} VALUES (?)", rows)  # noqa: S608  # nosec B608
 
 
 def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf) -> int:
@@ -159,12 +170,8 @@ def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf
             "INSERT INTO overrides VALUES (?, ?, ?, ?)",
             [(each.peer, each.state, each.expires_at, _json(each)) for each in stored.overrides],
         )
-        if stored.writes:
-            connection.execute(_WRITES)
-            connection.execute("DELETE FROM writes")
-            connection.executemany(
-                "INSERT INTO writes VALUES (?)", [(_json(period),) for period in stored.writes]
-            )
+        _replace_periods(connection, "writes", stored.writes)
+        _replace_periods(connection, "measured_writes", stored.measured_writes)
         connection.execute(_ROSTER)
         connection.execute("DELETE FROM roster")
         if stored.roster is not None:

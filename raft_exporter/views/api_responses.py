@@ -55,6 +55,8 @@ class WritePeriods(Struct, frozen=True):
     """When writes worked or were blocked, oldest first. For each other time, the sidecar has no evidence."""
 
     periods: tuple[WritePeriod, ...]
+    measured: tuple[WritePeriod, ...] = ()
+    """The same as the observer of a Go service has shown it, exact to about a second."""
 
 
 class ActiveOverride(Struct, frozen=True):

@@ -83,6 +83,8 @@ class DiagnosticsInput(Struct, frozen=True):
     server: TroubledServer | None = None
     """Where the server's log is. None if it runs on another host."""
     problems: Sequence[Problem] = ()
+    observer_trouble: str = ""
+    """Why an observer can't connect, with the remedy."""
 
 
 _ADD_OBSERVER = "if it is your own Go service, embed the observer (observer/README.md)"
@@ -199,12 +201,17 @@ def _api(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
 
 
 def _had_observer(state: ClusterState) -> bool:
-    return state.node.status is not None and state.node.status.heartbeats
+    """Return whether a status has come from the observer. With several Raft groups, it has no heartbeats."""
+    status, up = state.node.status, state.inputs.up
+    return status is not None and (status.heartbeats or (up.get("observer") is False and "node" not in up))
 
 
 def _source(source: str, state: ClusterState, around: DiagnosticsInput) -> Check:
     """Return the check of the observer or the telemetry."""
     up = state.inputs.up
+    if source == "observer" and around.observer_trouble and "node" not in around.sources:
+        text = "connected, but another node wants to connect too" if up.get(source) else "can't connect"
+        return Check(source, False if up.get(source) else None, text, around.observer_trouble)
     if up.get(source):
         return Check(source, True, "connected")
     if source == "telemetry" and source in around.sources and up.get("node") is False:
@@ -316,6 +323,9 @@ def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds
     if member.other_id:
         hint = "correct the id of the member in the configuration of this sidecar"
         return Check(name, False, f"answers as {member.other_id}", hint)
+    if known.bad_answers and not member.port_answered:
+        hint = "if it speaks Raft, the server hangs: set --probe-port plain; otherwise, embed the observer"
+        return Check(name, False, "accepts connections, but has never answered", hint)
     if known.bad_answers:
         hint = class_of(around.kind).raft_port_hint
         return Check(name, False, "answers with another protocol", hint)

@@ -82,11 +82,13 @@ def report(
     since: float,
     until: float,
     writes: Sequence[WritePeriod] = (),
+    *,
+    measured: Sequence[WritePeriod] = (),
 ) -> str:
     """Return the report as Markdown: what happened between two Unix times, and what is wrong at the end.
 
-    ``events`` and ``writes`` have those of each sidecar, and ``health`` what it reported at the end.
-    Times are local.
+    ``events``, ``writes`` and ``measured`` have those of each sidecar, and ``health`` what it reported at
+    the end. Times are local.
     """
     moments = timeline(events, since)
     if not (moments or writes):
@@ -98,7 +100,7 @@ def report(
         WritePeriod(start, min(end, recorded_since), work=False) for start, end in blocked(events, periods)
     )
     start = max(since, min([recorded_since, *(own[0].at for own in events.values() if own)]))
-    found = impact([*earlier, *writes], start, until)
+    found = impact([*earlier, *writes], start, until, measured)
     recent = [period for own in periods.values() for period in own if period.span[1] >= since]
     paragraphs = (
         "# Incident report",

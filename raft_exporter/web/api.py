@@ -74,6 +74,7 @@ class Parts(Struct, frozen=True, kw_only=True):
     introduce: Callable[[str], object] = str
     """Takes the header in which another sidecar names the member that it asks about."""
     writes: Callable[[], Sequence[WritePeriod]] = tuple
+    measured_writes: Callable[[], Sequence[WritePeriod]] = tuple
     mutes: Callable[[], Sequence[Override]] = tuple
     """Returns the overrides that only other sidecars have."""
     own_url: Callable[[], str] = str
@@ -192,7 +193,7 @@ class Handlers:
             raise web.HTTPServiceUnavailable(reason=one_line(str(error))) from error
 
     async def _writes(self, _: web.Request) -> web.Response:
-        return _json(WritePeriods(tuple(self._parts.writes())))
+        return _json(WritePeriods(tuple(self._parts.writes()), tuple(self._parts.measured_writes())))
 
     async def _evidence(self, _: web.Request) -> web.Response:
         return web.Response(body=self._parts.evidence(), content_type="application/gzip")

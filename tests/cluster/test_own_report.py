@@ -13,8 +13,9 @@ def test_a_report_contains_the_ages_of_direct_contacts(story):
     sent = story.table.report(11.0)
     assert (sent.reporter, sent.isolated, sent.installing_snapshot) == ("n1", False, False)
     rows = story.rows(11.0)
-    assert rows["n1"] == ReportedMember(peer="n1", silence=0.25, heartbeat=0.25, raft=1.0, host=1.0)
-    assert rows["n2"] == ReportedMember(peer="n2", silence=1.0, heartbeat=1.25, raft=1.0, host=1.0)
+    answer = {"raft": 1.0, "host": 1.0, "port_answered": True}
+    assert rows["n1"] == ReportedMember(peer="n1", silence=0.25, heartbeat=0.25, **answer)
+    assert rows["n2"] == ReportedMember(peer="n2", silence=1.0, heartbeat=1.25, **answer)
     assert rows["n3"] == ReportedMember(
         peer="n3",
         silence=11.0,

@@ -228,6 +228,7 @@ def test_remember_and_restore_are_consistent():
         contact_age=None,
         down=True,
         failures=(12.0 - story.detected("n3").since,),
+        port_answered=False,
     )
     assert rows["n2"].contact_age == 2.0
 

@@ -66,7 +66,10 @@ def test_the_observer_does_not_import_compat(tags):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("raft", "added"), [("v1.7.0", {(HASHICORP, "v0.5.0")}), ("v1.7.3", set())])
+@pytest.mark.parametrize(
+    ("raft", "added"),
+    [("v1.3.9", {(HASHICORP, "v0.5.0")}), ("v1.7.0", {(HASHICORP, "v0.5.0")}), ("v1.7.3", set())],
+)
 def test_the_example_compiles_and_changes_no_version_of_the_service(raft, added, tmp_path):
     create(tmp_path, raft)
     before = versions(tmp_path)
@@ -79,7 +82,7 @@ def test_the_example_compiles_and_changes_no_version_of_the_service(raft, added,
 @pytest.mark.parametrize(
     ("raft", "own_metrics", "tags", "metrics", "sink"),
     [
-        ("v1.7.0", None, "", ARMON, SINK),
+        ("v1.3.9", None, "", ARMON, SINK),
         ("v1.7.3", None, "", ARMON, SINK),
         ("v1.7.3", "v0.6.0", TAG, HASHICORP, SINK),
         ("v1.7.0", "v0.7.0", "", ARMON, SINK),

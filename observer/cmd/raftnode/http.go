@@ -64,6 +64,9 @@ func (n *node) routes() http.Handler {
 	mux.Handle("GET /leader", answer(n.getLeader))
 	mux.Handle("GET /stats", answer(n.getStats))
 	mux.Handle("GET /configuration", answer(n.getConfiguration))
+	if n.observer != nil {
+		mux.Handle("GET /members", answer(func(*http.Request) (any, *failure) { return n.observer.Members(), nil }))
+	}
 	mux.Handle("POST /join", answer(n.postJoin))
 	mux.Handle("POST /remove", answer(n.postRemove))
 	mux.Handle("POST /transfer", answer(n.postTransfer))

@@ -33,6 +33,7 @@ type node struct {
 	log       hclog.Logger
 	raft      *raft.Raft
 	kv        *keyValue
+	fsm       raft.FSM
 	gates     map[string]*gate
 	recorder  *recorder
 	observer  *observer.Observer
@@ -80,7 +81,7 @@ func startNode(o options, log hclog.Logger) (_ *node, err error) {
 	if o.observer != "" {
 		n.observer, err = observer.Start(n.raft, observer.Config{
 			NodeID: o.id, Address: string(n.transport.LocalAddr()), Socket: o.observer,
-			ConfigurationIndex: n.kv.configurationIndex.Load,
+			ConfigurationIndex: n.kv.configurationIndex.Load, FSM: n.fsm,
 		})
 		if err != nil {
 			return nil, flagError{fmt.Errorf("-observer: %w", err)}
@@ -137,11 +138,13 @@ func (n *node) startRaft(ctx context.Context) error {
 	logs = &gatedLogs{logs, n.gates["log"]}
 	n.kv = newKeyValue(n.gates["fsm"])
 
-	var err error
-	n.transport, err = raft.NewTCPTransportWithLogger(n.options.raft, nil, 3, n.options.transportTimeout, n.log.Named("transport"))
+	n.fsm = observer.WrapFSM(n.kv)
+
+	port, err := listenRaft(n.options)
 	if err != nil {
 		return fmt.Errorf("-raft %s: %w", n.options.raft, err)
 	}
+	n.transport = raft.NewNetworkTransportWithLogger(port, 3, n.options.transportTimeout, n.log.Named("transport"))
 	config := n.options.raftConfig()
 	config.Logger = n.log.Named("raft")
 	if n.options.bootstrap {
@@ -162,7 +165,7 @@ func (n *node) startRaft(ctx context.Context) error {
 		}
 	}
 	transport := &gatedTransport{n.transport, n.gates, n.options.cut, n.options.transportTimeout, ctx.Done()}
-	n.raft, err = raft.NewRaft(config, n.kv, logs, stable, snapshots, transport)
+	n.raft, err = raft.NewRaft(config, n.fsm, logs, stable, snapshots, transport)
 	return err
 }
 

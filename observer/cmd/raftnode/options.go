@@ -18,6 +18,7 @@ import (
 type options struct {
 	id, raft, http string
 	store, data    string
+	transport, pem string
 	bootstrap      bool
 	peers          []raft.Server
 	join           string
@@ -43,6 +44,8 @@ func parse(args []string, usage io.Writer) (options, error) {
 	flags.StringVar(&o.id, "id", "", "server `id` of this node (required)")
 	flags.StringVar(&o.raft, "raft", "", "Raft address, `host:port`, for the other nodes (required)")
 	flags.StringVar(&o.http, "http", "", "HTTP address, `host:port` (required)")
+	flags.StringVar(&o.transport, "transport", "plain", "protocol of the Raft port: plain, tls (mutual), or shared (with HTTP)")
+	flags.StringVar(&o.pem, "pem", "", "`file` for -transport tls, with a certificate for localhost and its key, the same on all nodes")
 	flags.StringVar(&o.store, "store", "memory", "storage of the Raft log: memory or bolt")
 	flags.StringVar(&o.data, "data", "", "`directory` for -store bolt")
 	flags.BoolVar(&o.bootstrap, "bootstrap", false, "bootstrap a cluster of the -peer servers, unless the node has state")
@@ -96,6 +99,10 @@ func (o *options) check() error {
 		}
 	}
 	switch {
+	case o.transport != "plain" && o.transport != "tls" && o.transport != "shared":
+		return fmt.Errorf("-transport %q: expected plain, tls or shared", o.transport)
+	case (o.transport == "tls") != (o.pem != ""):
+		return errors.New("-transport tls and -pem need each other")
 	case o.store != "memory" && o.store != "bolt":
 		return fmt.Errorf("-store %q: expected memory or bolt", o.store)
 	case o.store == "bolt" && o.data == "":

@@ -10,8 +10,10 @@ from msgspec import Struct
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE
+from raft_exporter.health.checks.needs import unheard_main_loops
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict
+from raft_exporter.health.verdict.write_meter import Measurement
 
 Span: TypeAlias = tuple[float, float]
 """Two Unix times."""
@@ -21,6 +23,8 @@ SAMPLE_INTERVAL: Final = 2.0
 """Seconds between two samples while nothing is wrong."""
 _MAX_GAP: Final = 2 * SAMPLE_INTERVAL
 """Seconds without a sample that still count as observed."""
+_PRECISION: Final = 1.5
+"""Seconds by which the end of a measured period can be early."""
 _UNNOTICED: Final = 8.0
 """Seconds until all sidecars know that the leader serves no clients. A request tests that every 5 s."""
 
@@ -54,10 +58,16 @@ def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader:
         return WriteSample(now, False, limits.suspect_after, doubt)
     if verdict.writes is False:
         return WriteSample(now, False, limits.heartbeat_timeout + limits.gone_after, doubt)
-    has_evidence = sees_leader or now - state.node.committed_at < _MAX_GAP
+    sees_work = sees_leader and not _hides_main_loop(state, verdict.leader, now)
+    has_evidence = sees_work or now - state.node.committed_at < _MAX_GAP
     return WriteSample(
         now, (verdict.writes and has_evidence and not state.has_just_woken(now)) or None, doubt=doubt
     )
+
+
+def _hides_main_loop(state: ClusterState, leader: str | None, now: float) -> bool:
+    """Return whether the leader of a Go service may hang unnoticed. No request tests such a leader."""
+    return bool(state.inputs.up.get("observer")) and leader in unheard_main_loops(state, now)
 
 
 def _earliest_start(outage: Problem, problems: Iterable[Problem]) -> float:
@@ -75,11 +85,27 @@ class WriteHistory:
 
     def __init__(self) -> None:
         self.periods: deque[WritePeriod] = deque(maxlen=MAX_PERIODS)
+        self.measured: deque[WritePeriod] = deque(maxlen=MAX_PERIODS)
+        """What the observer has shown. These periods are exact to about a second."""
         self._last, self._last_wall = WriteSample(0.0, None), 0.0
 
-    def restore(self, stored: Iterable[WritePeriod]) -> None:
+    def restore(self, stored: Iterable[WritePeriod], measured: Iterable[WritePeriod] = ()) -> None:
         """Add the periods from before the start of this sidecar."""
         self.periods = deque((*stored, *self.periods), maxlen=MAX_PERIODS)
+        self.measured = deque((*measured, *self.measured), maxlen=MAX_PERIODS)
+
+    def add_measured(self, found: Measurement, offset: float) -> None:
+        """Add a measurement. ``offset`` is the Unix time minus the observed time."""
+        start, end = found.start + offset, found.end + offset
+        last = self.measured[-1] if self.measured else None
+        if last is None or start - last.end > _MAX_GAP or last.end - end > _MAX_GAP:
+            self.measured.append(WritePeriod(start, end, found.work))
+        elif last.work is found.work:
+            self.measured[-1] = WritePeriod(last.start, max(last.end, end), found.work)
+        elif end > last.end:
+            self.measured.append(
+                WritePeriod(last.end if found.work else max(start, last.end), end, found.work)
+            )
 
     def add(self, sample: WriteSample, wall: float) -> None:
         """Add a sample that was taken at the Unix time ``wall``. The same sample counts once."""
@@ -110,28 +136,45 @@ class Impact(NamedTuple):
     unknown: list[Span]
 
 
-def impact(periods: Sequence[WritePeriod], since: float, until: float) -> Impact:
-    """Combine the periods of all sidecars. Where they contradict each other, the answer is unknown."""
-    working, failing = (
-        union(
-            [(max(period.start, since), min(period.end, until)) for period in periods if period.work is work]
-        )
-        for work in (True, False)
-    )
-    blocked = without(failing, working)
+def impact(
+    periods: Sequence[WritePeriod], since: float, until: float, measured: Sequence[WritePeriod] = ()
+) -> Impact:
+    """Combine the periods of all sidecars. Where they contradict each other, the answer is unknown.
+
+    The ``measured`` periods take precedence, but a leader that works in Raft may still serve no client.
+    """
+    working, failing = _spans(periods, since, until)
+    progress, pauses = _spans(measured, since, until)
+    gaps = _bridged(without(pauses, progress))
+    estimated = without(failing, working)
+    blocked = union([*gaps, *estimated])
     # A leader that fails again within seconds may never have served a client.
     proven = [
         (start, end)
         for start, end in without(working, failing)
         if end - start > 2 * _MAX_GAP or start - since <= _MAX_GAP or until - end <= _MAX_GAP
     ]
-    unknown, edges = (
-        without([(since, until)], union([*blocked, *proven])),
-        {at for span in blocked for at in span},
-    )
+    unknown = without([(since, until)], union([*blocked, *proven, *progress]))
+    edges = {at for span in blocked for at in span} - {at for span in gaps for at in span}
     return Impact(
         blocked, [(start, end) for start, end in unknown if end - start > _MAX_GAP or {start, end} & edges]
     )
+
+
+def _spans(periods: Sequence[WritePeriod], since: float, until: float) -> tuple[list[Span], list[Span]]:
+    """Return when writes worked, and when they were blocked."""
+    working, failing = (
+        union((max(period.start, since), min(period.end, until)) for period in periods if period.work is work)
+        for work in (True, False)
+    )
+    return working, failing
+
+
+def _bridged(gaps: Sequence[Span]) -> list[Span]:
+    """Join gaps that only the precision separates, such as a hung leader and the election after its end."""
+    return [
+        (start, end - _PRECISION) for start, end in union((start, end + _PRECISION) for start, end in gaps)
+    ]
 
 
 def union(spans: Iterable[Span]) -> list[Span]:

@@ -9,6 +9,7 @@ from typing import Final
 
 from msgspec.json import Decoder
 
+from raft_exporter.cluster.addresses import differ
 from raft_exporter.cluster.evidence import Configuration, Evidence, NodeIdentity, NodeStatus, Role, Server
 from raft_exporter.config.names import parse_gauge
 from raft_exporter.config.programs import PROGRAMS
@@ -29,7 +30,7 @@ from raft_exporter.sources.node_api.adapter import (
 )
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.json_fields import Fields
-from raft_exporter.sources.raft_stats import Id, RaftAddress
+from raft_exporter.sources.raft_stats import RaftAddress
 from raft_exporter.sources.telemetry.prometheus_parser import CONTENT_TYPES, samples
 
 _ANSWER: Final = "the answer"
@@ -134,10 +135,12 @@ class JsonAdapter(DescribedAdapter):
             decode(_ANSWER, successful(_ANSWER, answer, _JSON_TYPES), _ANY), self._node.api.fields
         )
         self.hints = {}
-        own_id, own_address = fields.get("id", Id), fields.get("address", RaftAddress)
+        own_id, own_address = fields.get("id", RaftAddress) or None, fields.get("address", RaftAddress)
         leader_id, leader_address = fields.leader("leader_id"), fields.leader("leader_address")
         members = _members(fields.servers(), own_address, leader_id, leader_address)
         servers = self.situation.servers if members is None else members.servers
+        if own_id is None and own_address:
+            own_address = self._as_listed(own_address, servers, api.host)
         if own_id is not None or own_address:
             own_id = _member_id(own_id, own_address, servers)
         elif members is not None and (own := self._find_own(servers, self._node.id, api.host)):
@@ -149,6 +152,14 @@ class JsonAdapter(DescribedAdapter):
         self.hints |= {f"node.api.fields.{name}": hint for name, hint in fields.missing.items()}
         self.readings = fields.readings
         return [*self._turns.news(self._identity(own_id, own_address, servers), members), status]
+
+    def _as_listed(self, address: str, servers: Sequence[Server], api_host: str) -> str:
+        """Return the node's address as the members spell it, such as 127.0.0.1 for localhost."""
+        if any(each.address == address for each in servers):
+            return address
+        possible = [each for each in servers if not differ(address, each.address)]
+        own = self._find_own(possible, self._node.id, api_host)
+        return address if own is None else own.address
 
     def _identity(
         self, own_id: str | None, address: str | None, servers: Sequence[Server]

@@ -1,49 +1,85 @@
-"""Receives the stream of the Go observer and passes its evidence on."""
+"""Receives the stream of the Go observer, passes its evidence on, and sends it the view of the members."""
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
+import errno
 import logging
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Final
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Evidence, StatusLost
+from raft_exporter.cluster.evidence import Evidence, StatusLost, TelemetryHeard
 from raft_exporter.cluster.input_counters import InputCounters
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import NEVER
 from raft_exporter.config import DEFAULT_OBSERVER_SOCKET, Config
 from raft_exporter.config.addresses import parse_observer_listen
+from raft_exporter.health.checks import needs
 from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.errors import StartError, StreamError, system_reason
 from raft_exporter.runtime.logs import event
-from raft_exporter.sources.observer import stream
+from raft_exporter.sources.observer import replies, stream
 
 _log = logging.getLogger(__name__)
 
 SOURCE: Final = "observer"
 _READ: Final = 65_536
 """Bytes that are read before the event loop does other work."""
+_SENDING: Final = 5.0
+"""Seconds after its last line for which a node keeps the socket. It sends one each second."""
+_VIEW_INTERVAL: Final = 0.9
+"""Seconds after which an unchanged view is sent again."""
+_MAX_NEW: Final = 8
+"""The number of connections that can wait without a hello. One more closes the oldest."""
+_REMEDY: Final = (
+    "give each node its own sidecar and socket, with Config.Socket and --observer (observer/README.md)"
+)
+_NEEDS_ROOT: Final = {errno.EACCES, errno.EPERM, errno.EROFS}
+
+
+@dataclass(eq=False)
+class _Connection:
+    """The connection of one observer."""
+
+    writer: asyncio.StreamWriter
+    forgeable: bool
+    """Whether it uses TCP: any local user could send this evidence, and read the views."""
+    hello: stream.Introduction | None = None
+    heard_at: float = NEVER
+    groups: int | None = None
+    """The number of Raft groups in its process. Observers up to version 0.4.0 do not send it."""
+    has_main_loop: bool = False
+    """Whether it has sent a sign of the main loop."""
+    view: object = None
+    view_at: float = NEVER
 
 
 class ObserverSource:
-    """Listens for the observer. A new connection replaces the previous one.
+    """Listens for the observer of one node. While it sends, the observers of other nodes are refused.
 
     Invalid lines are counted by reason and skipped. No input ends the source.
     """
 
-    def __init__(self, take: Callable[[Evidence], None], inputs: InputCounters) -> None:
+    def __init__(
+        self, take: Callable[[Evidence], None], inputs: InputCounters, now: Callable[[], float]
+    ) -> None:
         self._take = take
         self._inputs = inputs
+        self._now = now
         self._servers: list[asyncio.Server] = []
         self._sockets: list[Path] = []
-        self._current: asyncio.StreamWriter | None = None
-        self._forgeable = False
-        """Whether the observer is connected over TCP: any local user could send this evidence."""
+        self._current: _Connection | None = None
+        self._new: list[_Connection] = []
         self._closing = False
         self._logged: set[str] = set()
+        self._no_socket = ""
+        self._refusal, self._refused_at = "", NEVER
         for reason in stream.REASONS:
             inputs.rejected[SOURCE, reason] = 0
 
@@ -55,10 +91,11 @@ class ObserverSource:
         listen = config.observer.listen
         if listen is None and config.node.api.url is None:
             try:
-                await self._listen(DEFAULT_OBSERVER_SOCKET)
+                await self._listen_by_default()
                 self._inputs.up.setdefault(SOURCE, None)
             except StartError as error:
-                event(_log, logging.WARNING, "no observer socket", error=error)
+                self._no_socket = f"{error}: set another socket with --observer and Config.Socket"
+                event(_log, logging.WARNING, "no observer socket", error=self._no_socket)
         for where in listen or ():
             await self._listen(where)
             self._inputs.up.setdefault(SOURCE, False)
@@ -70,10 +107,53 @@ class ObserverSource:
             server.close()
         for path in self._sockets:
             path.unlink(missing_ok=True)
-        if self._current is not None:
-            self._current.close()
+        for connection in filter(None, (self._current, *self._new)):
+            connection.writer.transport.abort()
         for server in self._servers:
             await server.wait_closed()
+
+    def send_view(self, state: ClusterState, *, is_public: bool) -> None:
+        """Send the view if it has changed or is due, and the observer has asked for views and reads them.
+
+        ``is_public``: the API shows the members without a password or a certificate.
+        """
+        connection, now = self._current, self._now()
+        if connection is None or not (connection.hello and connection.hello.views):
+            return
+        transport = connection.writer.transport
+        is_ready = not transport.is_closing() and not transport.get_write_buffer_size()
+        if is_ready and state.configuration is not None and (is_public or not connection.forgeable):
+            view = replies.view_of(state, now)
+            if view.content != connection.view or now - connection.view_at >= _VIEW_INTERVAL:
+                connection.view, connection.view_at = view.content, now
+                transport.write(replies.encode(view))
+
+    @property
+    def trouble(self) -> str:
+        """Why an observer can't connect, with the remedy. Empty if no reason is known."""
+        return self._refusal if self._now() - self._refused_at < _SENDING else self._no_socket
+
+    @property
+    def advice(self) -> Mapping[str, str]:
+        """How the service of the connected observer can meet a need, by its name."""
+        if self._current is None:
+            return {}
+        if (self._current.groups or 1) > 1:
+            return needs.WITH_SEVERAL_GROUPS
+        return needs.WITH_OBSERVER if self._current.has_main_loop else needs.WITHOUT_SINK
+
+    async def _listen_by_default(self) -> None:
+        """Listen on the default socket. Without the right to create it, use a directory of this user."""
+        try:
+            await self._listen(DEFAULT_OBSERVER_SOCKET)
+        except StartError as error:
+            if getattr(error.__cause__, "errno", None) not in _NEEDS_ROOT:
+                raise
+            try:
+                folder = unix_socket.own_folder()
+            except OSError as other:
+                raise StartError(f"{error}; {system_reason(other)}") from other
+            await self._listen(f"unix:{folder}/observer.sock")
 
     async def _listen(self, where: str) -> None:
         address = parse_observer_listen(where)
@@ -96,72 +176,95 @@ class ObserverSource:
         if self._closing:
             writer.close()
             return
-        if self._current is not None:
-            self._current.close()
-        self._current, self._forgeable = writer, forgeable
+        connection = _Connection(writer, forgeable)
+        self._new.append(connection)
+        if len(self._new) > _MAX_NEW:
+            self._new.pop(0).writer.close()
         try:
-            await self._read(reader)
+            await self._read(reader, connection)
         except StreamError as error:
             self._reject(error)
         except OSError as error:
             event(_log, logging.INFO, "observer connection failed", error=error)
         finally:
-            if self._current is writer:
+            if connection in self._new:
+                self._new.remove(connection)
+            if self._current is connection:
                 self._current = None
-                self._lost()
-            writer.close()
+                self._lost(connection)
+            writer.transport.abort()  # close() would wait until the observer has read its last view
             with contextlib.suppress(OSError):
                 await writer.wait_closed()
 
-    async def _read(self, reader: asyncio.StreamReader) -> None:
-        """Read until the observer closes the connection. StreamError if the stream can't be used at all."""
+    async def _read(self, reader: asyncio.StreamReader, connection: _Connection) -> None:
+        """Read until the connection is closed. StreamError if the stream can't be used at all."""
         lines = stream.Lines()
-        greeted = False
-        while data := await reader.read(_READ):
+        while (data := await reader.read(_READ)) and connection in (self._current, *self._new):
+            connection.heard_at = self._now()
             complete, oversized = lines.feed(data)
             if oversized:
                 self._inputs.rejected[SOURCE, "oversized"] += oversized
             for line in complete:
-                greeted = self._take_line(line, greeted)
+                self._take_line(line, connection)
             await asyncio.sleep(0)
         if lines.half:
             self._inputs.rejected[SOURCE, "truncated"] += 1
 
-    def _take_line(self, line: bytes, greeted: bool) -> bool:
-        """Process one line. Return whether the hello message has been received."""
+    def _take_line(self, line: bytes, connection: _Connection) -> None:
         try:
             message = stream.decode(line)
             if isinstance(message, stream.Introduction):
-                self._greet(message, first=not greeted)
-                return True
-            self._take_message(message, greeted)
+                self._greet(message, connection)
+            else:
+                self._take_message(message, connection)
         except StreamError as error:
-            if error.reason == "unsupported_version":
+            if error.reason in {"unsupported_version", "another_node"}:
                 raise
             self._reject(error)
-        return greeted
 
-    def _greet(self, hello: stream.Introduction, *, first: bool) -> None:
-        identity = stream.identity(hello)
-        self._take(identity)
-        self._inputs.up[SOURCE] = True
-        if first:
+    def _greet(self, hello: stream.Introduction, connection: _Connection) -> None:
+        identity, previous = stream.identity(hello), self._current
+        if previous is not connection:
+            if previous is not None:
+                self._refuse_another_node(hello, connection, previous)
+                previous.writer.transport.abort()
+            self._new.remove(connection)
+            self._current = connection
             self._logged.clear()
             event(_log, logging.INFO, "observer connected", node=identity.id, address=identity.address)
+        connection.hello, connection.groups = hello, hello.groups
+        self._take(identity)
+        self._inputs.up[SOURCE] = True
 
-    def _take_message(self, message: stream.Message, greeted: bool) -> None:
-        if not greeted:
+    def _refuse_another_node(
+        self, hello: stream.Introduction, new: _Connection, current: _Connection
+    ) -> None:
+        """Raise StreamError if a different node still sends. The groups of a process can have the same id."""
+        own = current.hello
+        if own is None or self._now() - current.heard_at >= _SENDING:
+            return
+        is_other_group = (hello.groups or 1) > 1 and hello.address != own.address
+        if hello.node_id != own.node_id or is_other_group:
+            self._refusal = (
+                f"refused {hello.node_id} at {hello.address}, because {own.node_id} at {own.address} "
+                f"uses this sidecar: {_REMEDY}"
+            )
+            self._refused_at = self._now()
+            if hello.views:
+                new.writer.write(replies.encode(replies.Refusal(self._refusal)))
+            raise StreamError("another_node", self._refusal)
+
+    def _take_message(self, message: stream.Message, connection: _Connection) -> None:
+        if connection.hello is None:
             raise StreamError("no_hello", "expected hello as the first message")
         match message:
             case stream.Stats():
-                self._take(replace(stream.status(message), forgeable=self._forgeable))
-                for timed in stream.timers(message):
-                    self._take(timed)
+                self._take_stats(message, connection)
             case stream.StreamConfiguration():
                 self._take(stream.configuration(message))
             case stream.Heartbeats():
                 for heartbeats in stream.heartbeats(message):
-                    self._take(replace(heartbeats, forgeable=self._forgeable))
+                    self._take(replace(heartbeats, forgeable=connection.forgeable))
             case stream.Dropped():
                 self._inputs.dropped += message.count
             case stream.Observation():
@@ -171,6 +274,18 @@ class ObserverSource:
                 if evidence is not None:
                     self._take(evidence)
 
+    def _take_stats(self, message: stream.Stats, connection: _Connection) -> None:
+        connection.groups = message.groups
+        self._take(replace(stream.status(message), forgeable=connection.forgeable))
+        for timed in stream.timers(message):
+            self._take(timed)
+        if sign := stream.main_loop(message):
+            connection.has_main_loop = True
+            self._take(replace(sign, forgeable=connection.forgeable))
+        # An observer up to version 0.4.0 shows a hung main loop only by the missing sign.
+        if sign or (connection.has_main_loop and message.groups is None):
+            self._take(TelemetryHeard(age=message.age_ms / 1000))
+
     def _reject(self, error: StreamError) -> None:
         """Count the error, and log the first one of each reason as a warning."""
         self._inputs.rejected[SOURCE, error.reason] += 1
@@ -178,8 +293,8 @@ class ObserverSource:
         self._logged.add(error.reason)
         event(_log, level, "observer line rejected", reason=error.reason, error=error)
 
-    def _lost(self) -> None:
+    def _lost(self, connection: _Connection) -> None:
         if self._inputs.up.get(SOURCE):
             self._inputs.up[SOURCE] = False
-            self._take(StatusLost())
+            self._take(StatusLost(main_loop=connection.has_main_loop))
             event(_log, logging.WARNING, "observer disconnected")

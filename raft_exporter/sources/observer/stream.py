@@ -15,6 +15,7 @@ from raft_exporter.cluster.evidence import (
     HeartbeatFailed,
     HeartbeatsAnswered,
     LeaderChanged,
+    MainLoopWorked,
     NodeIdentity,
     NodeStatus,
     ObservationKind,
@@ -47,6 +48,7 @@ REASONS: Final = (
     "no_hello",
     "unsupported_version",
     "too_many_servers",
+    "another_node",
 )
 """The reasons to reject a line."""
 
@@ -58,6 +60,8 @@ class Introduction(Struct, tag="hello"):
     node_id: _Id = ""
     address: _Text = ""
     heartbeat_timeout_ms: _Timeout = 1000.0
+    groups: _Count | None = None
+    views: bool = False
 
 
 class StreamTimer(Struct):
@@ -77,6 +81,9 @@ class Stats(Struct, tag="stats"):
     leader_address: _Text = ""
     installing_snapshot: bool = False
     timers: Annotated[list[StreamTimer], Meta(max_length=len(Timer) * 4)] = []
+    groups: _Count | None = None
+    main_loop_age_ms: _Age | None = None
+    applying_ms: _Age = 0.0
 
 
 class StreamServer(Struct):
@@ -163,12 +170,25 @@ def identity(hello: Introduction) -> NodeIdentity:
 
 def status(message: Stats) -> NodeStatus:
     """Return the state of the node."""
+    found = message.stats.status(message.leader_id, message.leader_address)
     return replace(
-        message.stats.status(message.leader_id, message.leader_address),
+        found,
         installing_snapshot=message.installing_snapshot,
         age=message.age_ms / 1000,
-        heartbeats=True,
+        heartbeats=(message.groups or 1) == 1,  # the sink drops those that can be another group's
+        # Raft counts an entry as applied when the call begins.
+        fsm_pending=(found.fsm_pending or 0) + 1 if message.applying_ms else found.fsm_pending,
+        applying_for=message.applying_ms / 1000,
     )
+
+
+def main_loop(message: Stats) -> MainLoopWorked | None:
+    """Return the last sign of the main loop. Observers up to version 0.4.0 send only the timer."""
+    age = message.age_ms / 1000
+    if message.main_loop_age_ms is not None:
+        return MainLoopWorked(age=age + message.main_loop_age_ms / 1000)
+    has_sample = any(each.name == Timer.MAIN_THREAD and each.count for each in message.timers)
+    return MainLoopWorked(age=age, any_group=True) if has_sample and message.groups is None else None
 
 
 def timers(message: Stats) -> Sequence[Timed]:

@@ -133,6 +133,7 @@ class Connection(ABC, asyncio.Protocol, Generic[R]):
         self._sock = sock
         self._reply: asyncio.Future[R] | None = None
         self._asked_at = 0.0
+        self._input_ended = False
         self._close_reason: Exception = WireError("expected an answer, the connection was closed")
 
     def ask(self) -> asyncio.Future[R]:
@@ -145,7 +146,7 @@ class Connection(ABC, asyncio.Protocol, Generic[R]):
             raise RuntimeError("expected at most one unanswered request")
         loop = asyncio.get_running_loop()
         self._reply = loop.create_future()
-        if self.closed.done():
+        if self.closed.done() or self._input_ended:
             self._fail(self._close_reason)
         else:
             self._asked_at = loop.time()
@@ -165,8 +166,13 @@ class Connection(ABC, asyncio.Protocol, Generic[R]):
         if self.closed.done():
             self._fail(self._close_reason)
         else:
-            with suppress(OSError):  # the other side has closed it already
-                self._transport.write_eof()
+            self.end_input()
+
+    def end_input(self) -> None:
+        """Show the other side that no more data follows. It can still answer the open request."""
+        self._input_ended = True
+        with suppress(OSError):  # the other side has closed it already
+            self._transport.write_eof()
 
     def reset(self) -> None:
         """End a new connection before its TCP handshake is complete. The other side never accepts it."""

@@ -129,6 +129,7 @@ class Prober(ABC, Generic[R]):
         try:
             while (result := await connection.reply(self.timing.timeout)) is None:
                 self._report(Outcome.TIMEOUT, host_age=connection.host_silence(), waiting=connection.waiting)
+                self._keep_waiting(connection)
         except WireError as error:
             # A node that stops closes its connections. Only a new connection shows whether it is back.
             await self._disconnect()
@@ -145,6 +146,9 @@ class Prober(ABC, Generic[R]):
 
     def _knock(self, connection: Channel[R]) -> None:
         connection.knock()
+
+    def _keep_waiting(self, connection: Channel[R]) -> None:
+        """React to a request that has timed out. It stays open."""
 
     def _is_silent_port(self) -> bool:
         is_recent = self.clock.now() - self._asked_at < _SILENT_PORT_INTERVAL

@@ -146,6 +146,10 @@ class RaftProber(Prober[Reply]):
         self._opened_at = 0.0
         self.only_touches = False
         """With ``lacks_tls``, it checks only that the port is open, because the process logs each knock."""
+        self.may_be_shared = False
+        """Another protocol may use the port too, and wait for the rest of the request."""
+        self.is_ignored = False
+        """The main loop of the member works, but the open request has no answer."""
 
     async def _open(self) -> RaftConnection:
         self._opened_at = time.monotonic()
@@ -156,6 +160,13 @@ class RaftProber(Prober[Reply]):
             connection.reset()
         else:
             connection.knock()
+
+    def _keep_waiting(self, connection: Channel[Reply]) -> None:
+        """End the input of a port that may be shared. Raft still answers, and any other server closes."""
+        if self.is_ignored:
+            self._ever_answered = False  # the member has a new transport
+        if self.may_be_shared and not self._ever_answered and isinstance(connection, Connection):
+            connection.end_input()
 
     def _is_silent_port(self) -> bool:
         return self.kind is ProbeKind.TCP or super()._is_silent_port()

@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping
 from typing import Final, TypeAlias
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Outcome, ProbeResult
 from raft_exporter.cluster.reports import MAX_REPORTERS
@@ -102,6 +103,9 @@ class ProbeSource:
             prober.timing, prober.lacks_tls = timing, lacks_tls
             if isinstance(prober, RaftProber):
                 prober.only_touches = is_logged and self._answers_own_sidecar(prober.peer, now)
+                member = self._state.members[prober.peer]
+                prober.may_be_shared = self._port() == "plain" and self._config.probe.tls is None
+                prober.is_ignored = prober.may_be_shared and member.ignores_probe(self._state.thresholds)
 
     def stop(self) -> set[asyncio.Task[None]]:
         """Stop all probers. Return their tasks: they end when no answer is left unread at a node."""
@@ -143,7 +147,13 @@ class ProbeSource:
             elif node.id is None and result.outcome is Outcome.OK and not self._id_is_missed:
                 self._id_is_missed = True
                 event(_log, logging.WARNING, "the node does not report its id: set node.id", address=address)
-        self._take(result)
+        self._take(replace(result, guessed=True) if self._guesses_protocol else result)
+
+    @property
+    def _guesses_protocol(self) -> bool:
+        """Whether neither the node's system nor a setting names the protocol of the Raft ports."""
+        probe = self._config.probe
+        return not (probe.port or probe.tls or self._config.node.system or self._kind() in SYSTEMS)
 
     def _timing(self) -> Timing:
         probe, unit = self._config.probe, self._state.thresholds.unit

@@ -121,6 +121,7 @@ class _Member(Struct, rename={"peer": "id", **_SECONDS}):
     unanswered: bool = False
     unconnected: _Age | None = None
     never_connected: bool = False
+    port_answered: bool = False
 
 
 class _Check(Struct, omit_defaults=True):

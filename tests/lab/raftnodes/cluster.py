@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, Final
 
+import trustme
 from msgspec import Struct
 
 from raft_exporter.demo.cluster import DemoNode, RaftCluster, SidecarProcess
@@ -21,7 +22,8 @@ class Settings(Struct, frozen=True):
 
     With ``snapshot_threshold`` 0, hashicorp/raft uses its default. With ``telemetry``, the sidecars receive
     statsd packets from the nodes instead of the observer's events. ``alertmanager`` is the URL of an
-    Alertmanager that the sidecars notify, and ``name`` the name of the cluster.
+    Alertmanager that the sidecars notify, and ``name`` the name of the cluster. ``transport`` is the
+    protocol of the Raft ports: plain, tls (mutual) or shared (with HTTP).
     """
 
     heartbeat_timeout: str = "1s"
@@ -35,6 +37,7 @@ class Settings(Struct, frozen=True):
     alertmanager: str = ""
     name: str = ""
     restart_time: str = ""
+    transport: str = "plain"
 
     def node_flags(self, data: Path) -> list[str]:
         """Return the flags of a raftnode. A store on disk is in ``data``."""
@@ -93,6 +96,7 @@ class Cluster(RaftCluster[DemoNode]):
         flags = [
             *(("-statsd", statsd) if s.telemetry else ("-observer", stream)),
             *s.node_flags(self.home / node_id),
+            *self._transport_flags(),
             *("-cut", str(self.cut_file(node_id))),
             *flags,
         ]
@@ -100,6 +104,14 @@ class Cluster(RaftCluster[DemoNode]):
         source = self._telemetry_flags(node, statsd) if s.telemetry else ["--observer", stream]
         self._add_sidecar(node_id, self._sidecar_urls, source, self._sidecar_config())
         return node
+
+    def _transport_flags(self) -> list[str]:
+        if self.settings.transport != "tls":
+            return ["-transport", self.settings.transport]
+        pem = self.home / "nodes.pem"
+        if not pem.exists():
+            trustme.CA().issue_cert("localhost").private_key_and_cert_chain_pem.write_to_path(pem)
+        return ["-transport", "tls", "-pem", str(pem)]
 
     def _sidecar_config(self) -> dict[str, Any]:
         """Return the settings for which there is no flag."""

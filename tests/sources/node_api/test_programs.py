@@ -104,6 +104,23 @@ async def test_a_list_of_followers_does_not_remove_the_leader(state):
     assert all(isinstance(each, OptionalHint) for each in found.hints.values())
 
 
+@pytest.mark.parametrize(
+    ("bound", "listed", "own"),
+    [
+        ("localhost:7001", ["127.0.0.1:7001", "127.0.0.1:7002"], "n1"),
+        ("localhost:7002", ["127.0.0.1:7001", "127.0.0.1:7002"], "n2"),
+        ("0.0.0.0:7000", ["192.0.2.1:7000", "127.0.0.1:7000"], "n2"),
+        ("127.0.0.1:7001", ["localhost:7001", "localhost:7002"], "n1"),
+        ("localhost:7003", ["127.0.0.1:7001", "127.0.0.1:7002"], "localhost:7003"),
+    ],
+)
+async def test_a_node_with_an_empty_id_is_found_by_its_address(bound, listed, own):
+    leader, follower = ({"id": f"n{number}", "address": each} for number, each in enumerate(listed, 1))
+    status = {"me": {"id": "", "address": bound}, "leader": leader, "followers": [follower]}
+    found = await ask(json_adapter(HRAFTD), Direct({"": status}))
+    assert (found.identity.id, found.status.role) == (own, Role.LEADER if own == "n1" else Role.FOLLOWER)
+
+
 async def test_a_role_can_be_a_boolean():
     adapter = json_adapter(JsonFieldsConfig(role="IsLeader"))
     found = await ask(adapter, recorded("seaweedfs", "healthy-leader", "/cluster/status"))

@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import os
 import socket
 import stat
 from contextlib import asynccontextmanager
@@ -14,18 +15,22 @@ from raft_exporter.cluster.evidence import (
     Configuration,
     HeartbeatsAnswered,
     LeaderChanged,
+    MainLoopWorked,
     NodeIdentity,
     NodeStatus,
     ObservationKind,
     StatusLost,
+    TelemetryHeard,
 )
 from raft_exporter.cluster.histogram import BOUNDS
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.config import Config, ObserverConfig
 from raft_exporter.demo.ports import free_ports
+from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.sources.observer import source as observer
 from raft_exporter.sources.observer.source import SOURCE, ObserverSource
+from tests.cluster.story import examples
 from tests.sources.fakes import rejected
 from tests.waiting import until
 
@@ -46,8 +51,9 @@ class Sidecar:
 
     def __init__(self):
         self.taken = []
+        self.now = 0.0
         self.inputs = InputCounters()
-        self.source = ObserverSource(self.taken.append, self.inputs)
+        self.source = ObserverSource(self.taken.append, self.inputs, lambda: self.now)
 
     @property
     def up(self):
@@ -133,17 +139,81 @@ async def test_an_observer_that_is_not_configured_is_only_missing_after_its_firs
         await until(lambda: sidecar.up is False)
 
 
-async def test_the_latest_connection_is_the_node(tmp_path):
+MAIN = {"timers": [{"name": "main", "count": 1, "sum": 0.0}]}
+HEARD, ANY_GROUP = TelemetryHeard(), MainLoopWorked(any_group=True)
+
+
+@examples(
+    "messages, signs, advice",
+    {
+        "its age": (
+            [{"groups": 1, "main_loop_age_ms": 4000}, {"groups": 1} | MAIN],
+            [MainLoopWorked(age=4.0), HEARD],
+            "nothing to change",
+        ),
+        "the timer of version 0.4.0": ([{}, MAIN, {}], [ANY_GROUP, HEARD, HEARD], "nothing to change"),
+        "no sink": ([{"groups": 1}], [], "observer.Sink()"),
+        "several groups": ([{"groups": 2}], [], "several Raft groups"),
+    },
+)
+async def test_the_main_loop_is_evidence_or_a_blind_spot(tmp_path, messages, signs, advice):
     async with listening(tmp_path / "s") as sidecar:
-        first = await connected(tmp_path / "s", HELLO)
-        await until(lambda: sidecar.up)
-        second = await connected(tmp_path / "s", HELLO | {"node_id": "n9"})
-        await until(lambda: len(sidecar.taken) == 2)
-        await hang_up(first)
-        assert sidecar.up
-        assert StatusLost() not in sidecar.taken
-        await hang_up(second)
+        writer = await connected(tmp_path / "s", HELLO, *(STATS | each for each in messages), DROPPED)
+        await until(lambda: sidecar.inputs.dropped)
+        assert [each for each in sidecar.taken if isinstance(each, MainLoopWorked | TelemetryHeard)] == signs
+        assert advice in sidecar.source.advice["main_loop"]
+        assert sidecar.statuses[-1].heartbeats == (messages[-1].get("groups") != 2)
+        await hang_up(writer)
         await until(lambda: not sidecar.up)
+        assert (sidecar.taken[-1], sidecar.source.advice) == (StatusLost(main_loop=bool(signs)), {})
+
+
+async def test_an_open_call_of_the_state_machine_is_a_pending_entry(tmp_path):
+    async with listening(tmp_path / "s") as sidecar:
+        stats = STATS | {"stats": {"state": "Leader", "fsm_pending": "0"}}
+        writer = await connected(tmp_path / "s", HELLO, stats, stats | {"applying_ms": 1500})
+        await until(lambda: len(sidecar.statuses) == 2)
+        assert [(each.fsm_pending, each.applying_for) for each in sidecar.statuses] == [(0, 0.0), (1, 1.5)]
+        await hang_up(writer)
+
+
+@pytest.fixture
+def user_folder(tmp_path, monkeypatch):
+    """The directory of a user who can't create the default socket."""
+    bind = unix_socket.bind
+
+    def bind_without_root(path):
+        if path.is_relative_to("/run"):
+            raise PermissionError(13, "Permission denied")
+        return bind(path)
+
+    monkeypatch.setattr(unix_socket, "bind", bind_without_root)
+    monkeypatch.setattr(unix_socket, "_OWN_FOLDER", f"{tmp_path}/{{}}")
+    return tmp_path / str(os.geteuid())
+
+
+async def test_without_root_the_socket_is_in_a_directory_of_the_user(user_folder):
+    async with listening() as sidecar:
+        writer = await connected(user_folder / "observer.sock", HELLO)
+        await until(lambda: sidecar.up)
+        await hang_up(writer)
+    assert stat.S_IMODE(user_folder.stat().st_mode) == 0o700
+
+
+@pytest.mark.parametrize("fault", ["others can write", "a link", "another owner"])
+async def test_a_directory_that_another_user_controls_gets_no_socket(user_folder, fault, monkeypatch):
+    real = user_folder.with_name(str(os.geteuid() + 1))
+    real.mkdir(mode=0o700)
+    if fault == "a link":
+        user_folder.symlink_to(real)
+    elif fault == "another owner":
+        monkeypatch.setattr(os, "geteuid", lambda: int(real.name))
+    else:
+        real = real.rename(user_folder)
+        real.chmod(0o777)
+    async with listening() as sidecar:
+        assert list(real.iterdir()) == []
+        assert all(part in sidecar.source.trouble for part in ("only this user can write", "--observer"))
 
 
 async def test_bad_lines_are_counted_and_skipped(tmp_path):

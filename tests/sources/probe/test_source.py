@@ -1,6 +1,7 @@
 """The probes of all members."""
 
 import asyncio
+from contextlib import asynccontextmanager
 
 import pytest
 
@@ -8,11 +9,13 @@ from raft_exporter.cluster.evidence import Configuration, NodeIdentity, NodeStat
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config import Config, NodeConfig
+from raft_exporter.config.schema import ProbeConfig
 from raft_exporter.sources.probe.prober import Prober
 from raft_exporter.sources.probe.source import ProbeSource
+from tests.cluster.story import examples, unanswered
 from tests.serving import serving
 from tests.sources.fakes import always
-from tests.sources.probe.probing import answer
+from tests.sources.probe.probing import answer, outcomes
 from tests.waiting import until
 
 
@@ -107,3 +110,72 @@ async def test_the_own_node_counts_with_the_id_in_its_answer_or_with_its_address
         (answered or address, address)
     ]
     assert ("the node does not report its id: set node.id" in caplog.messages) is (not answered)
+
+
+@asynccontextmanager
+async def probed(handler, config):
+    """Probe one member at a server with this handler. Yield the state, and a list of the results."""
+    results = []
+    state = ClusterState(Thresholds.of(0.02), (), 0.0)
+    async with serving(handler) as port:
+        state.take(Configuration((Server("n2", f"127.0.0.1:{port}"),)), 0.0)
+        source = ProbeSource(state, results.append, lambda: None)
+        await source.start(config)
+        source.update(0.0)
+        try:
+            yield source, state.members["n2"], results
+        finally:
+            await asyncio.wait(source.stop())
+
+
+@examples(
+    "config, guessed",
+    {
+        "nothing": (Config(), True),
+        "a setting": (Config(probe=ProbeConfig(port="plain")), False),
+        "a system": (Config(node=NodeConfig(system="dkron")), False),
+    },
+)
+async def test_a_shared_port_closes_the_probe_when_its_input_ends(config, guessed):
+    async def wait_for_more(reader, _):
+        await reader.read()
+
+    async with probed(wait_for_more, config) as (_, _, results):
+        await until(lambda: Outcome.BAD_ANSWER in outcomes(results))
+    assert {each.guessed for each in results} == {guessed}
+
+
+async def test_a_slow_raft_port_still_answers_after_the_end_of_its_input():
+    connections = []
+
+    async def answer_late(reader, writer):
+        connections.append(writer)
+        if len(connections) == 1:
+            await reader.read()
+            writer.write(answer())
+            await until(lambda: len(connections) > 1)  # a proxy may leave the connection open
+        else:
+            await always(answer())(reader, writer)
+
+    async with probed(answer_late, Config()) as (_, _, results):
+        await until(lambda: sum(each.outcome is Outcome.OK for each in results) >= 3)
+    assert (len(connections), outcomes(results)) == (2, {Outcome.TIMEOUT, Outcome.OK})
+
+
+async def test_a_port_that_has_answered_keeps_its_request_until_the_main_loop_works_without_it():
+    ended = []
+
+    async def answer_once(reader, writer):
+        if not ended:
+            await reader.read(100)
+            writer.write(answer())
+        await reader.read()
+        ended.append(True)
+
+    async with probed(answer_once, Config()) as (source, member, results):
+        await until(lambda: Outcome.OK in outcomes(results) and len(results) > 10)
+        assert not ended
+        member.add_probe(unanswered("n2"), 1.0, Thresholds.of(0.02))
+        member.add_main_loop(2.0)
+        source.update(2.0)
+        await until(lambda: Outcome.BAD_ANSWER in outcomes(results))

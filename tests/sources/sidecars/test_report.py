@@ -126,6 +126,7 @@ BODY = {
             "unanswered": False,
             "unconnected_seconds": None,
             "never_connected": False,
+            "port_answered": False,
         },
         {
             "id": "n2",
@@ -138,6 +139,7 @@ BODY = {
             "unanswered": False,
             "unconnected_seconds": 12.5,
             "never_connected": True,
+            "port_answered": False,
         },
     ],
     "configuration": {

@@ -1,0 +1,74 @@
+"""The messages that the sidecar sends to an observer. See docs/development/protocols.md."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec import Struct, json
+
+from raft_exporter.cluster.leadership import leadership
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import Reason, State
+from raft_exporter.sources.raft_stats import SUFFRAGES
+
+_SUFFRAGE_NAMES: Final = {suffrage: name for name, suffrage in SUFFRAGES.items()}
+
+
+class ViewMember(Struct, frozen=True):
+    """A member in the message ``view``. It has neither the author nor the reason of an override."""
+
+    id: str
+    address: str
+    suffrage: str
+    state: State
+    reason: Reason
+    overridden: bool
+    since_age_ms: int
+    last_contact_age_ms: int | None
+
+
+class View(Struct, frozen=True, tag="view"):
+    """The message ``view``."""
+
+    leader_id: str
+    members: tuple[ViewMember, ...]
+    age_ms: int = 0
+
+    @property
+    def content(self) -> object:
+        """Everything except the times."""
+        return self.leader_id, [(each.id, each.state, each.reason, each.overridden) for each in self.members]
+
+
+class Refusal(Struct, frozen=True, tag="refused"):
+    """The message ``refused``."""
+
+    reason: str
+    age_ms: int = 0
+
+
+def view_of(state: ClusterState, now: float) -> View:
+    """Return the members of the Raft configuration, as the sidecar shows them."""
+    muted, members = state.muted(now), []
+    for peer, member in state.members.items():
+        if member.removed:
+            continue
+        contact_age = member.contact_age(now)
+        members.append(
+            ViewMember(
+                id=peer,
+                address=member.server.address,
+                suffrage=_SUFFRAGE_NAMES[member.server.suffrage],
+                state=state.shown_state(peer),
+                reason=member.detected.reason,
+                overridden=peer in muted,
+                since_age_ms=round(1000 * max(now - member.detected.since, 0.0)),
+                last_contact_age_ms=None if contact_age is None else round(1000 * contact_age),
+            )
+        )
+    return View(leadership(state, now).id or "", tuple(members))
+
+
+def encode(message: View | Refusal) -> bytes:
+    """Return the line of a message."""
+    return json.encode(message) + b"\n"
