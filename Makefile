@@ -91,11 +91,12 @@ lint: setup ## Run all linters
 	$(VENV)/bin/mypy
 	$(VENV)/bin/bandit --quiet --configfile pyproject.toml --recursive raft_exporter
 	$(VENV)/bin/hadolint Dockerfile observer/Dockerfile
-	cd observer && unformatted=$$("$$(go env GOROOT)/bin/gofmt" -l . ../bench/go ../tests/observer) && if [ -n "$$unformatted" ]; then echo "not gofmt'ed: $$unformatted" >&2; exit 1; fi
+	cd observer && unformatted=$$("$$(go env GOROOT)/bin/gofmt" -l . ../bench ../tests/observer) && if [ -n "$$unformatted" ]; then echo "not gofmt'ed: $$unformatted" >&2; exit 1; fi
 	cd observer && go vet ./...
 	cd $(RAFTNODE) && go vet ./...
 	cd tests/observer/service && go vet ./...
 	cd bench/go && go vet ./...
+	cd bench/observer/go && go vet ./...
 	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
 # Of a dependency that is not known there, nothing is known: that is a failure, too.
@@ -111,7 +112,7 @@ bench: setup build/raftnode ## Run every benchmark: a table and a JSON line each
 fmt: setup ## Format the code and fix lint errors
 	$(VENV)/bin/ruff check --fix-only
 	$(VENV)/bin/ruff format
-	cd observer && "$$(go env GOROOT)/bin/gofmt" -w . ../bench/go ../tests/observer
+	cd observer && "$$(go env GOROOT)/bin/gofmt" -w . ../bench ../tests/observer
 
 # The development lock holds the build's needs too, for the package itself is built without a network;
 # hatchling asks for editables where a package is installed with -e. Versions move only with ARGS=--upgrade.

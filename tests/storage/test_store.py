@@ -113,8 +113,8 @@ def test_members_and_overrides_are_replaced(filled):
 def test_the_periods_of_writes_are_replaced_and_keep_their_order(filled):
     periods = (WritePeriod(WALL - 90, WALL - 30, True), WritePeriod(WALL - 25, WALL, False))
     for writes in (periods[:1], periods, ()):
-        database.write(filled, Stored(writes=writes), StoreConfig())
-    assert stored_in(filled).writes == periods
+        database.write(filled, Stored(writes=writes, measured_writes=writes[::-1]), StoreConfig())
+    assert (stored_in(filled).writes, stored_in(filled).measured_writes) == (periods, periods[::-1])
 
 
 def test_stored_members_are_kept_while_no_member_is_known(filled):

@@ -308,6 +308,22 @@ def test_an_observer_that_has_ended_is_not_advised_again():
     assert checks(known)["observer"].text == "was connected, but is gone"
 
 
+@pytest.mark.parametrize(("connected", "ok"), [(True, False), (None, None)])
+def test_an_observer_that_can_not_connect_gets_the_remedy(connected, ok):
+    known = table("n1")
+    known.inputs.up["observer"] = connected
+    check = checks(known, observer_trouble="use --observer")["observer"]
+    assert (check.ok, check.hint) == (ok, "use --observer")
+
+
+def test_a_port_that_has_never_answered_is_not_called_hung():
+    known = table("n1", "n2")
+    known.take(ProbeResult("n2", ProbeKind.RAFT, Outcome.TIMEOUT, host_age=0.0, guessed=True), NOW - 0.5)
+    check = checks(known)["Raft port of n2"]
+    assert "has never answered" in check.text
+    assert "--probe-port plain" in check.hint
+
+
 @pytest.mark.parametrize(("ahead", "fails"), [(5.0, False), (-9.9, False), (10.0, True), (-10.0, True)])
 def test_a_clock_has_the_same_limit_as_in_the_health_check(ahead, fails):
     assert ("clock of n2" in checks(table("n1", "n2"), clocks={"n2": ahead})) is fails

@@ -1,0 +1,5 @@
+"""``python -m bench.observer``."""
+
+from bench.observer.command import main
+
+main()
