@@ -85,6 +85,8 @@ LONG_INCIDENTS = {
     "the leader steps down while a voter does not follow": (670041, FaultKind.FIREWALL, FaultKind.POWER_OFF),
     "a sidecar continues behind a firewall": (670747, FaultKind.FIREWALL, FaultKind.FREEZE_SIDECAR),
     "only one sidecar sees a lost quorum end, for a moment": (671933, FaultKind.HANG, FaultKind.FIREWALL),
+    "a hung voter reboots while the quorum is lost": (980249, FaultKind.HANG, FaultKind.POWER_OFF),
+    "a hung leader reboots while the quorum is lost": (970323, FaultKind.HANG, FaultKind.POWER_OFF),
     "half of the sidecars find the quorum lost, and half at risk": (
         980156,
         FaultKind.HANG,

@@ -97,11 +97,17 @@ def _quorum_lost(seen: CheckInput) -> Iterator[Finding]:
         found = causes.why_lost(seen, lost)
         yield Finding(
             missing=_missing(seen, found),
-            hold=_RESTORE if quorum.voters - failed >= quorum.quorum else 0.0,
+            hold=_time_to_catch_up(seen) if quorum.voters - failed >= quorum.quorum else 0.0,
             cause=_WITHOUT_QUORUM.get(_common(found)),
             detail=causes.details(seen, lost),
             members=tuple(lost),
         )
+
+
+def _time_to_catch_up(seen: CheckInput) -> float:
+    """Return the time for a snapshot if there is a leader to send it, and else that for an election."""
+    has_restarted = seen.absent.get(seen.leader.id or "") is Absence.CATCHING_UP
+    return seen.state.thresholds.no_leader_after if seen.leader.exists is False or has_restarted else _RESTORE
 
 
 def _commits(seen: CheckInput) -> bool:
