@@ -52,6 +52,13 @@ _RECORD_TIMES: Final = """
         document.body, { subtree: true, childList: true, characterData: true, attributes: true });
     }
 """
+_SET_VISIBILITY: Final = """
+    (state) => {
+      Object.defineProperty(document, "visibilityState", { value: state, configurable: true });
+      Object.defineProperty(document, "hidden", { value: state === "hidden", configurable: true });
+      document.dispatchEvent(new Event("visibilitychange"));
+    }
+"""
 _WAIT_FOR_UPDATES: Final = """
     async (count) => {
       for (let drawn = 0; drawn < count; drawn += 1) {
@@ -180,6 +187,11 @@ def appearance_faults(page: Page) -> list[str]:
             found += accessibility_violations(page) if (width, scheme) in _AXE_COMBINATIONS else []
             faults += [f"{width} {scheme}: {fault}" for fault in (*found, *roles_without_name(page))]
     return faults
+
+
+def set_visibility(page: Page, state: Literal["hidden", "visible"]) -> None:
+    """Tell the page that its tab is in the background, or in the foreground."""
+    page.evaluate(_SET_VISIBILITY, state)
 
 
 def wait_for_updates(page: Page, count: int) -> None:

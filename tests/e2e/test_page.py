@@ -10,20 +10,19 @@ from playwright.sync_api import expect
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.cluster import TOKEN, until
 from raft_exporter.web.page import POLICY
-from tests.e2e.browser import CONNECTION_ERRORS, appearance_faults, record_times, wait_for_updates
+from tests.e2e.browser import (
+    CONNECTION_ERRORS,
+    appearance_faults,
+    record_times,
+    set_visibility,
+    wait_for_updates,
+)
 from tests.lab.raftnodes.cluster import Settings
 
 pytestmark = pytest.mark.slow
 
 MAX_DELAY = 2.0
 """The maximum delay in seconds from the detection until the page shows it."""
-_SET_VISIBILITY = """
-    (state) => {
-      Object.defineProperty(document, "visibilityState", { value: state, configurable: true });
-      Object.defineProperty(document, "hidden", { value: state === "hidden", configurable: true });
-      document.dispatchEvent(new Event("visibilitychange"));
-    }
-"""
 _NAME = "(element) => element.ariaLabel ?? element.getAttribute('aria-labelledby') ?? element.textContent"
 _CONTROLS = f"""
     Array.from(document.querySelectorAll("a[href], button, input, select, summary, [tabindex='0']"))
@@ -202,6 +201,7 @@ def test_an_offline_member_is_shown_within_two_seconds_of_its_detection(
             re.compile(rf"{victim} is unreachable from n\d and n\d\.")
         )
         expect(page.locator("#tolerance")).to_have_text("0")
+        expect(row(page, leader).locator(".reason .note")).to_have_text("Needed for the quorum")
         expect(page.locator("#checks > li strong")).to_contain_text([victim])
         expect(page.locator("#checks > li")).to_have_count(1)
     expect(row(page, victim).locator(".state")).to_have_text("● online")
@@ -307,7 +307,7 @@ def test_the_page_reconnects_after_a_restart_of_the_sidecar(cluster, sidecar, st
     try:
         expect(page.locator("#stale[role=alert]")).to_contain_text("Stale: the sidecar is unreachable.")
         expect(page.locator("#live")).to_have_text("stale")
-        expect(page.locator("#status")).to_have_text("Unknown")
+        expect(page.locator("#status")).to_have_text("Not connected")
         expect(page.locator("#members tbody .state")).to_have_text(["● online"] * 3)
         expect(page.locator("#events li")).not_to_have_count(0)
     finally:
@@ -354,18 +354,20 @@ def test_updates_keep_the_focus_and_the_typed_text(victim, page):
     expect(button).to_be_focused()
 
 
-def test_a_hidden_page_sends_no_requests(status_page):
+def test_a_hidden_page_closes_its_stream_and_only_polls_the_state(sidecar, status_page):
     page = status_page.page
     page.clock.install()
     status_page.open()
     with page.expect_event("requestfailed", lambda request: request.url.endswith("/api/v1/stream")):
-        page.evaluate(_SET_VISIBILITY, "hidden")
+        set_visibility(page, "hidden")
     requests = []
     page.on("request", lambda request: requests.append(request.url))
-    page.clock.run_for(30_000)
-    assert requests == []
+    for _ in range(3):
+        with page.expect_event("requestfinished"):
+            page.clock.fast_forward(10_000)
+    assert requests == [f"{sidecar.url}/api/v1/cluster"] * 3
     with page.expect_request("**/api/v1/stream"):
-        page.evaluate(_SET_VISIBILITY, "visible")
+        set_visibility(page, "visible")
     wait_for_updates(page, 1)
     expect(page.locator("#live")).to_have_text("live")
 

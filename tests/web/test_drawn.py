@@ -85,7 +85,8 @@ def test_the_page_starts_with_the_problems_and_what_to_do(show):
         [
             re.compile(pattern)
             for pattern in (
-                r"^Warning .*\d\d:\d\d.*1m15s.*n3 is offline\. Writes continue\. Start the node\. Runbook",
+                r"^Warning .*\d\d:\d\d.*1m15s.*n3 is offline\. "
+                r"Writes continue\. First step: Start the node\. Runbook",
                 r"^Confirming .*6s.*9s n1 is offline\. No writes\.",
                 r"^Muted .*override.*n2 is offline\.",
                 r"^Resolved .*1m30s n1 is offline\.",
@@ -110,7 +111,7 @@ def test_one_incident_is_one_block_that_starts_with_its_critical_problem(show):
     page = status_page.page
     expect(page.locator("#checks li strong")).to_have_text(["At risk.", "The disk fills."])
     expect(page.locator("#checks .related p")).to_contain_text(["n3 is offline."])
-    expect(page.locator("#tolerance")).to_have_attribute("data-level", "bad")
+    expect(page.locator("#tolerance")).to_have_attribute("data-level", "danger")
     both = replace(at_risk, title="n2 and n3 are down.")
     sidecar.view = replace(view, health=HealthView("critical", (offline, both)))
     expect(page.locator("#checks .related p")).to_have_count(0)
@@ -130,7 +131,7 @@ def test_the_head_names_the_system_and_is_only_healthy_without_any_problem(show)
     ):
         word = headline(health.status, health.checks, health.confirming)
         sidecar.view = replace(THREE, health=replace(health, headline=word))
-        expect(page.locator("#status")).to_have_attribute("data-severity", severity)
+        expect(page.locator("body")).to_have_attribute("data-status", severity)
         expect(page.locator("#status")).to_contain_text(severity, ignore_case=True)
 
 

@@ -9,13 +9,15 @@ const sentence = (text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 const inStage = (stage, checks) => checks.map((check) => ({ ...check, stage }));
 
 /** Return the most urgent problem of each incident, with those that its title omits as `related`. */
-function incidents({ checks, confirming }) {
+function incidents({ checks, confirming, writes }) {
   const rank = ({ muted, stage, severity }) => 4 * muted + 2 * (stage !== "active") + (severity !== "critical");
   const problems = [...inStage("active", checks), ...inStage("confirming", confirming)];
   problems.sort((one, other) => rank(one) - rank(other) || Boolean(one.part_of) - Boolean(other.part_of));
   const groups = Map.groupBy(problems, (problem) => problem.incident || problemKey(problem));
+  // "One more failure stops writes" is misleading once they have stopped.
+  const outdated = ({ check }) => writes === false && check === "quorum_at_risk";
   return Array.from(groups.values(), ([first, ...others]) => (
-    { ...first, related: others.filter((other) => !isIn(first.title, other)) }
+    { ...first, related: others.filter((other) => !isIn(first.title, other) && !outdated(other)) }
   ));
 }
 
@@ -53,6 +55,10 @@ export function drawHealth(view) {
       if (!problem) drawVerdict(item, view);
       else drawProblem(item, problem, problem.check.startsWith("peer_") ? unreachable(problem.peer, reporters) : "");
     });
+}
+
+/** Update the list of what the sidecar can't see. */
+export function drawBlindSpots({ health }) {
   byId("blind").hidden = health.blind.length === 0;
   updateChildren(byId("blind-spots"), health.blind, ({ name }) => name, () => create("li"),
     (item, { summary, setting, checks }) =>

@@ -1,10 +1,10 @@
 // Connects to the sidecar's event stream and updates all sections of the page.
 
 import { drawConnectivity } from "./connectivity.js";
-import { byId, setAttribute, setText } from "./dom.js";
+import { byId, setText } from "./dom.js";
 import { addEvents, eventsSince, resetEvents } from "./events.js";
-import { drawHead, showStale } from "./head.js";
-import { drawHealth } from "./health.js";
+import { drawHead, showConnection } from "./head.js";
+import { drawBlindSpots, drawHealth } from "./health.js";
 import { HOUR, historyOf } from "./history.js";
 import { drawLastContact } from "./last_contact.js";
 import { drawMembers } from "./members.js";
@@ -28,6 +28,8 @@ function draw(view) {
   drawConnectivity(view, reasons);
   drawLastContact(view);
   drawOverrides(view);
+  drawBlindSpots(view);
+  setText(byId("version"), `raft-exporter ${view.version}`);
 }
 
 function start(hello) {
@@ -38,16 +40,10 @@ function start(hello) {
   version ??= hello.version;
 }
 
-function showConnection(live, age, problem) {
-  const state = live ? "live" : "stale";
-  setAttribute(document.body, "data-live", state);
-  setAttribute(byId("live"), "data-live", state);
-  setText(byId("live"), state);
-  byId("stale").hidden = live;
-  if (!live) showStale();
-  if (live) setText(byId("stale"), "");
-  else if (age === null) setText(byId("stale"), `Not connected: the sidecar ${problem}.`);
-  else setText(byId("stale"), `Stale: the sidecar ${problem}. This data is ${coarse(age)} old.`);
+function showAge(live, age, problem) {
+  if (live) showConnection("");
+  else if (age === null) showConnection(`Not connected: the sidecar ${problem}.`);
+  else showConnection(`Stale: the sidecar ${problem}. This data is ${coarse(age)} old.`);
 }
 
 // In steps of 5 s, then of 1 min: screen readers announce each change.
@@ -60,4 +56,4 @@ change.done = async () => {
 };
 
 const cluster = await findSidecars();
-follow("api/v1/stream", { hello: start, cluster: draw, journal: resetEvents, news: addEvents, state: showConnection });
+follow({ hello: start, cluster: draw, journal: resetEvents, news: addEvents, state: showAge });

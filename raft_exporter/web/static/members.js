@@ -6,6 +6,7 @@ import { pageOf } from "./sidecars.js";
 import { glyph, index, wholeDuration } from "./words.js";
 
 const MAX_ONLINE = 10;
+const QUORUM_IS_LOST = "The quorum is lost.";
 let all = false;
 
 /** Update the table, failing members first. `change` opens the dialog for overrides. */
@@ -88,7 +89,8 @@ function drawRow(row, member, history, reasons, change) {
     ? `override by ${override.author}, expires in ${wholeDuration(override.expires_in_seconds)}: ${override.reason}. ` +
       `Detected state: ${member.judged_state}, ${detected}`
     : detected);
-  setText(consequence, member.if_it_fails && `If it fails: ${member.if_it_fails}`);
+  const effect = member.if_it_fails;
+  setText(consequence, effect === QUORUM_IS_LOST ? "Needed for the quorum" : effect && `If it fails: ${effect}`);
 
   drawStrip(strip.firstElementChild, member, history);
   setText(term, index(member.term));

@@ -5,6 +5,9 @@ import { time, wholeDuration } from "./words.js";
 
 const LABELS = { critical: "Critical", warning: "Warning", confirming: "Confirming", muted: "Muted", ending: "Resolved" };
 
+/** A title whose last sentence is the effect on writes. */
+const CAUSE_AND_EFFECT = /^(.+\.) ((?:No writes|One more failure|Writes hang|Writes may)[^.]*\.)$/;
+
 /** Return the section of the runbook: under the address of this page, or else at the sidecar. */
 function runbookOf({ runbook_url: url }) {
   const own = document.querySelector("link[rel=help]")?.getAttribute("href");
@@ -20,7 +23,7 @@ export function newProblem({ stage }) {
   const top = create("p", "top");
   const action = create("p", "action");
   top.append(create("span", "label"), " ", create("span", "note"));
-  action.append(create("span"), " ", newLink());
+  action.append(create("b", "", "First step:"), " ", create("span"), " ", newLink());
   action.hidden = stage !== "active"; // until it is confirmed, it can end by itself
   item.append(top, " ", create("strong"), " ", create("p", "effect"), " ", action, " ", create("div", "related"));
   return item;
@@ -37,9 +40,10 @@ export function drawProblem(item, problem, seen) {
   const [top, title, text, action, related] = item.children;
   const kind = kindOf(problem);
   setAttribute(item, "data-severity", kind);
+  item.toggleAttribute("data-waits", problem.notifies_in_seconds > 0);
   setText(top.firstElementChild, LABELS[kind] ?? kind);
   setText(top.lastElementChild, times(problem));
-  setText(title, problem.title || problem.summary);
+  setText(title, (problem.title || problem.summary).replace(CAUSE_AND_EFFECT, "$2 $1"));
   setText(text, kind === "ending" ? "" : `${problem.text} ${seen}`.trim());
   drawLine(action, problem.action, problem);
   updateChildren(related, problem.related ?? [], problemKey, newLine, (line, each) => {
@@ -62,7 +66,7 @@ function newLine({ stage }) {
 }
 
 function drawLine(line, text, problem) {
-  setText(line.firstElementChild, text);
+  setText(line.querySelector("span"), text);
   setAttribute(line.lastElementChild, "href", runbookOf(problem));
 }
 

@@ -1,22 +1,28 @@
 // The connection to the sidecar's event stream. It reconnects by itself.
 
+import { json } from "./sidecars.js";
+
 const RETRY_MS = 1000;
 const TIMEOUT_MS = 5000;
 const STALE_MS = 3000;
+const CONNECT_MS = 1000;
+const POLL_MS = 10000;
 
 /**
  * Call `on[kind](content)` for each message. Twice a second, call `on.state(live, age, problem)`: whether the page is
  * up to date, the milliseconds since the last message (null: none yet), and why the page is not up to date.
+ * A hidden page only polls the state of the cluster, for the title and the icon of its tab.
  */
-export function follow(url, on) {
+export function follow(on) {
   let source = null;
   let lastMessageAt = null;
   let openedAt = 0;
   let retryAt = 0;
+  let shownAt = performance.now();
 
   function open() {
     openedAt = performance.now();
-    source = new EventSource(url);
+    source = new EventSource("api/v1/stream");
     for (const kind of ["hello", "cluster", "journal", "news"]) {
       source.addEventListener(kind, (event) => {
         lastMessageAt = performance.now();
@@ -32,6 +38,19 @@ export function follow(url, on) {
     retryAt = performance.now() + pause;
   }
 
+  const ageAt = (now) => (lastMessageAt === null ? null : now - lastMessageAt);
+
+  async function poll() {
+    if (!document.hidden) return;
+    const view = await json("api/v1/cluster");
+    if (!document.hidden) return;
+    if (view) {
+      lastMessageAt = performance.now();
+      on.cluster(view);
+    }
+    on.state(view !== null, ageAt(performance.now()), "is unreachable");
+  }
+
   function check() {
     const now = performance.now();
     // A browser allows six connections per host for all tabs: hidden pages disconnect.
@@ -42,11 +61,17 @@ export function follow(url, on) {
     // If the sidecar is frozen or its host is down, the connection stays open without messages.
     if (source && now - Math.max(lastMessageAt ?? 0, openedAt) > TIMEOUT_MS) close(0);
     if (!source && now >= retryAt) open();
-    const age = lastMessageAt === null ? null : now - lastMessageAt;
-    on.state(age !== null && age < STALE_MS, age, source ? "does not answer" : "is unreachable");
+    const age = ageAt(now);
+    const live = age !== null && age < STALE_MS;
+    if (live || now - shownAt > CONNECT_MS) on.state(live, age, source ? "does not answer" : "is unreachable");
   }
 
-  document.addEventListener("visibilitychange", check);
+  document.addEventListener("visibilitychange", () => {
+    shownAt = performance.now();
+    check();
+  });
   setInterval(check, 500);
+  setInterval(poll, POLL_MS);
+  poll();
   check();
 }

@@ -36,11 +36,10 @@ export function drawSummary({ node, quorum, members, health }) {
   setText(byId("commits"), health.writes ? commitRate(node.commit_index) : "");
 }
 
-/** A failure tolerance of 0 has the colour of its problem. None is green while writes are blocked. */
-function toleranceLevel({ lost, voters: count, failure_tolerance: left }, { checks, writes }) {
+/** Only a lost quorum is red. None is green while writes are blocked. */
+function toleranceLevel({ lost, voters: count, failure_tolerance: left }, { writes }) {
   if (lost) return "bad";
   if (left === null) return "unknown";
-  if (checks.some(({ check, severity, muted }) => check === "quorum_at_risk" && severity === "critical" && !muted)) return "bad";
   if (left > 0) return writes === false ? "neutral" : "good";
   return count === 1 ? "neutral" : "danger";
 }
