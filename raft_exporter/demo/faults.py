@@ -6,7 +6,7 @@ import os
 import random
 import select
 from collections.abc import Callable, Iterator
-from typing import IO, Any, Final
+from typing import IO, Any, Final, cast
 
 from msgspec import Struct
 
@@ -18,6 +18,7 @@ class Action(Struct, frozen=True):
     """What the user can do with a node: what happens, and what the sidecars then report."""
 
     label: str
+    result: str
     effect: str
     expected: str
 
@@ -25,28 +26,33 @@ class Action(Struct, frozen=True):
 ACTIONS: Final = {
     "kill": Action(
         "Kill",
+        "killed",
         "The process ends.",
         "All sidecars report it as offline. If it was the leader, the others elect a new one. Kill a second "
         "node, and the cluster loses its quorum.",
     ),
     "freeze": Action(
         "Freeze",
+        "frozen",
         "The process stops, but its host still answers.",
         "The other sidecars report it as stalled. If it was the leader, the others elect a new one.",
     ),
     "stall": Action(
-        "Stall",
+        "Hang disk",
+        "disk hangs",
         "The log store hangs, as with a broken disk (raftnode only).",
         "All sidecars report it as stalled. A leader stays leader, but commits no writes, and hashicorp/raft "
         "reports nothing.",
     ),
     "cut": Action(
         "Cut off",
+        "cut off",
         "The node and its sidecar lose the connection to the others (raftnode only).",
         "The others report it as offline. Its own sidecar reports that it is isolated.",
     ),
     "heal": Action(
         "Heal",
+        "healed",
         "All faults of the node end.",
         "All sidecars soon report it as online. Its alerts end some minutes later.",
     ),
@@ -84,10 +90,22 @@ class NodeFaults:
         self._cut_off: set[RaftNode] = set()
         self.killed: set[RaftNode] = set()
         self._frozen: set[RaftNode] = set()
-        self.faulty: set[RaftNode] = set()
-        """The nodes that have a fault, except a hidden one."""
-        self._hidden: tuple[RaftNode, str] | None = None
-        """The node with a hidden fault, and what happened."""
+        self.faulty: dict[RaftNode, str] = {}
+        """The nodes that have a fault, except a hidden one, with the action that caused the latest."""
+        self._hidden: tuple[RaftNode, str, str] | None = None
+        """The node with a hidden fault, the action, and what happened."""
+
+    @property
+    def in_drill(self) -> bool:
+        """Whether a fault is hidden."""
+        return self._hidden is not None
+
+    def offered(self, node: RaftNode) -> tuple[str, ...]:
+        """Return the actions that make sense for a node. None in a drill: they would reveal its fault."""
+        if self.in_drill:
+            return ()
+        useless = self.faulty.get(node, "heal")
+        return tuple(each for each in ACTIONS if each != useless and not self._refusal(each, node))
 
     def apply(self, command: str) -> str:
         """Run a command such as ``kill n3``, and return what happened. DemoError if that is not possible."""
@@ -105,16 +123,24 @@ class NodeFaults:
         if action not in self._actions or node is None:
             known = f"an action ({', '.join(self._actions)}) and a node ({', '.join(nodes)})"
             raise DemoError(f"expected {known}, got {command.strip()!r}")
-        if action != "heal" and node in self.killed:
-            raise DemoError(f"{name} is not running: heal it first")
-        if action in {"freeze", "stall"} and node in self._frozen:
-            raise DemoError(f"{name} is frozen: heal it first")
+        if refusal := self._refusal(action, node):
+            raise DemoError(refusal)
         happened = self._actions[action](node)
         if action == "heal":
-            self.faulty.discard(node)
+            self.faulty.pop(node, None)
         else:
-            self.faulty.add(node)
+            self.faulty[node] = action
         return happened
+
+    def _refusal(self, action: str, node: RaftNode) -> str:
+        """Return why an action is not possible, empty if it is."""
+        if action != "heal" and node in self.killed:
+            return f"{node.id} is not running: heal it first"
+        if action in {"freeze", "stall"} and node in self._frozen:
+            return f"{node.id} is frozen: heal it first"
+        if action in {"stall", "cut"} and not isinstance(node, DemoNode):
+            return f"{action}: not supported with OpenBao"
+        return ""
 
     def _begin_drill(self) -> str:
         """Cause a random fault of a random node, without a word about it."""
@@ -122,15 +148,15 @@ class NodeFaults:
             raise DemoError("heal all nodes first")
         choose = random.SystemRandom().choice
         node = choose(list(self._cluster.nodes.values()))
-        actions = ["kill", "freeze", "stall", "cut"] if isinstance(node, DemoNode) else ["kill", "freeze"]
-        self._hidden = node, self._actions[choose(actions)](node)
+        action = choose(self.offered(node))
+        self._hidden = node, action, self._actions[action](node)
         return "a hidden fault began. What is wrong, at which node, and does the cluster accept writes?"
 
     def _reveal(self) -> str:
         if self._hidden is None:
             raise DemoError("no drill has begun")
-        (node, happened), self._hidden = self._hidden, None
-        self.faulty.add(node)
+        (node, action, happened), self._hidden = self._hidden, None
+        self.faulty[node] = action
         return f"the hidden fault: {happened}"
 
     def _kill(self, node: RaftNode) -> str:
@@ -144,14 +170,10 @@ class NodeFaults:
         return f"{node.id} is frozen"
 
     def _stall(self, node: RaftNode) -> str:
-        if not isinstance(node, DemoNode):
-            raise DemoError("stall: not supported with OpenBao")
-        node.fault("log", "stall")
+        cast("DemoNode", node).fault("log", "stall")
         return f"the log store of {node.id} stalls"
 
     def _cut(self, node: RaftNode) -> str:
-        if not isinstance(node, DemoNode):
-            raise DemoError("cut: not supported with OpenBao")
         self._cut_off.add(node)
         self._cluster.cut_off(self._cut_off)
         return f"{node.id} is cut off from the others"

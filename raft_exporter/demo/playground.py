@@ -5,8 +5,7 @@ from __future__ import annotations
 import http.server
 import sys
 import threading
-from collections.abc import Iterable, Iterator, Mapping
-from importlib.resources import files
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from queue import SimpleQueue
 from types import TracebackType
 from typing import Any, Final, Self
@@ -14,51 +13,44 @@ from typing import Any, Final, Self
 import msgspec
 from msgspec import Struct
 
-from raft_exporter.demo.faults import Action
+from raft_exporter.demo.chart import Chart
+from raft_exporter.demo.cluster import RaftNode
+from raft_exporter.demo.faults import ACTIONS, ALL, ANSWER, Action, NodeFaults
 from raft_exporter.demo.health import Views
 from raft_exporter.demo.monitoring import ActiveAlert
-from raft_exporter.views.cluster_view import CheckView
-from raft_exporter.web.page import POLICY
+from raft_exporter.views.cluster_view import CheckView, ClusterView
+from raft_exporter.web.page import POLICY, static_files
 
 _HOST: Final = "127.0.0.1"
 _LOCAL: Final = {_HOST, "localhost"}
 _LENGTHS: Final = {str(length) for length in range(101)}
 """The accepted values of Content-Length for a command."""
-_FILES: Final = {
-    "/": ("raft_exporter.demo", "playground.html", "text/html"),
-    "/playground.js": ("raft_exporter.demo", "playground.js", "text/javascript"),
-    "/playground.css": ("raft_exporter.demo", "playground.css", "text/css"),
-    "/page.css": ("raft_exporter.web", "page.css", "text/css"),
-    "/dom.js": ("raft_exporter.web", "dom.js", "text/javascript"),
-    "/problem.js": ("raft_exporter.web", "problem.js", "text/javascript"),
-    "/words.js": ("raft_exporter.web", "words.js", "text/javascript"),
-    "/icon.svg": ("raft_exporter.web", "icon.svg", "image/svg+xml"),
-}
-"""Package, file and type by path."""
 
 
 class NodeRow(Struct, frozen=True):
-    """A node. ``reports`` are the states that the sidecars report, in the order of the rows."""
+    """A node, the URL of its status page, its injected ``fault``, and the ``actions`` that the page offers.
+
+    ``reports`` are the states that the sidecars report, in the order of the rows.
+    """
 
     id: str
     page: str
-    role: str
-    faulty: bool
+    fault: str
+    actions: tuple[str, ...]
     reports: tuple[str, ...]
 
 
-class ReportedProblem(Struct, frozen=True):
-    """A problem, its ``stage`` (see ``HealthView``), and the nodes whose sidecars report it."""
+class Offer(Struct, frozen=True):
+    """The main button. Without a command, it is disabled."""
 
-    problem: CheckView
-    stage: str
-    reported_by: tuple[str, ...]
+    label: str
+    command: str = ""
 
 
 class Latest(Struct, frozen=True):
     """The latest command: what happened, when it was detected, and what the sidecars should report."""
 
-    happened: str = "Cause a fault with a button, and watch what the sidecars report."
+    happened: str = "Three Raft nodes run on this machine, and a client writes to them."
     detected: str = ""
     expected: str = ""
 
@@ -66,15 +58,16 @@ class Latest(Struct, frozen=True):
 class Status(Struct, frozen=True):
     """What the page shows.
 
-    ``writes`` is whether the latest write was committed.
+    ``view`` is the cluster state to draw, None if no sidecar answers.
     ``alerts`` is None if Alertmanager does not answer. ``links`` are URLs by name, ``command`` queries a
     sidecar, and ``log`` are the lines that the demo printed.
     """
 
     nodes: tuple[NodeRow, ...]
     latest: Latest
-    writes: bool | None
-    problems: tuple[ReportedProblem, ...]
+    offer: Offer
+    view: ClusterView | None
+    chart: Chart
     alerts: tuple[ActiveAlert, ...] | None
     links: Mapping[str, str]
     command: str
@@ -82,31 +75,33 @@ class Status(Struct, frozen=True):
     actions: Mapping[str, Action]
 
 
-def node_rows(views: Views, pages: Mapping[str, str], faulty: Iterable[str]) -> Iterator[NodeRow]:
-    """Yield a row for each node; ``pages`` are the URLs of the status pages, and ``faulty`` have a fault."""
-    states = {
-        node: {member.id: str(member.state) for member in view.members} if view else {}
-        for node, view in views.items()
-    }
-    has_fault = set(faulty)
-    for node, view in views.items():
-        reports = tuple(states[each].get(node, "unknown") for each in views)
-        role = str(view.node.role) if view else "unknown"
-        yield NodeRow(node, pages[node], role, node in has_fault, reports)
+def node_rows(
+    views: Views, nodes: Iterable[RaftNode], pages: Mapping[str, str], faults: NodeFaults
+) -> Iterator[NodeRow]:
+    """Yield a row for each node; ``pages`` are the URLs of the status pages."""
+    states = [{each.id: str(each.state) for each in view.members} if view else {} for view in views.values()]
+    for node in nodes:
+        fault = ACTIONS[faults.faulty[node]].result if node in faults.faulty else ""
+        reports = tuple(each.get(node.id, "unknown") for each in states)
+        yield NodeRow(node.id, pages[node.id], fault, faults.offered(node), reports)
 
 
-def problems(views: Views) -> Iterator[ReportedProblem]:
-    """Yield each problem once, in its most urgent stage. The active and the critical ones are first."""
-    seen: set[tuple[str, str | None]] = set()
-    for stage, field in (("active", "checks"), ("confirming", "confirming"), ("ending", "ending")):
-        found: dict[tuple[str, str | None], tuple[CheckView, list[str]]] = {}
-        for node, view in views.items():
-            for check in getattr(view.health, field) if view else ():
-                found.setdefault((check.check, check.peer), (check, []))[1].append(node)
-        for key, (check, nodes) in sorted(found.items(), key=lambda each: each[1][0].severity):
-            if key not in seen:
-                yield ReportedProblem(check, stage, tuple(nodes))
-        seen |= found.keys()
+def best_view(views: Views) -> ClusterView | None:
+    """Return the state of the first sidecar that is in contact with the others, or else of any."""
+    answers = (view for view in views.values() if view)
+    return min(answers, key=lambda view: (view.health.alone, view.node.isolated), default=None)
+
+
+def offer(rows: Sequence[NodeRow], view: ClusterView | None, *, in_drill: bool) -> Offer:
+    """Return the next step: a fault of the leader, or the end of the present fault."""
+    if in_drill:
+        return Offer("Show the answer", ANSWER)
+    if any(row.fault for row in rows):
+        return Offer("Heal all nodes", f"heal {ALL}")
+    has_disks = any("stall" in row.actions for row in rows)
+    label, action = ("Hang the leader's disk", "stall") if has_disks else ("Kill the leader", "kill")
+    leader = view.health.leader if view else None
+    return Offer(label, f"{action} {leader}" if leader else "")
 
 
 class Stopwatch:
@@ -115,26 +110,26 @@ class Stopwatch:
     def __init__(self, at: float, views: Views) -> None:
         self._at = at
         self._known = _present(views).keys()
-        self._after: float | None = None
+        self.detected_at: float | None = None
 
     def describe(self, now: float, views: Views) -> str:
         """Return when the problem was detected, and when its alert follows."""
         new = [check for key, check in _present(views).items() if key not in self._known]
-        if self._after is None:
+        if self.detected_at is None:
             if not new:
                 return "Not detected yet."
-            self._after = now - self._at
-        detected = f"Detected after {self._after:.1f} s."
+            self.detected_at = now
+        detected = f"Detected after {self.detected_at - self._at:.1f} s."
         wait = min((check.active_in_seconds for check in new), default=0.0)
         return f"{detected} The alert follows in {wait:.0f} s." if wait else detected
 
 
 def _present(views: Views) -> dict[tuple[str, str | None], CheckView]:
-    return {
-        (each.problem.check, each.problem.peer): each.problem
-        for each in problems(views)
-        if each.stage != "ending"
-    }
+    """Return the problems of all sidecars, each from the sidecar that confirms it first."""
+    healths = [view.health for view in views.values() if view]
+    checks = [check for health in healths for check in (*health.checks, *health.confirming)]
+    checks.sort(key=lambda check: -check.active_in_seconds)
+    return {(check.check, check.peer): check for check in checks}
 
 
 class Playground(http.server.ThreadingHTTPServer):
@@ -145,6 +140,8 @@ class Playground(http.server.ThreadingHTTPServer):
     def __init__(self) -> None:
         super().__init__((_HOST, 0), _Handler)
         self.url = f"http://{_HOST}:{self.server_port}"
+        self.files = static_files("raft_exporter.web") | static_files("raft_exporter.demo")
+        """The modules and styles of the status page, with the demo's own page in its place."""
         self.status = b""
         self._commands: SimpleQueue[str] = SimpleQueue()
 
@@ -187,9 +184,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             self.send_error(403)
         elif self.path == "/status":
             self._answer(200, self.server.status, "application/json")
-        elif self.path in _FILES:
-            package, name, kind = _FILES[self.path]
-            self._answer(200, (files(package) / "static" / name).read_bytes(), f"{kind}; charset=utf-8")
+        elif file := self.server.files.get(self.path):
+            self._answer(200, file.content, f"{file.kind}; charset=utf-8")
         else:
             self.send_error(404)
 

@@ -14,15 +14,17 @@ from typing import Any, Final, Literal, TypeAlias
 import click
 from msgspec.structs import replace
 
+from raft_exporter.demo.chart import Mark, chart, pages
 from raft_exporter.demo.cluster import TOKEN, DemoCluster, RaftCluster, RaftNode, raftnode
 from raft_exporter.demo.faults import ACTIONS, ANSWER, HELP, NodeFaults, Typed
 from raft_exporter.demo.health import Views, describe, facts, find_problems
 from raft_exporter.demo.lifetime import stop_signals, temporary_home
 from raft_exporter.demo.monitoring import DemoMonitoring, Watch, alertmanager_example, shipped_rules
 from raft_exporter.demo.openbao import OpenBaoWithSidecars, bao
-from raft_exporter.demo.playground import Latest, Playground, Status, Stopwatch, node_rows, problems
+from raft_exporter.demo.playground import Latest, Playground, Status, Stopwatch, best_view, node_rows, offer
 from raft_exporter.demo.receiver import Receiver
 from raft_exporter.demo.timeline import (
+    RESOLVED,
     Notice,
     format_timeline,
     from_alertmanager,
@@ -109,6 +111,12 @@ def own_command() -> str:
     return shlex.join(started)
 
 
+def _sentence(text: str) -> str:
+    """Return a line of the log as a sentence. A node id or a command at its start stays as it is."""
+    first = text[0].upper() if text.partition(" ")[0].isalpha() else text[0]
+    return f"{first}{text[1:]}{'' if text.endswith('?') else '.'}"
+
+
 class ChangeLog:
     """Prints what changes in the state of each sidecar, and each notification of Alertmanager."""
 
@@ -151,6 +159,7 @@ class _Demo:
         self._faults = NodeFaults(cluster)
         self._latest = Latest()
         self._detection: Stopwatch | None = None
+        self._marks: deque[Mark] = deque(maxlen=_LINES)
         self._began = time.monotonic()
 
     @property
@@ -217,15 +226,20 @@ class _Demo:
             self.watch(done)
 
     def _status(self) -> Status:
-        pages = {node: f"{sidecar.url}/" for node, sidecar in self._cluster.sidecars.items()}
+        now, view = time.time(), best_view(self._views)
         if self._detection is not None:
-            detected = self._detection.describe(self.elapsed, self._views)
-            self._latest = replace(self._latest, detected=detected)
+            self._latest = replace(self._latest, detected=self._detection.describe(now, self._views))
+            if self._detection.detected_at == now:
+                self._marks.append(Mark(now, "detected"))
+        urls = {node: f"{sidecar.url}/" for node, sidecar in self._cluster.sidecars.items()}
+        rows = tuple(node_rows(self._views, self._cluster.nodes.values(), urls, self._faults))
+        marks = [*self._marks, *pages(from_alertmanager(self._receiver.notifications))]
         return Status(
-            nodes=tuple(node_rows(self._views, pages, (node.id for node in self._faults.faulty))),
+            nodes=rows,
             latest=self._latest,
-            writes=self._writer.accepted,
-            problems=tuple(problems(self._views)),
+            offer=offer(rows, view, in_drill=self._faults.in_drill),
+            view=view,
+            chart=chart(now, self._writer.recent(), marks),
             alerts=self._monitoring.alerts(),
             links={name: url for name, url in self._links.items() if url},
             command=self._command,
@@ -292,22 +306,25 @@ class _Demo:
 
     def _run_commands(self, commands: Iterable[str]) -> None:
         for command in commands:
-            action, at, self._detection = command.strip().partition(" ")[0], self.elapsed, None
+            action, at, self._detection = command.strip().partition(" ")[0], time.time(), None
             try:
                 happened = self._faults.apply(command)
             except DemoError as error:
                 happened, expected = str(error), ""
             else:
                 expected = ACTIONS[action].expected if action in ACTIONS else ""
-                if action not in {"heal", ANSWER}:
+                if action == "heal":
+                    self._marks.append(Mark(at, "healed"))
+                elif action != ANSWER:
+                    self._marks.append(Mark(at, "fault"))
                     self._detection = Stopwatch(at, self._views)
-            self._latest = Latest(f"{happened}.", expected=expected)
+            self._latest = Latest(_sentence(happened), expected=expected)
             self._print(happened)
 
     def _is_over(self) -> bool:
         """Return whether the cluster is healthy, and all alerts that fired are resolved."""
         reports = [report.text for report in from_alertmanager(self._receiver.notifications)]
-        resolved = sum("(resolved)" in text for text in reports)
+        resolved = sum(RESOLVED in text for text in reports)
         return not find_problems(self._views) and len(reports) == 2 * resolved
 
     def _print_timeline(self, causes: Sequence[Notice]) -> None:

@@ -14,6 +14,9 @@ from raft_exporter.demo.receiver import Notification
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 
+RESOLVED: Final = "(resolved)"
+"""In the text of an alert that has ended."""
+
 _RAFT_LOG: Final = re.compile(
     r"(?P<at>\S+) \[[A-Z]+\] +\S*raft: "
     r"(failed to heartbeat to: peer=(?P<peer>\S+)|entering (?P<state>\w+) state:)"
@@ -64,7 +67,7 @@ def from_alertmanager(notifications: Iterable[Notification]) -> Iterator[Notice]
             if fires == (key in firing):
                 continue
             firing ^= {key}
-            name = " ".join(key[1:]).strip() + ("" if fires else " (resolved)")
+            name = " ".join(key[1:]).strip() + ("" if fires else f" {RESOLVED}")
             summary = alert.annotations.get("summary", "")
             text = f"{name}: {summary.removeprefix(alert.labels.get('cluster', 'Raft') + ': ')}"
             yield Notice(notification.at, f"Alertmanager: {notification.receiver}", text)

@@ -4,14 +4,24 @@ from __future__ import annotations
 
 import threading
 import time
+from collections import deque
 from collections.abc import Iterable
 from types import TracebackType
-from typing import Final, Self
+from typing import Final, NamedTuple, Self
 
 from raft_exporter.demo.cluster import RaftNode
 
 _TIMEOUT: Final = 1.0
 _KEYS: Final = 16
+_REMEMBERED: Final = 2000
+
+
+class Write(NamedTuple):
+    """One write, with its Unix times."""
+
+    began: float
+    ended: float
+    committed: bool
 
 
 class Writer:
@@ -25,6 +35,7 @@ class Writer:
         self.failed = 0
         self.accepted: bool | None = None
         """Whether the latest write was committed. None before the first one."""
+        self._recent: deque[Write] = deque(maxlen=_REMEMBERED)
         self._nodes = list(nodes)
         self._interval = 1 / per_second
         self._reset_at = 0.0
@@ -35,6 +46,10 @@ class Writer:
         """Set both counts to 0."""
         self._reset_at = time.monotonic()
         self.committed = self.failed = 0
+
+    def recent(self) -> list[Write]:
+        """Return the latest writes, the oldest first."""
+        return list(self._recent.copy())
 
     def __enter__(self) -> Self:
         self._thread.start()
@@ -47,15 +62,19 @@ class Writer:
         self._thread.join()
 
     def _write(self) -> None:
-        leader = self._nodes[0]
+        leader = self._leader(self._nodes[0])
         number = 0
         while not self._stop.wait(self._interval):
             number += 1
-            began = time.monotonic()
+            began, wall = time.monotonic(), time.time()
             committed = leader.put(f"demo-{number % _KEYS}", str(number), _TIMEOUT)
             self.accepted = committed
+            self._recent.append(Write(wall, time.time(), committed))
             if began >= self._reset_at:
                 self.committed += committed
                 self.failed += not committed
             if not committed:
-                leader = next((node for node in self._nodes if node.leads(_TIMEOUT)), leader)
+                leader = self._leader(leader)
+
+    def _leader(self, default: RaftNode) -> RaftNode:
+        return next((node for node in self._nodes if node.leads(_TIMEOUT)), default)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from importlib.resources import files
-from typing import Final
+from typing import Final, NamedTuple
 
 from aiohttp import web
 
@@ -24,20 +24,36 @@ POLICY: Final = (
 """The Content-Security-Policy of the page: no inline code, no other hosts, no HTML made from text."""
 
 
+class StaticFile(NamedTuple):
+    """A file, and its media type."""
+
+    content: bytes
+    kind: str
+
+
+def static_files(package: str) -> dict[str, StaticFile]:
+    """Return the files in the folder ``static`` of a package, by the path of their URL."""
+    return {
+        _PATHS.get(item.name, f"/page/{item.name}"): StaticFile(
+            item.read_bytes(), _TYPES[item.name.rpartition(".")[2]]
+        )
+        for item in (files(package) / "static").iterdir()
+        if item.is_file()
+    }
+
+
 def page_routes() -> list[web.RouteDef]:
     """Return a route for each static file."""
-    folder = files("raft_exporter.web") / "static"
-    contents = {item.name: item.read_bytes() for item in folder.iterdir() if item.is_file()}
-    return [_route(name, content) for name, content in sorted(contents.items())]
+    return [_route(path, file) for path, file in sorted(static_files("raft_exporter.web").items())]
 
 
-def _route(name: str, content: bytes) -> web.RouteDef:
-    async def file(_: web.Request) -> web.Response:
+def _route(path: str, file: StaticFile) -> web.RouteDef:
+    async def send(_: web.Request) -> web.Response:
         return web.Response(
-            body=content,
-            content_type=_TYPES[name.rpartition(".")[2]],
+            body=file.content,
+            content_type=file.kind,
             charset="utf-8",
             headers={"Content-Security-Policy": POLICY},
         )
 
-    return web.get(_PATHS.get(name, f"/page/{name}"), file)
+    return web.get(path, send)

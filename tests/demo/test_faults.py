@@ -47,8 +47,10 @@ def test_a_node_that_does_not_answer_must_be_healed_first(tmp_path):
         cluster.nodes[each] = Sleeper(each, tmp_path)
     faults = NodeFaults(cluster)
     with cluster:
+        assert faults.offered(cluster.nodes["n1"]) == ("kill", "freeze")
         assert faults.apply("kill n1") == "n1 is killed"
         assert faults.apply("freeze n2") == "n2 is frozen"
+        assert [faults.offered(node) for node in cluster.nodes.values()] == [("heal",), ("kill", "heal")]
         for action in ("kill", "freeze", "stall", "cut"):
             with pytest.raises(DemoError, match=r"^n1 is not running: heal it first$"):
                 faults.apply(f"{action} n1")
@@ -78,6 +80,7 @@ def test_a_drill_hides_its_fault_until_the_answer(tmp_path):
     with cluster:
         assert "n1" not in faults.apply("drill")
         assert not faults.faulty
+        assert faults.offered(cluster.nodes["n1"]) == ()
         with pytest.raises(DemoError, match="heal all nodes first"):
             faults.apply("drill")
         assert faults.apply("answer") in {"the hidden fault: n1 is killed", "the hidden fault: n1 is frozen"}

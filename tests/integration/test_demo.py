@@ -8,9 +8,11 @@ from pathlib import Path
 
 import pytest
 import requests
+from playwright.sync_api import expect
 
 import raft_exporter
 from raft_exporter.demo.cluster import until
+from tests.e2e.browser import browser, visit  # noqa: F401 - fixtures
 from tests.integration.running_demo import IDS, PATIENCE, Demo, timeline
 from tests.lab.programs import find
 
@@ -194,6 +196,26 @@ def test_a_node_that_is_cut_off_is_offline_for_the_others_and_isolated_for_itsel
     for each, returned in (("n1", "n3"), ("n2", "n3"), ("n3", "n1"), ("n3", "n2")):
         demo.until(rf"(?s)^.{{{shown}}}.*sidecar of {each}: [^\n]*{returned} online")
     stop(demo, signal.SIGHUP)
+
+
+@pytest.mark.slow
+def test_the_first_action_of_the_page_shows_an_outage_from_the_fault_to_the_page(start, prometheus, visit):  # noqa: F811
+    find("alertmanager")
+    demo = start()
+    demo.until_healthy()
+    shown = visit(re.findall(r"Open (\S+)/ to cause faults", demo.output)[0])
+    shown.open()
+    page = shown.page
+    expect(page).to_have_title("Healthy: raft-exporter demo")
+    page.get_by_role("button", name="Hang the leader's disk").click()
+    expect(page.locator("#happened")).to_have_text(re.compile(r"^The log store of n\d stalls\.$"))
+    marks = page.locator("#marks li")
+    expect(marks).to_contain_text(["Fault", "Detected after", "Paged after"], timeout=PATIENCE * 1000)
+    expect(page).to_have_title("✕ Writes blocked: raft-exporter demo")
+    expect(page.locator("#spans i").last).to_have_attribute("data-state", "offline")
+    page.get_by_role("button", name="Heal all nodes").click()
+    expect(marks.last).to_contain_text("Healed after")
+    expect(page.locator("#spans i").last).to_have_attribute("data-state", "online")
 
 
 @pytest.mark.slow

@@ -1,106 +1,75 @@
-// Shows the status of the demo, and sends the commands of the buttons.
+// Polls the status of the demo, and updates all sections of its page. The status page's modules draw the cluster.
 
+import { drawChart } from "./chart.js";
+import { drawControls } from "./controls.js";
 import { byId, create, setAttribute, setText, updateChildren } from "./dom.js";
-import { drawProblem, newProblem, problemKey } from "./problem.js";
-import { glyph, list } from "./words.js";
+import { drawHead, showConnection } from "./head.js";
+import { drawHealth } from "./health.js";
+import { json } from "./sidecars.js";
+import { drawSummary } from "./summary.js";
+import { drawTopology } from "./topology.js";
+import { glyph, setNames } from "./words.js";
 
 const INTERVAL_MS = 500;
-const WRITES = { true: ["accepted", "good"], false: ["not accepted", "bad"], null: ["unknown", "unknown"] };
+const byIndex = (_, index) => String(index);
 
-function draw({ nodes, latest, writes, problems, alerts, links, command, log, actions }) {
-  const titles = ["Node", "Role", ...nodes.map((node) => `Reported by ${node.id}`), "Cause a fault"];
-  updateChildren(byId("nodes").tHead, [titles], () => "head", () => create("tr"), (row) => {
-    updateChildren(row, titles, (title) => title, newTitle, setText);
-  });
-  updateChildren(byId("nodes").tBodies[0], nodes, (node) => node.id, (node) => newRow(node, actions), drawRow);
-  for (const [id, content] of Object.entries(latest)) setText(byId(id), content);
-  const [text, level] = WRITES[writes];
-  setText(byId("writes"), text);
-  setAttribute(byId("writes"), "data-level", level);
-  drawProblems(problems);
+function draw(status) {
+  const { nodes, latest, view, chart, alerts, links, command, log, actions } = status;
+  if (view) {
+    setNames(view.members);
+    drawHead(view, "raft-exporter demo");
+    drawHealth(view);
+    drawSummary(view);
+    drawTopology(view);
+  }
+  drawControls(status);
+  drawChart(chart);
+  drawReports(nodes);
   drawAlerts(alerts);
-  updateChildren(byId("links"), Object.entries(links), ([name]) => name, () => create("a"), (link, [name, url]) => {
+  for (const [id, content] of Object.entries(latest)) setText(byId(id), content);
+  const urls = [...nodes.map(({ id, page }) => [`Status page of ${id}`, page]), ...Object.entries(links)];
+  updateChildren(byId("links"), urls, ([name]) => name, () => create("a"), (link, [name, url]) => {
     setText(link, name);
     setAttribute(link, "href", url);
   });
   const terms = Object.values(actions).flatMap(({ label, effect, expected }) => [["dt", label], ["dd", `${effect} ${expected}`]]);
-  updateChildren(byId("faults"), terms, (_, index) => String(index), ([tag]) => create(tag),
-    (element, [, content]) => setText(element, content));
+  updateChildren(byId("faults"), terms, byIndex, ([tag]) => create(tag), (element, [, content]) => setText(element, content));
   setText(byId("command"), command);
-  updateChildren(byId("log"), log.toReversed(), (_, index) => String(index), () => create("li"), setText);
+  updateChildren(byId("log"), log.toReversed(), byIndex, () => create("li"), setText);
 }
 
-function drawProblems(reported) {
-  const items = reported.map(({ problem, stage, reported_by: by }) => ({ ...problem, stage, by }));
-  updateChildren(byId("checks"), items.length ? items : [null], (item) => (item ? problemKey(item) : ""),
-    (item) => (item ? newProblem(item) : create("li", "", "The sidecars report no problem.")),
-    (element, item) => item && drawProblem(element, item, `Reported by ${list(item.by)}.`));
+function drawReports(nodes) {
+  const titles = ["Node", ...nodes.map(({ id }) => `${id}'s sidecar`)];
+  updateChildren(byId("nodes").tHead, [titles], () => "head", () => create("tr"), (row) => {
+    updateChildren(row, titles, (title) => title, () => create("th"), setText);
+  });
+  updateChildren(byId("nodes").tBodies[0], nodes, ({ id }) => id, newRow, (row, { reports }) => {
+    for (const [index, state] of reports.entries()) {
+      setAttribute(row.cells[index + 1], "data-state", state);
+      setText(row.cells[index + 1], `${glyph(state)} ${state}`);
+    }
+  });
+}
+
+function newRow({ id, reports }) {
+  const row = create("tr");
+  row.append(create("th", "", id), ...reports.map(() => create("td", "state")));
+  return row;
 }
 
 function drawAlerts(alerts) {
   const none = alerts ? "No alerts." : "Unknown: Alertmanager is not installed, or does not answer.";
+  byId("no-pager").hidden = alerts !== null;
   updateChildren(byId("alerts"), alerts?.length ? alerts : [{ text: none, severity: null }], ({ text }) => text,
     ({ text }) => create("li", "", text), (item, { severity }) => setAttribute(item, "data-severity", severity));
 }
 
-function newTitle() {
-  const cell = create("th");
-  cell.scope = "col";
-  return cell;
-}
-
-function newRow(node, actions) {
-  const row = create("tr");
-  const head = create("th");
-  const link = create("a", "", node.id);
-  const buttons = create("div", "buttons");
-  const faults = create("td");
-  head.scope = "row";
-  link.href = node.page;
-  head.append(link);
-  for (const [action, { label }] of Object.entries(actions)) {
-    const button = create("button", "", label);
-    button.type = "button";
-    button.setAttribute("aria-label", `${label} ${node.id}`);
-    button.addEventListener("click", () => send(`${action} ${node.id}`));
-    buttons.append(button);
-  }
-  faults.append(buttons);
-  row.append(head, create("td"), ...node.reports.map(() => create("td", "state")), faults);
-  return row;
-}
-
-function drawRow(row, node) {
-  const [, role, ...cells] = row.children;
-  const [buttons] = cells.pop().children;
-  setText(role, node.role);
-  for (const [index, state] of node.reports.entries()) {
-    setAttribute(cells[index], "data-state", state);
-    setText(cells[index], `${glyph(state)} ${state}`);
-  }
-  buttons.lastElementChild.disabled = !node.faulty;
-}
-
-async function send(command) {
-  const response = await fetch("commands", { method: "POST", body: command });
-  await response.text();
-}
-
 async function update() {
-  let live = true;
-  try {
-    draw(await (await fetch("status")).json());
-  } catch {
-    live = false;
-  }
-  setText(byId("live"), live ? "live" : "stale");
-  setAttribute(byId("live"), "data-live", live ? "live" : "stale");
-  byId("error").hidden = live;
-  setText(byId("error"), live ? "" : "The demo does not answer. Is it still running?");
+  const status = await json("status");
   setTimeout(update, INTERVAL_MS);
+  if (status) draw(status);
+  if (!status) showConnection("The demo does not answer. Is it still running?");
+  else showConnection(status.view ? "" : "No sidecar answers yet.");
 }
 
-for (const [id, command] of [["heal-all", "heal all"], ["drill", "drill"], ["answer", "answer"]]) {
-  byId(id).addEventListener("click", () => send(command));
-}
 update();
