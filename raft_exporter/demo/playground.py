@@ -18,7 +18,7 @@ from raft_exporter.demo.cluster import RaftNode
 from raft_exporter.demo.faults import ACTIONS, ALL, ANSWER, Action, NodeFaults
 from raft_exporter.demo.health import Views
 from raft_exporter.demo.monitoring import ActiveAlert
-from raft_exporter.views.cluster_view import CheckView, ClusterView
+from raft_exporter.views.cluster_view import ClusterView
 from raft_exporter.web.page import POLICY, static_files
 
 _HOST: Final = "127.0.0.1"
@@ -109,27 +109,22 @@ class Stopwatch:
 
     def __init__(self, at: float, views: Views) -> None:
         self._at = at
-        self._known = _present(views).keys()
+        self._known = _present(views)
         self.detected_at: float | None = None
 
     def describe(self, now: float, views: Views) -> str:
-        """Return when the problem was detected, and when its alert follows."""
-        new = [check for key, check in _present(views).items() if key not in self._known]
+        """Return when the problem was detected."""
         if self.detected_at is None:
-            if not new:
+            if _present(views) <= self._known:
                 return "Not detected yet."
             self.detected_at = now
-        detected = f"Detected after {self.detected_at - self._at:.1f} s."
-        wait = min((check.active_in_seconds for check in new), default=0.0)
-        return f"{detected} The alert follows in {wait:.0f} s." if wait else detected
+        return f"Detected after {self.detected_at - self._at:.1f} s."
 
 
-def _present(views: Views) -> dict[tuple[str, str | None], CheckView]:
-    """Return the problems of all sidecars, each from the sidecar that confirms it first."""
+def _present(views: Views) -> set[tuple[str, str | None]]:
+    """Return the check and the member of each problem that any sidecar reports or is confirming."""
     healths = [view.health for view in views.values() if view]
-    checks = [check for health in healths for check in (*health.checks, *health.confirming)]
-    checks.sort(key=lambda check: -check.active_in_seconds)
-    return {(check.check, check.peer): check for check in checks}
+    return {(each.check, each.peer) for health in healths for each in (*health.checks, *health.confirming)}
 
 
 class Playground(http.server.ThreadingHTTPServer):

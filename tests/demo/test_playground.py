@@ -135,7 +135,7 @@ def test_the_detection_of_a_fault_ignores_earlier_problems():
     active = replace(view(), health=HealthView("critical", (earlier, replace(new, active_in_seconds=0.0))))
     detection = Stopwatch(10.0, {"n1": before})
     assert detection.describe(10.5, {"n1": before}) == "Not detected yet."
-    assert detection.describe(10.9, {"n1": after}) == "Detected after 0.9 s. The alert follows in 14 s."
+    assert detection.describe(10.9, {"n1": after}) == "Detected after 0.9 s."
     assert detection.describe(25.0, {"n1": active}) == "Detected after 0.9 s."
 
 
