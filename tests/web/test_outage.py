@@ -30,7 +30,7 @@ def critical(title, *, writes, unknown="", **problem):
     view = cluster(member("n1"), member("n2"), member("n3", State.OFFLINE, Reason.REFUSED))
     check = replace(offline_check("n3"), severity="critical", title=title, **problem)
     health = replace(view.health, checks=(check,), writes=writes, unknown=unknown, headline="critical")
-    return replace(view, health=health)
+    return replace(view, health=replace(health, status="critical"))
 
 
 HEALTHY = cluster(member("n1"), member("n2"), member("n3"))
