@@ -17,7 +17,7 @@ _BEFORE_FAULT: Final = 10.0
 _PAGER: Final = "Alertmanager: pager"
 
 
-class Span(Struct, frozen=True):
+class WriteSpan(Struct, frozen=True):
     """A number of consecutive ``writes`` with the same result, between two Unix times."""
 
     start: float
@@ -38,7 +38,7 @@ class Chart(Struct, frozen=True):
 
     start: float
     end: float
-    spans: tuple[Span, ...]
+    spans: tuple[WriteSpan, ...]
     marks: tuple[Mark, ...]
 
 
@@ -56,13 +56,13 @@ def pages(notices: Iterable[Notice]) -> Iterator[Mark]:
     return (Mark(each.at, "paged") for each in notices if each.source == _PAGER and RESOLVED not in each.text)
 
 
-def _spans(writes: Sequence[Write], start: float) -> tuple[Span, ...]:
+def _spans(writes: Sequence[Write], start: float) -> tuple[WriteSpan, ...]:
     """Merge the writes. A span begins where the one before it ends, because the client pauses in between."""
-    spans: list[Span] = []
+    spans: list[WriteSpan] = []
     for write in writes:
         if spans and spans[-1].committed == write.committed:
-            spans[-1] = Span(spans[-1].start, write.ended, write.committed, spans[-1].writes + 1)
+            spans[-1] = WriteSpan(spans[-1].start, write.ended, write.committed, spans[-1].writes + 1)
         else:
             began = spans[-1].end if spans else max(write.began, start)
-            spans.append(Span(began, write.ended, write.committed, 1))
+            spans.append(WriteSpan(began, write.ended, write.committed, 1))
     return tuple(spans)

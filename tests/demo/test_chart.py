@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_exporter.demo.chart import Mark, Span, chart, pages
+from raft_exporter.demo.chart import Mark, WriteSpan, chart, pages
 from raft_exporter.demo.receiver import Notification, NotifiedAlert
 from raft_exporter.demo.timeline import from_alertmanager
 from raft_exporter.demo.writer import Write
@@ -12,9 +12,9 @@ def test_writes_with_the_same_result_are_one_span_within_the_chart():
     results = [(30, True), (39.5, True), (41, True), (43, False), (45, False), (47, True)]
     writes = [Write(began, began + 1, committed) for began, committed in results]
     assert chart(100.0, writes, []).spans == (
-        Span(40, 42, committed=True, writes=2),
-        Span(42, 46, committed=False, writes=2),
-        Span(46, 48, committed=True, writes=1),
+        WriteSpan(40, 42, committed=True, writes=2),
+        WriteSpan(42, 46, committed=False, writes=2),
+        WriteSpan(46, 48, committed=True, writes=1),
     )
 
 

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from playwright.sync_api import expect
 
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.demo.chart import Chart, Mark, Span
+from raft_exporter.demo.chart import Chart, Mark, WriteSpan
 from raft_exporter.demo.cluster import DemoCluster, until
 from raft_exporter.demo.faults import ACTIONS, NodeFaults
 from raft_exporter.demo.monitoring import ActiveAlert
@@ -60,7 +60,7 @@ STATUS = Status(
     chart=Chart(
         0.0,
         60.0,
-        (Span(0.0, 30.0, committed=True, writes=150), Span(30.0, 59.0, committed=False, writes=24)),
+        (WriteSpan(0.0, 30.0, committed=True, writes=150), WriteSpan(30.0, 59.0, committed=False, writes=24)),
         (
             Mark(3.0, "fault"),
             Mark(9.0, "healed"),
