@@ -318,7 +318,8 @@ class ObserverConfig(Struct, frozen=True):
         Meta(
             description="'unix:/path' or 'tcp:127.0.0.1:19640'. Only loopback hosts are allowed, because the "
             "connection has no authentication. An empty list disables it. Default: "
-            f"'{DEFAULT_OBSERVER_SOCKET}', if possible and if 'node.api.url' is not set."
+            f"'{DEFAULT_OBSERVER_SOCKET}', unless 'node.api.url' is set. Without root, it is "
+            "'unix:/tmp/raft-exporter-UID/observer.sock'."
         ),
     ] = None
 
