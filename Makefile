@@ -11,7 +11,7 @@ VENV := .venv
 PYTHON_BIN := $(VENV)/bin/python
 # What is passed on, as in: make demo ARGS="--for 30s --check"
 ARGS ?=
-# In the module of raftnode, the observer is built with hashicorp/raft 1.7.3. In its own, it is built with 1.7.0.
+# In the module of raftnode, the observer is built with hashicorp/raft 1.7.3. In its own, it is built with 1.3.9.
 RAFTNODE := observer/cmd/raftnode
 OBSERVER := github.com/raft-exporter/raft-exporter/observer
 
@@ -92,11 +92,12 @@ lint: setup ## Run all linters
 	$(VENV)/bin/bandit --quiet --configfile pyproject.toml --recursive raft_exporter
 	cd deploy/ansible && PATH="$(CURDIR)/$(VENV)/bin:$$PATH" ansible-lint --offline -q
 	$(VENV)/bin/hadolint Dockerfile observer/Dockerfile
-	cd observer && unformatted=$$("$$(go env GOROOT)/bin/gofmt" -l . ../bench/go ../tests/observer) && if [ -n "$$unformatted" ]; then echo "not gofmt'ed: $$unformatted" >&2; exit 1; fi
+	cd observer && unformatted=$$("$$(go env GOROOT)/bin/gofmt" -l . ../bench ../tests/observer) && if [ -n "$$unformatted" ]; then echo "not gofmt'ed: $$unformatted" >&2; exit 1; fi
 	cd observer && go vet ./...
 	cd $(RAFTNODE) && go vet ./...
 	cd tests/observer/service && go vet ./...
 	cd bench/go && go vet ./...
+	cd bench/observer/go && go vet ./...
 	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
 # Of a dependency that is not known there, nothing is known: that is a failure, too.
@@ -112,7 +113,7 @@ bench: setup build/raftnode ## Run every benchmark: a table and a JSON line each
 fmt: setup ## Format the code and fix lint errors
 	$(VENV)/bin/ruff check --fix-only
 	$(VENV)/bin/ruff format
-	cd observer && "$$(go env GOROOT)/bin/gofmt" -w . ../bench/go ../tests/observer
+	cd observer && "$$(go env GOROOT)/bin/gofmt" -w . ../bench ../tests/observer
 
 # The development lock holds the build's needs too, for the package itself is built without a network;
 # hatchling asks for editables where a package is installed with -e. Versions move only with ARGS=--upgrade.
