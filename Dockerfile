@@ -10,6 +10,12 @@ RUN python3 -m venv /build \
  && /build/bin/pip install --require-hashes --only-binary :all: -r requirements-build.lock \
  && python3 -m venv --without-pip /opt/raft-exporter \
  && /build/bin/pip --python /opt/raft-exporter/bin/python install --require-hashes --only-binary :all: -r requirements.lock
+# The libraries in the wheels have 11 MB of debug symbols. A base without apt and strip keeps them.
+# hadolint ignore=DL3008
+RUN if command -v apt-get; then \
+      apt-get update && apt-get install --yes --no-install-recommends binutils && rm -r /var/lib/apt/lists/*; \
+    fi \
+ && if command -v strip; then find /opt/raft-exporter -type f -name '*.so' -exec strip --strip-unneeded {} +; fi
 COPY pyproject.toml README.md LICENSE ./
 COPY raft_exporter raft_exporter
 COPY rules/*.yml rules/

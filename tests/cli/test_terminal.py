@@ -106,7 +106,7 @@ def texts(value):
 
 
 def test_every_command_is_tested():
-    assert set(names(main)) == COMMANDS.keys() | OTHERS
+    assert set(names(main)) == COMMANDS.keys() | OTHERS | {"setup"}
 
 
 @pytest.mark.parametrize("name", COMMANDS)
@@ -132,6 +132,13 @@ def test_characters_that_the_terminal_lacks_are_escaped(monkeypatch):
     Terminal().print("nœud")
     written.seek(0)
     assert written.read() == "n\\u0153ud\n" * 2
+
+
+def test_setup_shows_the_name_of_a_file_as_text(monkeypatch):
+    monkeypatch.setattr("os.geteuid", lambda: 0)
+    (line,) = run("setup", "--join", HOSTILE).stderr.splitlines()
+    assert line.isprintable()
+    assert r"[/x][red][fd00::2]:8300:key:\x1b[31m" in line
 
 
 def test_errors_show_texts_of_users_as_text():

@@ -84,13 +84,13 @@ class Engine:
 
 
 def create_base(mmdebstrap: str) -> Path:
-    """Return an archive of a minimal Debian system with python3. The archive is cached in build/."""
+    """Return an archive of a minimal Debian system with apt and python3. The archive is cached in build/."""
     codename = platform.freedesktop_os_release()["VERSION_CODENAME"]
-    base = ROOT / "build" / f"base-{codename}.tar"
+    base = ROOT / "build" / f"base-{codename}-apt.tar"
     if not base.exists():
         base.parent.mkdir(exist_ok=True)
         partial = base.with_suffix(".partial.tar")
-        packages = ("--variant=essential", "--include=python3,python3-venv")
+        packages = ("--variant=apt", "--include=python3,python3-venv")
         subprocess.run([mmdebstrap, "--quiet", *packages, codename, str(partial)], check=True, timeout=500)
         partial.rename(base)
     return base

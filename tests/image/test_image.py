@@ -66,6 +66,17 @@ def test_the_image_contains_no_compiler_and_no_pip(engine):
     assert shell(engine, "ls /src /build /dist 2>/dev/null; true") == ""
 
 
+def test_all_that_the_image_adds_has_its_licence_and_no_debug_symbols(engine):
+    packages = "/opt/raft-exporter/lib/python3*/site-packages"
+    count = "find $each -type f \\( -name 'LICEN*' -o -name 'COPYING*' \\) | wc -l"
+    texts = shell(engine, f"for each in {packages}/*.dist-info; do {count}; done").split()
+    assert (len(texts) > 20, "0" in texts) == (True, False)
+    libraries = "find /opt/raft-exporter -type f -name '*.so*'"
+    assert "msgspec" in shell(engine, libraries)
+    assert "readline" not in shell(engine, libraries)
+    assert shell(engine, f"{libraries} -exec grep -lF .debug_info {{}} +; true") == ""
+
+
 @pytest.mark.parametrize("command", ["run", "healthcheck"])
 def test_python_compiles_no_module_at_the_start(command, engine):
     options = ("--rm", "--entrypoint=python3")

@@ -234,7 +234,7 @@ def test_members_are_still_probed_after_an_extreme_heartbeat_timeout(target, str
     assert thresholds["heartbeat_timeout"] == 1
 
 
-def test_a_second_connection_replaces_the_first(target, stream):
+def test_a_second_connection_of_the_same_node_replaces_the_first(target, stream):
     with expect_counts(target, accepted=2):
         stream.sendall(hello() + observation("peer"))
         until(
@@ -243,8 +243,8 @@ def test_a_second_connection_replaces_the_first(target, stream):
             PATIENCE,
         )
         with target.connect("tcp") as second:
-            assert closed(stream)
             second.sendall(hello() + observation("peer"))
+            assert closed(stream)
 
 
 @pytest.mark.parametrize("transport", ["unix", "tcp"])

@@ -54,6 +54,9 @@ CLIENT_STEPS = [
 PROBLEMS = [step for step in STEPS if step[0] == "raft-exporter health"]
 """``tests/cli/test_health.py`` checks this output. Here, the cluster has no problem."""
 
+SETUP = [step for step in STEPS if step[0].startswith("raft-exporter setup ")]
+"""``tests/systems/test_getting_started.py`` runs the same commands from the guide."""
+
 UNUSED = ("127.0.0.1:8500", "127.0.0.1:8125", "127.0.0.1:8126")
 """Addresses in the examples that no process uses in the tests."""
 
@@ -77,8 +80,14 @@ def commands(found):
 def test_every_code_block_is_tested():
     assert TEXT.count("```") == 2 * len(BLOCKS)
     assert {language for language, _ in BLOCKS} == {"console", "yaml"}
-    assert sorted(commands([*INSTALL, *MAKE, *RUN, *CLIENT_STEPS, *PROBLEMS])) == sorted(commands(STEPS))
+    tested = [*INSTALL, *MAKE, *SETUP, *RUN, *CLIENT_STEPS, *PROBLEMS]
+    assert sorted(commands(tested)) == sorted(commands(STEPS))
     assert list(CONFIGS) == ["raft-exporter.yml"]
+
+
+@pytest.mark.parametrize("command", commands(SETUP))
+def test_a_command_of_setup_is_in_the_guide(command):
+    assert command in (ROOT / "docs/getting-started.md").read_text()
 
 
 def test_every_metric_exists():

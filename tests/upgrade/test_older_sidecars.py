@@ -4,6 +4,7 @@ import json
 
 import pytest
 from click.testing import CliRunner
+from requests_mock import ANY
 
 from raft_exporter.cli import main
 from tests.upgrade.releases import RECORDED, RELEASES
@@ -22,6 +23,7 @@ COMMANDS = {
 @pytest.mark.parametrize("release", RELEASES)
 def test_commands_show_the_answers_of_a_released_sidecar(release, requests_mock):
     answers = json.loads((RECORDED / release / "answers.json").read_text())
+    requests_mock.get(ANY, status_code=404, text="404: Not Found")
     for path, answer in answers.items():
         requests_mock.get(f"{URL}/api/v1/{path}", json=answer)
     for path in answers:

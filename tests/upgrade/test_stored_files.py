@@ -17,10 +17,12 @@ from raft_exporter.cluster.evidence import (
     HeartbeatFailed,
     HeartbeatsAnswered,
     LeaderChanged,
+    MainLoopWorked,
     NodeIdentity,
     NodeStatus,
     RoleChanged,
     StatusLost,
+    TelemetryHeard,
     Timed,
 )
 from raft_exporter.cluster.facts import MemberEvidence
@@ -92,7 +94,8 @@ async def test_the_stream_of_a_released_observer_is_evidence(release, tmp_path):
         writer.write((release / "observer.jsonl").read_bytes())
         await hang_up(writer)
         await until(lambda: StatusLost in map(type, sidecar.taken))
-    assert {type(each) for each in sidecar.taken} - {Timed} == {
+    of_the_sink = {Timed, MainLoopWorked, TelemetryHeard}
+    assert {type(each) for each in sidecar.taken} - of_the_sink == {
         Configuration,
         HeartbeatFailed,
         HeartbeatsAnswered,

@@ -165,7 +165,7 @@ class FakeSidecar:
         self.config = Config()
         self.report: Report | None = Report("n1", ())
         self.stored = False
-        self.writes, self.mutes = [], []
+        self.writes, self.measured_writes, self.mutes = [], [], []
         self.reload = AsyncMock(return_value=())
         self.port = 0
         self._wall, self._tls, self._socket = wall, tls, socket
@@ -194,6 +194,7 @@ class FakeSidecar:
             reload=self.reload,
             wall=self._wall,
             writes=lambda: self.writes,
+            measured_writes=lambda: self.measured_writes,
             mutes=lambda: self.mutes,
         )
         return make_app(replace(parts, **changed), access or self.access)

@@ -439,10 +439,11 @@ def test_every_word_that_an_answer_can_have_is_documented():
 
 
 async def test_the_periods_of_the_writes_are_listed(sidecar, client):
-    assert await client.get("writes") == (200, {"periods": []})
+    assert await client.get("writes") == (200, {"periods": [], "measured": []})
     sidecar.writes = [WritePeriod(1.0, 5.0, work=True), WritePeriod(7.0, 9.0, work=False)]
     periods = [{"start": 1.0, "end": 5.0, "work": True}, {"start": 7.0, "end": 9.0, "work": False}]
-    assert await client.get("writes") == (200, {"periods": periods})
+    sidecar.measured_writes = sidecar.writes[1:]
+    assert await client.get("writes") == (200, {"periods": periods, "measured": periods[1:]})
 
 
 async def test_the_override_of_a_voter_that_has_left_is_cleared_by_its_id(sidecar, client):

@@ -193,6 +193,11 @@ async def test_servers_without_an_id_or_address_are_ignored(missing, server):
     assert list(found.hints) == [f"node.api.fields.server_{missing}"]
 
 
+async def test_an_empty_id_of_the_node_is_missing():
+    empty = await changed(self={"id": "", "address": "a:1"})
+    assert empty.evidence == (await changed(self={"address": "a:1"})).evidence
+
+
 async def test_a_name_that_is_no_member_is_replaced_by_the_id_at_its_address():
     fields = replace(FIELDS, leader_address="raft.at")
     named = await changed(fields, self={"id": "host-1", "address": "a:1"}, leader="host-2", at="b:1")
@@ -225,7 +230,6 @@ async def test_the_field_names_of_servers_can_be_configured():
     "changes",
     [
         {"self": {"id": 1, "address": "a:1"}},
-        {"self": {"id": "", "address": "a:1"}},
         {"self": {"id": "x" * 257, "address": "a:1"}},
         {"state": 2},
         {"state": "x" * 65},
