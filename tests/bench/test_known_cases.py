@@ -87,13 +87,18 @@ LONG_INCIDENTS = {
     "only one sidecar sees a lost quorum end, for a moment": (671933, FaultKind.HANG, FaultKind.FIREWALL),
     "a hung voter reboots while the quorum is lost": (980249, FaultKind.HANG, FaultKind.POWER_OFF),
     "a hung leader reboots while the quorum is lost": (970323, FaultKind.HANG, FaultKind.POWER_OFF),
+    "two sidecars blame each other after a reboot": (1000419, FaultKind.FIREWALL, FaultKind.POWER_OFF),
+    "two sidecars blame each other, without the leader's": (980144, FaultKind.FIREWALL, FaultKind.CUT_LINK),
+    "a firewall hides the leader and its sidecar": (1000451, FaultKind.FIREWALL),
+    "the sidecar of a firewalled leader is frozen": (980318, FaultKind.FIREWALL, FaultKind.FREEZE_SIDECAR),
+    "the sidecar of a firewalled leader is dead": (980207, FaultKind.FIREWALL, FaultKind.KILL_SIDECAR),
     "half of the sidecars find the quorum lost, and half at risk": (
         980156,
         FaultKind.HANG,
         FaultKind.FIREWALL,
     ),
 }
-"""The seed of each, and two faults that it must still have."""
+"""The seed of each, and the faults that it must still have."""
 
 
 @pytest.mark.parametrize("incident", LONG_INCIDENTS)

@@ -6,7 +6,7 @@ The report of this sidecar counts like any other, so sidecars with the same repo
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property, lru_cache
 from typing import Final
 
@@ -244,8 +244,14 @@ class Vote:
         )
 
     def _at_risk(self, sidecars: Iterable[str]) -> tuple[str, ...]:
-        """Return the members that most of these sidecars name. Those before version 0.5.0 name none."""
+        """Return the members that most of these sidecars name. Those before version 0.5.0 name none.
+
+        If they blame each other, the side of the leader wins. So all sidecars give the alert the same label.
+        """
         lists = [named for reporter in sidecars if (named := self.recent[reporter].assessment.at_risk)]
+        return self._in_most(lists) or self._in_most([named for named in lists if self.leader not in named])
+
+    def _in_most(self, lists: Sequence[Sequence[str]]) -> tuple[str, ...]:
         counts = Counter(peer for named in lists for peer in {*named} & self._state.expected)
         return tuple(sorted(peer for peer, count in counts.items() if is_most(count, len(lists))))
 

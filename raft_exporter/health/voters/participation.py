@@ -72,10 +72,10 @@ def is_behind_firewall(known: VoterInput, member: Member) -> bool:
         return member.detected.reason is Reason.REFUSED and _connects(contact, member.detected.since)
     if member.detected.reason is not Reason.MAIN_LOOP_SILENT:
         return runs_but_refuses(known, member)
-    # If the firewall also stops its own sidecar, no probe has asked its main loop.
+    # This sidecar has not asked its main loop. Only its own sidecar can show that it hangs.
     if member is known.own:
         return not member.evidence.main_loop_stopped
-    return contact is not None and contact.unconnected is not None and not contact.unanswered
+    return contact is None or not contact.unanswered
 
 
 def _contact(known: VoterInput, reporter: str | None, peer: str) -> ReportedContact | None:
