@@ -249,12 +249,6 @@ class LeaderHeard(Struct, frozen=True, tag=True):
     forgeable: bool = False
 
 
-class TelemetryHeard(Struct, frozen=True, tag=True):
-    """The node sent telemetry. It would have contained all heartbeats until then."""
-
-    age: float = 0.0
-
-
 class MainLoopWorked(Struct, frozen=True, tag=True):
     """A counter of the node's telemetry grew that only the main loop of Raft moves.
 
@@ -271,6 +265,16 @@ class MainLoopWorked(Struct, frozen=True, tag=True):
     within: float = 0.0
     installs_snapshot: bool = False
     any_group: bool = False
+
+
+class TelemetryHeard(Struct, frozen=True, tag=True):
+    """The node sent telemetry. It would have contained all heartbeats until then.
+
+    An observer's ``main_loop`` comes as a field: ``rehearse`` of 407e67b refuses records of a new type.
+    """
+
+    age: float = 0.0
+    main_loop: MainLoopWorked | None = None
 
 
 class MemberLog(Struct, frozen=True, tag=True):

@@ -104,7 +104,7 @@ class ClusterState:
             HeartbeatsAnswered: self._take_heartbeats,
             HeartbeatFailed: self._count_failed_heartbeat,
             LeaderHeard: self._take_leader_heartbeat,
-            TelemetryHeard: self.node.add_telemetry,
+            TelemetryHeard: self._take_telemetry,
             Timed: self.node.add_timer,
             MainLoopWorked: self._take_main_loop,
             MemberLog: self._take_log,
@@ -605,6 +605,11 @@ class ClusterState:
         if change.role is Role.LEADER and self.node.role is not Role.LEADER and (own := self.own):
             own.term = None  # it leads in a new term: the old one would show two leaders in one term
         self._set_role(change.role)
+
+    def _take_telemetry(self, heard: TelemetryHeard, now: float) -> None:
+        if heard.main_loop is not None:
+            self._take_main_loop(heard.main_loop, now)
+        self.node.add_telemetry(heard, now)
 
     def _take_main_loop(self, worked: MainLoopWorked, now: float) -> None:
         at = now - worked.age

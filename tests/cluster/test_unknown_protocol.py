@@ -95,7 +95,7 @@ def test_the_observer_shows_a_hung_main_loop_behind_tls(story, sign):
 
 def test_a_working_main_loop_overrules_the_probe(story):
     story.take(probe("n1"))
-    works = leading(), TelemetryHeard(), MainLoopWorked()
+    works = leading(), TelemetryHeard(main_loop=MainLoopWorked())
     silent(story, "n1", 1.5, *works)
     assert not story.table.own.ignores_probe(POLICY)
     assert silent(story, "n1", 30, *works)[0] is State.ONLINE

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import re
+import select
 import socket
 import time
 
@@ -228,8 +229,9 @@ def test_a_sidecar_stops_and_causes_no_error_in_the_nodes(home, raftnodes):
     assert [warnings_and_errors(node) for node in nodes] == warnings
 
 
-def test_a_sidecar_sends_only_probes_and_one_at_a_time(home):
-    answer = b"\xa0" + msgpack.packb({"ID": b"n2", "Term": 3, "LastLog": 7}, use_bin_type=False)
+@contextlib.contextmanager
+def probed_port(home):
+    """Yield a sidecar, a port that it probes, and its connection, whose first probe has been read."""
     with socket.create_server(("127.0.0.1", 0)) as listener:
         listener.settimeout(PATIENCE)
         peer = f"n2=127.0.0.1:{listener.getsockname()[1]}"
@@ -239,31 +241,38 @@ def test_a_sidecar_sends_only_probes_and_one_at_a_time(home):
         connection, _ = listener.accept()
         with connection:
             connection.settimeout(PATIENCE)
-            received = b""
-            while len(received) < len(PROBE):
-                received += connection.recv(4096)
+            assert connection.recv(len(PROBE), socket.MSG_WAITALL) == PROBE
+            yield sidecar, listener, connection
 
-            def timeouts(metrics):
-                labels = {"peer": "n2", "probe": "raft", "reason": "timeout"}
-                return sum(each.value for each in metrics.rows("raft_peer_probe_failures_total", **labels))
 
-            until(
-                "the sidecar has counted ten timeouts",
-                lambda: timeouts(sidecar.until_ready()) >= 10,
-                PATIENCE,
-            )
-            for silent in (connection, listener):  # no second probe and no second connection
-                silent.setblocking(False)
-                with pytest.raises(BlockingIOError):
-                    silent.recv(4096) if silent is connection else silent.accept()
-            connection.settimeout(PATIENCE)
-            for _ in range(5):
-                assert received == PROBE
-                connection.sendall(answer)
-                received = connection.recv(4096)
+def wait_for_ten_timeouts(sidecar):
+    def timeouts():
+        labels = {"peer": "n2", "probe": "raft", "reason": "timeout"}
+        rows = sidecar.until_ready().rows("raft_peer_probe_failures_total", **labels)
+        return sum(each.value for each in rows)
+
+    until("the sidecar has counted ten timeouts", lambda: timeouts() >= 10, PATIENCE)
+
+
+def test_a_sidecar_sends_only_probes_and_one_at_a_time(home):
+    answer = b"\xa0" + msgpack.packb({"ID": b"n2", "Term": 3, "LastLog": 7}, use_bin_type=False)
+    with probed_port(home) as (sidecar, listener, connection):
+        for _ in range(5):
             connection.sendall(answer)
-            assert sidecar.stop() == 0
-            rest = b"".join(iter(lambda: connection.recv(4096), b""))
-            assert rest in {b"", PROBE}
-        with pytest.raises(BlockingIOError):
-            listener.accept()
+            assert connection.recv(4096) == PROBE
+        wait_for_ten_timeouts(sidecar)
+        assert not select.select([connection, listener], [], [], 0)[0]  # no second probe or connection
+        connection.sendall(answer)
+        assert connection.recv(4096) == PROBE
+        connection.sendall(answer)
+        assert sidecar.stop() == 0
+        rest = b"".join(iter(lambda: connection.recv(4096), b""))
+        assert rest in {b"", PROBE}
+        assert not select.select([listener], [], [], 0)[0]
+
+
+def test_a_port_that_has_never_answered_gets_one_probe_and_the_end_of_the_input(home):
+    with probed_port(home) as (sidecar, listener, connection):
+        wait_for_ten_timeouts(sidecar)
+        assert connection.recv(4096) == b""
+        assert not select.select([listener], [], [], 0)[0]

@@ -17,7 +17,6 @@ from raft_exporter.cluster.evidence import (
     HeartbeatFailed,
     HeartbeatsAnswered,
     LeaderChanged,
-    MainLoopWorked,
     NodeIdentity,
     NodeStatus,
     RoleChanged,
@@ -94,7 +93,7 @@ async def test_the_stream_of_a_released_observer_is_evidence(release, tmp_path):
         writer.write((release / "observer.jsonl").read_bytes())
         await hang_up(writer)
         await until(lambda: StatusLost in map(type, sidecar.taken))
-    of_the_sink = {Timed, MainLoopWorked, TelemetryHeard}
+    of_the_sink = {Timed, TelemetryHeard}
     assert {type(each) for each in sidecar.taken} - of_the_sink == {
         Configuration,
         HeartbeatFailed,

@@ -281,10 +281,10 @@ class ObserverSource:
             self._take(timed)
         if sign := stream.main_loop(message):
             connection.has_main_loop = True
-            self._take(replace(sign, forgeable=connection.forgeable))
+            sign = replace(sign, forgeable=connection.forgeable)
         # An observer up to version 0.4.0 shows a hung main loop only by the missing sign.
         if sign or (connection.has_main_loop and message.groups is None):
-            self._take(TelemetryHeard(age=message.age_ms / 1000))
+            self._take(TelemetryHeard(age=message.age_ms / 1000, main_loop=sign))
 
     def _reject(self, error: StreamError) -> None:
         """Count the error, and log the first one of each reason as a warning."""

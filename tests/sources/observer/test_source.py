@@ -140,7 +140,7 @@ async def test_an_observer_that_is_not_configured_is_only_missing_after_its_firs
 
 
 MAIN = {"timers": [{"name": "main", "count": 1, "sum": 0.0}]}
-HEARD, ANY_GROUP = TelemetryHeard(), MainLoopWorked(any_group=True)
+ANY_GROUP = MainLoopWorked(any_group=True)
 
 
 @examples(
@@ -148,10 +148,10 @@ HEARD, ANY_GROUP = TelemetryHeard(), MainLoopWorked(any_group=True)
     {
         "its age": (
             [{"groups": 1, "main_loop_age_ms": 4000}, {"groups": 1} | MAIN],
-            [MainLoopWorked(age=4.0), HEARD],
+            [MainLoopWorked(age=4.0)],
             "nothing to change",
         ),
-        "the timer of version 0.4.0": ([{}, MAIN, {}], [ANY_GROUP, HEARD, HEARD], "nothing to change"),
+        "the timer of version 0.4.0": ([{}, MAIN, {}], [ANY_GROUP, None], "nothing to change"),
         "no sink": ([{"groups": 1}], [], "observer.Sink()"),
         "several groups": ([{"groups": 2}], [], "several Raft groups"),
     },
@@ -160,7 +160,7 @@ async def test_the_main_loop_is_evidence_or_a_blind_spot(tmp_path, messages, sig
     async with listening(tmp_path / "s") as sidecar:
         writer = await connected(tmp_path / "s", HELLO, *(STATS | each for each in messages), DROPPED)
         await until(lambda: sidecar.inputs.dropped)
-        assert [each for each in sidecar.taken if isinstance(each, MainLoopWorked | TelemetryHeard)] == signs
+        assert [each.main_loop for each in sidecar.taken if isinstance(each, TelemetryHeard)] == signs
         assert advice in sidecar.source.advice["main_loop"]
         assert sidecar.statuses[-1].heartbeats == (messages[-1].get("groups") != 2)
         await hang_up(writer)
