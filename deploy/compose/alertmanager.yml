@@ -112,6 +112,10 @@ inhibit_rules:
   - source_matchers: [alertname = RaftTwoClusters]
     target_matchers: [alertname = RaftStaleLeader]
     equal: [cluster, namespace, external_cluster, peer]
+  # A sidecar that is old, or has just started, can't name the missing voters.
+  - source_matchers: [alertname = RaftQuorumAtRisk, missing =~ ".+"]
+    target_matchers: [alertname = RaftQuorumAtRisk, missing = ""]
+    equal: [cluster, namespace, external_cluster]
   # Without a term, the servers are each alone in a cluster.
   - source_matchers: [alertname = RaftSplitBrain, term = ""]
     target_matchers: [alertname =~ "RaftQuorumAtRisk|RaftTooManyReporters|RaftVotersMissing|RaftTokenRefused|RaftStateUnknown|RaftWritesUnknown"]

@@ -92,6 +92,7 @@ LONG_INCIDENTS = {
     "a firewall hides the leader and its sidecar": (1000451, FaultKind.FIREWALL),
     "the sidecar of a firewalled leader is frozen": (980318, FaultKind.FIREWALL, FaultKind.FREEZE_SIDECAR),
     "the sidecar of a firewalled leader is dead": (980207, FaultKind.FIREWALL, FaultKind.KILL_SIDECAR),
+    "a new sidecar can't name the missing voter": (1010051, FaultKind.CUT_LINK, FaultKind.KILL_SIDECAR),
     "half of the sidecars find the quorum lost, and half at risk": (
         980156,
         FaultKind.HANG,
@@ -130,3 +131,13 @@ def test_a_voter_that_restarts_behind_a_firewall_gets_no_time_to_catch_up(restar
         Fault(FaultKind.THREE_VOTERS, ()),
     ]
     assert check(*run(1, faults, end_of(faults))) == []
+
+
+def test_a_voter_that_the_leader_still_reaches_through_a_firewall_must_not_restart():
+    ports = Service.RAFT, Service.SIDECAR
+    faults = [
+        Fault(FaultKind.HANG, ("n3",), (4.7, 27.0)),
+        Fault(FaultKind.FIREWALL, ("n2", "n3", "n1"), (10.7, 43.4), ports, rejects=True, directions=("in",)),
+        Fault(FaultKind.THREE_VOTERS, ()),
+    ]
+    assert check(*run(1010008, faults, end_of(faults))) == []

@@ -135,6 +135,14 @@ def test_another_missing_voter_pages_again():
     assert "missing" in ALERTS["RaftQuorumAtRisk"]["labels"].keys() & route["group_by"]
 
 
+@pytest.mark.parametrize(
+    ("first", "second", "is_hidden"), [("n1", "", True), ("n1", "n2", False), ("", "n1", False)]
+)
+def test_a_page_that_names_a_voter_hides_only_one_that_names_none(first, second, is_hidden):
+    page = labels_of("RaftQuorumAtRisk")
+    assert inhibits(page | {"missing": first}, page | {"missing": second}) == is_hidden
+
+
 def test_sidecar_down_inhibits_nothing():
     assert inhibited_by("RaftExporterDown") == set()
 

@@ -108,6 +108,7 @@ def test_a_program_for_a_release_works_with_this_version(released, home):
         assert version.run(*words)[0] == 0
     cluster.nodes["n2"].kill()
     until_all(versions, "n1 raft_peer_judged_state{peer=n2,state=offline} 1")
+    until_all(versions, "n1 raft_health_check{check=quorum_lost} 1")
     differences += compare("no quorum, and an override", releases, present)
 
     assert not differences, "\n".join(differences)

@@ -196,9 +196,13 @@ class _Restart:
 
     def _is_unused(self) -> bool:
         """Return whether it is proven that the quorum does not depend on this voter."""
-        voter, vote = self.verdict.voters[self.peer], self.verdict.vote
+        verdict = self.verdict
+        voter, vote = verdict.voters[self.peer], verdict.vote
         # Until it is known whether writes work, a voter that only refuses connections may be the new leader.
-        is_settled = self.verdict.writes is not None or vote.is_down(self.peer)
+        # And a leader that stays without a known majority may have a connection from before a firewall.
+        refuses = self.state.members[self.peer].detected.reason is Reason.REFUSED
+        may_be_connected = refuses and verdict.writes is False and verdict.leader not in {None, self.peer}
+        is_settled = (verdict.writes is not None and not may_be_connected) or vote.is_down(self.peer)
         is_lost = voter.standing is Standing.LOST and voter.absence is not Absence.RECOVERING
         return is_lost and is_settled and vote.is_proven_lost(self.peer)
 
