@@ -8,16 +8,18 @@ sidecar in common, so two members never have it at the same time.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple, TypeAlias
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, ReportedOverride
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.quorum import majority
+from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import DOWN, State
 from raft_exporter.health.checks.check import CheckInput
 from raft_exporter.health.history.log_lag import CAUGHT_UP
+from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.health.problems.problem import Problem
 
 _SETTLED: Final = 20.0
@@ -65,6 +67,8 @@ class Maintenance:
         self._starts: dict[_Identity, _Start] = {}
         self._away_at: dict[_Identity, float] = {}
         """When a member that has restarted was last down or behind."""
+        self._requested_at: dict[_Identity, float] = {}
+        """When each recent override was last known to be active."""
 
     @property
     def restarted(self) -> tuple[_Identity, ...]:
@@ -74,7 +78,10 @@ class Maintenance:
     def update(self, seen: CheckInput) -> None:
         """Follow each maintenance, and choose the member for the next restart."""
         state, now = seen.state, seen.now
-        overrides = {(override.peer, override.set_at): override for override in _requests(state, now)}
+        self._requested_at = {
+            key: at for key, at in self._requested_at.items() if now - at < CLOCK_DIFFERENCE
+        } | {(override.peer, override.set_at): now for override in _active(state, now)}
+        overrides = {(override.peer, override.set_at): override for override in self._requests(state, now)}
         self._starts = {
             key: self._starts.get(key) or _Start(now, _timeouts(state.members[key[0]])) for key in overrides
         }
@@ -90,7 +97,7 @@ class Maintenance:
 
     def waiting(self, state: ClusterState, now: float) -> list[str]:
         """Return the members with an override at any sidecar, the oldest one first."""
-        ordered = sorted(_requests(state, now), key=lambda override: (override.set_at, override.peer))
+        ordered = sorted(self._requests(state, now), key=lambda override: (override.set_at, override.peer))
         return list(dict.fromkeys(override.peer for override in ordered))
 
     def supporters(self, state: ClusterState, peer: str, now: float) -> set[str]:
@@ -100,6 +107,18 @@ class Maintenance:
             for voter, named in self._choices(state, now).items()
             if (self.reserved if named is None else named) == peer
         }
+
+    def _requests(self, state: ClusterState, now: float) -> list[ReportedOverride]:
+        """Return the overrides that ask for the reservation.
+
+        A shared one from a clock that is behind expires early here. A late report keeps it a little longer.
+        """
+        late = (
+            override
+            for override in _shared(state.reports.latest().values())
+            if (override.peer, override.set_at) in self._requested_at
+        )
+        return [override for override in (*_active(state, now), *late) if override.peer in state.members]
 
     def _reserve(self, state: ClusterState, now: float) -> None:
         """Name a member if none is named, or if the named one can't get a majority."""
@@ -128,18 +147,14 @@ class Maintenance:
         }
 
 
-def _requests(state: ClusterState, now: float) -> list[ReportedOverride]:
-    """Return the overrides that ask for the reservation.
+def _active(state: ClusterState, now: float) -> list[ReportedOverride]:
+    """Return the overrides that are active here, or at a sidecar with a credible report."""
+    return [*all_overrides(state, now), *_shared(state.reports.credible(state.thresholds, now).values())]
 
-    A shared one from a clock that is behind expires early here. It still counts while a report has it.
-    """
-    sharing = (
-        received
-        for received in state.reports.credible(state.thresholds, now).values()
-        if not received.report.muted
-    )
-    shared = (override for received in sharing for override in received.assessment.overrides)
-    return [override for override in (*all_overrides(state, now), *shared) if override.peer in state.members]
+
+def _shared(reports: Iterable[ReceivedReport]) -> Iterator[ReportedOverride]:
+    sharing = (received for received in reports if not received.report.muted)
+    return (override for received in sharing for override in received.assessment.overrides)
 
 
 def _has_restarted(seen: CheckInput, override: ReportedOverride, start: _Start) -> bool:

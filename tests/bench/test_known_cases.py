@@ -141,3 +141,10 @@ def test_a_voter_that_the_leader_still_reaches_through_a_firewall_must_not_resta
         Fault(FaultKind.THREE_VOTERS, ()),
     ]
     assert check(*run(1010008, faults, end_of(faults))) == []
+
+
+@pytest.mark.parametrize("seed", [1020749, 1020988], ids=["behind a firewall", "cut off"])
+def test_a_sidecar_with_a_slow_clock_keeps_its_reservation_while_its_report_is_late(seed):
+    faults = random_faults(seed)
+    assert {FaultKind.CLOCK_BEHIND, FaultKind.SHARED_OVERRIDES} <= {fault.kind for fault in faults}
+    assert check(*run(seed, faults, end_of(faults))) == []
