@@ -74,7 +74,9 @@ def test_all_that_the_image_adds_has_its_licence_and_no_debug_symbols(engine):
     libraries = "find /opt/raft-exporter -type f -name '*.so*'"
     assert "msgspec" in shell(engine, libraries)
     assert "readline" not in shell(engine, libraries)
-    assert shell(engine, f"{libraries} -exec grep -lF .debug_info {{}} +; true") == ""
+    # The names of the sections are at the end of a library. The code of a Rust library has them too.
+    section_names = shell(engine, f"{libraries} -exec tail -c 8192 {{}} + | grep -ao '[.][a-z_]*'").split()
+    assert (".text" in section_names, ".debug_info" in section_names) == (True, False)
 
 
 @pytest.mark.parametrize("command", ["run", "healthcheck"])
