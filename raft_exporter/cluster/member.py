@@ -218,11 +218,7 @@ class Member:
         An offline member stays offline until new evidence contradicts it. All others are unknown until then.
         """
         self.host_name = self.host_name or remembered.host_name
-        if (
-            remembered.contact_age is not None
-            if remembered.port_answered is None
-            else remembered.port_answered
-        ):
+        if remembered.has_answered:
             self.trust_silence()
         if self.evidence.contact_at > NEVER:
             return
@@ -413,7 +409,7 @@ class Member:
         heard_at, main_loop_at, host_at = (
             at if at >= known.armed_at else NEVER for at in (heard_at, known.main_loop_at, self._host_at)
         )
-        if known.main_loop_stopped:  # this shows the hang, even if it began before this sidecar
+        if known.main_loop_stopped:  # a hang can be older than this sidecar
             main_loop_at = known.main_loop_at
         other_process = known.bad_answers and known.path_proven
         failed = known.unanswered or other_process or known.refusals or self._expects(heartbeats)

@@ -30,7 +30,12 @@ class RememberedMember(Struct, frozen=True):
     host_name: str = ""
     is_replaced: bool = False
     port_answered: bool | None = None
-    """None: an earlier version has stored the member."""
+    """None in a database of version 0.4.0 or older."""
+
+    @property
+    def has_answered(self) -> bool:
+        """Whether its Raft port has answered. Without ``port_answered``, any contact counts."""
+        return self.contact_age is not None if self.port_answered is None else self.port_answered
 
 
 class Memory(Struct, frozen=True):

@@ -488,7 +488,7 @@ class ClusterState:
             self._update_remaining_members(now)
 
     def _take_answered_ports(self, report: Report) -> None:
-        """Use which ports have answered. Earlier versions show that only with the age of the answer."""
+        """Record which Raft ports have answered. Reports up to version 0.4.0 have only the answer's age."""
         for row in report.members:
             was_probed = row.raft is not None and row.peer != report.reporter
             if (row.port_answered or was_probed) and (member := self.members.get(row.peer)):

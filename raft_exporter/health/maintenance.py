@@ -78,10 +78,10 @@ class Maintenance:
     def update(self, seen: CheckInput) -> None:
         """Follow each maintenance, and choose the member for the next restart."""
         state, now = seen.state, seen.now
-        self._requested_at = {
-            key: at for key, at in self._requested_at.items() if now - at < CLOCK_DIFFERENCE
-        } | {(override.peer, override.set_at): now for override in _active(state, now)}
-        overrides = {(override.peer, override.set_at): override for override in self._requests(state, now)}
+        active = _active(state, now)
+        recent = {key: at for key, at in self._requested_at.items() if now - at < CLOCK_DIFFERENCE}
+        self._requested_at = recent | {(override.peer, override.set_at): now for override in active}
+        overrides = {(override.peer, override.set_at): override for override in self._requests(state, active)}
         self._starts = {
             key: self._starts.get(key) or _Start(now, _timeouts(state.members[key[0]])) for key in overrides
         }
@@ -97,7 +97,8 @@ class Maintenance:
 
     def waiting(self, state: ClusterState, now: float) -> list[str]:
         """Return the members with an override at any sidecar, the oldest one first."""
-        ordered = sorted(self._requests(state, now), key=lambda override: (override.set_at, override.peer))
+        requests = self._requests(state, _active(state, now))
+        ordered = sorted(requests, key=lambda override: (override.set_at, override.peer))
         return list(dict.fromkeys(override.peer for override in ordered))
 
     def supporters(self, state: ClusterState, peer: str, now: float) -> set[str]:
@@ -108,17 +109,18 @@ class Maintenance:
             if (self.reserved if named is None else named) == peer
         }
 
-    def _requests(self, state: ClusterState, now: float) -> list[ReportedOverride]:
+    def _requests(self, state: ClusterState, active: Iterable[ReportedOverride]) -> list[ReportedOverride]:
         """Return the overrides that ask for the reservation.
 
-        A shared one from a clock that is behind expires early here. A late report keeps it a little longer.
+        A shared override expires early here if its sidecar's clock is behind. While that sidecar's report is
+        late, the override counts for up to ``CLOCK_DIFFERENCE`` more.
         """
         late = (
             override
             for override in _shared(state.reports.latest().values())
             if (override.peer, override.set_at) in self._requested_at
         )
-        return [override for override in (*_active(state, now), *late) if override.peer in state.members]
+        return [override for override in (*active, *late) if override.peer in state.members]
 
     def _reserve(self, state: ClusterState, now: float) -> None:
         """Name a member if none is named, or if the named one can't get a majority."""

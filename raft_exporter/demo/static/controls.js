@@ -4,7 +4,7 @@ import { byId, create, setAttribute, setText, updateChildren } from "./dom.js";
 
 let chosen = null;
 
-/** Send a command. If the demo has ended, the next update of the page says so. */
+/** Send a command, and ignore a failure: the next poll shows whether the demo has ended. */
 const send = (command) => fetch("commands", { method: "POST", body: command }).then((answer) => answer.text(), () => "");
 
 /** Update the main button, the choice of a node, and the buttons for that node. */
