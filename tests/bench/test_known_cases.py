@@ -93,6 +93,20 @@ LONG_INCIDENTS = {
     "the sidecar of a firewalled leader is frozen": (980318, FaultKind.FIREWALL, FaultKind.FREEZE_SIDECAR),
     "the sidecar of a firewalled leader is dead": (980207, FaultKind.FIREWALL, FaultKind.KILL_SIDECAR),
     "a new sidecar can't name the missing voter": (1010051, FaultKind.CUT_LINK, FaultKind.KILL_SIDECAR),
+    "the other sidecars restart just before the page": (1030035, FaultKind.FIREWALL, FaultKind.POWER_OFF),
+    "the same without the leader's sidecar": (960147, FaultKind.FIREWALL, FaultKind.KILL_SIDECAR),
+    "the same after both ends of a cut link were isolated": (
+        1040294,
+        FaultKind.CUT_LINK,
+        FaultKind.POWER_OFF,
+    ),
+    "a frozen leader continues as a follower": (1030565, FaultKind.PAUSE, FaultKind.NO_REPORTS),
+    "a sidecar is paused while its leader loses power": (
+        970124,
+        FaultKind.FREEZE_SIDECAR,
+        FaultKind.POWER_OFF,
+    ),
+    "a voter behind a firewall wins an election": (1010008, FaultKind.FIREWALL, FaultKind.HANG),
     "half of the sidecars find the quorum lost, and half at risk": (
         980156,
         FaultKind.HANG,

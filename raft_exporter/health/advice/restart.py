@@ -201,7 +201,9 @@ class _Restart:
         # Until it is known whether writes work, a voter that only refuses connections may be the new leader.
         # And a leader that stays without a known majority may have a connection from before a firewall.
         refuses = self.state.members[self.peer].detected.reason is Reason.REFUSED
-        may_be_connected = refuses and verdict.writes is False and verdict.leader not in {None, self.peer}
+        was_led = self.now - self.state.node.leader_since < self.state.thresholds.no_leader_after
+        is_led = was_led if verdict.leader is None else verdict.leader != self.peer
+        may_be_connected = refuses and verdict.writes is False and is_led
         is_settled = (verdict.writes is not None and not may_be_connected) or vote.is_down(self.peer)
         is_lost = voter.standing is Standing.LOST and voter.absence is not Absence.RECOVERING
         return is_lost and is_settled and vote.is_proven_lost(self.peer)

@@ -257,13 +257,7 @@ def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tol
         missing = {peer: absence for peer, absence in missing.items() if peer not in late}
         beyond_tolerance -= len(late)
     thresholds, by_cause = seen.state.thresholds, causes.why_lost(seen, missing)
-    holds = {
-        Absence.RECOVERING: recovery_time(thresholds),
-        Absence.NOT_FOLLOWING: REJOIN_TIME,
-        Absence.CATCHING_UP: CATCH_UP_TIME,
-    }
-    own_waits = (CATCH_UP_TIME if _is_next(seen, peer) else holds.get(missing[peer], 0.0) for peer in missing)
-    waits = sorted(own_waits, reverse=True)
+    waits = sorted((_time_to_return(seen, *each) for each in missing.items()), reverse=True)
     is_removed = any(seen.state.members[peer].removed for peer in missing)
     repeats = Absence.REPEATED in missing.values()
     return Finding(
@@ -275,6 +269,17 @@ def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tol
         members=tuple(missing),
         detail=f"{causes.details(seen, missing)} {causes.ACCEPT_SIZE if is_removed else ''}".strip(),
     )
+
+
+def _time_to_return(seen: CheckInput, peer: str, absence: Absence) -> float:
+    """Return the seconds that a missing voter gets, besides those for its restart."""
+    thresholds = seen.state.thresholds
+    if absence is Absence.CATCHING_UP or _is_next(seen, peer):
+        return CATCH_UP_TIME
+    if absence is Absence.NOT_FOLLOWING:
+        waited = seen.trends.rejoin.missed_leader_for if peer == seen.state.node.id else 0.0
+        return REJOIN_TIME if waited < thresholds.join_grace + REJOIN_TIME else 0.0
+    return recovery_time(thresholds) if absence is Absence.RECOVERING else 0.0
 
 
 def _is_next(seen: CheckInput, peer: str) -> bool:

@@ -12,6 +12,7 @@ from raft_exporter.health.history.commit_times import CommitTimes
 from raft_exporter.health.history.disk_space import DiskHistory
 from raft_exporter.health.history.elections import Elections
 from raft_exporter.health.history.log_lag import TRAILING_LOGS, LogHistory, LogPositions
+from raft_exporter.health.history.rejoin import Rejoin
 from raft_exporter.health.history.state_machine import ApplyProgress
 from raft_exporter.health.history.voter_counts import VoterCounts
 from raft_exporter.health.inputs.certificates import CertificateHistory
@@ -52,6 +53,7 @@ class Trends:
         self.leader_changes = 0
         """How often the leader changed in the last 15 minutes."""
         self.elections = Elections()
+        self.rejoin = Rejoin()
         self.voters = VoterCounts()
         self.dropped = 0
         """How often the observer lately dropped observations."""
@@ -98,6 +100,8 @@ class Trends:
         node, leader = state.node, leadership(state, now)
         restarted = bool(leader.exists) and may_have_restarted(state, leader.id, now)
         self.elections.update(leader, node.leader_since, now, may_have_restarted=restarted)
+        named = (received.leader for received in state.reports.credible(state.thresholds, now).values())
+        self.rejoin.update(now, is_leaderless=leader.exists is False, others_have_leader=any(named))
         logs = LogPositions(
             members=state.members,
             leader=leader.id,

@@ -187,9 +187,17 @@ def _is_obsolete(problem: Problem, state: ClusterState, vote: Vote, voters: Mapp
         return True
     if check.means_no_majority:
         return vote.leader is not None
-    if check.of_leader and vote.leader not in {None, problem.leader}:
+    if check.of_leader and (
+        vote.leader not in {None, problem.leader} or _has_failed(problem.leader, state, voters)
+    ):
         return True
     return check.needs_one_sidecar and _are_gone(problem.sidecars, state, voters)
+
+
+def _has_failed(peer: str, state: ClusterState, voters: Mapping[str, Voter]) -> bool:
+    """Return whether most sidecars have lost a voter, and this one has no contact either."""
+    is_lost = peer in voters and voters[peer].standing is Standing.LOST
+    return is_lost and state.members[peer].detected.state in {State.UNKNOWN, State.SUSPECT}
 
 
 def _are_gone(peers: Iterable[str], state: ClusterState, voters: Mapping[str, Voter]) -> bool:

@@ -12,6 +12,7 @@ from raft_exporter.cluster.leadership import leadership, may_have_restarted
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import importance
+from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.problems.findings import Findings
@@ -143,6 +144,8 @@ def _without_unproven_losses(vote: Vote, voters: Mapping[str, Voter]) -> dict[st
 def _is_proven(problem: Problem, vote: Vote, quorum: Quorum | None, *, alone: bool) -> bool:
     """Return whether the sidecars that agree on a problem are enough to speak for the cluster."""
     check = problem.check
+    if check.restart is Restart.FIRST and vote.follows_successor(problem.peer):
+        return False  # the check of a former leader keeps firing for a moment
     if check.needs_one_sidecar:
         return True
     if alone or check is WRITES_UNKNOWN or (check is QUORUM_LOST and not (quorum and quorum.lost)):

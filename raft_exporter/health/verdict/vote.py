@@ -81,6 +81,10 @@ class Vote:
         """Return whether the sidecar on the host of a member says that its process is gone, or is sealed."""
         return self.process_runs(peer) is False or self._state.is_sealed(peer, self.now)
 
+    def follows_successor(self, peer: str) -> bool:
+        """Return whether there is a leader, and the sidecar of a member says that it is not this one."""
+        return self.leader is not None and peer in self.credible and self.credible[peer].report.follows
+
     def cannot_connect(self, peer: str) -> set[str]:
         """Return the voters whose sidecars can't connect to a member."""
         contacts = ((reporter, received.members.get(peer)) for reporter, received in self.credible.items())

@@ -221,6 +221,46 @@ def test_the_wait_for_a_page_goes_on_while_a_voter_that_does_not_follow_loses_po
     assert "quorum_at_risk" in firing(sidecars.run(10))
 
 
+@with_or_without_store
+def test_the_wait_for_a_page_goes_on_while_the_other_sidecars_restart(store):
+    sidecars = Sidecars()
+    sidecars.block("n3", unreachable)
+    assert firing(sidecars.run(38)) == {"peer_unreachable n3"}
+    sidecars.stopped = {"n1", "n2"}
+    sidecars.run(15).restart("n1", store=store).restart("n2", store=store)
+    assert "quorum_at_risk" in firing(sidecars.run(20))
+
+
+@pytest.mark.parametrize("is_outage", [True, False], ids=["outage", "earlier absence"])
+def test_a_voter_gets_its_whole_time_to_find_the_leader_after_a_long_time_without_one(is_outage):
+    sidecars = Sidecars()
+    sidecars.not_following, sidecars.leader = {"n3"}, "" if is_outage else "n1"
+    sidecars.run(60).leader = "n1"
+    if not is_outage:
+        sidecars.not_following = set()
+        sidecars.run(30).not_following = {"n3"}
+    assert ("quorum_at_risk", "") not in sidecars.run(35)["n3"].health.findings.firing
+    assert ("quorum_at_risk", "") in sidecars.run(10)["n3"].health.findings.firing
+
+
+def test_it_ends_with_the_leader_at_a_sidecar_that_was_paused_meanwhile():
+    sidecars = Sidecars(5)
+    sidecars.frozen, sidecars.evidence["n1"] = {"n2", "n3"}, [RequestServed(served=False, waiting=20.0)]
+    assert UNRESPONSIVE in firing(sidecars.run(20))
+    sidecars.leader, sidecars.dead, sidecars.stopped = "", {"n1"}, {"n1", "n2"}
+    sidecars.run(8).stopped = {"n1"}
+    sidecars["n2"].take(SidecarPaused())
+    assert not any(UNRESPONSIVE in answer for answer in sidecars.run(0.5).answers())
+
+
+def test_a_stalled_leader_that_follows_its_successor_blocks_no_writes():
+    sidecars = Sidecars()
+    sidecars.blocked = {(node, "n1"): unanswered for node in sidecars.stories}
+    assert sidecars.run(20).answers() == {("n1", False, "leader_stalled n1")}
+    sidecars.leader, sidecars.blocked = "n2", {}
+    assert {answer[:2] for answer in sidecars.run(0.5).answers()} == {("n2", True)}
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("proof", ["n1", "n3", "a write"])
 def test_a_voter_that_did_not_follow_is_missing_until_a_sidecar_at_either_end_or_its_log_can_tell(proof):
