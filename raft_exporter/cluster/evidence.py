@@ -424,6 +424,8 @@ class UnverifiedProblem(Struct, frozen=True):
     members: tuple[str, ...] = ()
     sidecars: tuple[str, ...] = ()
     leader: str = ""
+    missing: tuple[str, ...] = ()
+    """The voters in the label of its alert."""
 
 
 class ReportedAbsence(Struct, frozen=True):

@@ -117,6 +117,7 @@ class Ledger:
                 members=tuple(problem.members),
                 sidecars=tuple(sorted(problem.sidecars)),
                 leader=problem.leader,
+                missing=problem.missing_ids,
             )
             for problem in self.open.values()
             if (problem.phase is Phase.UNVERIFIED or problem.key in late) and not problem.disabled
@@ -167,6 +168,7 @@ def _relayed(state: ClusterState, vote: Vote) -> Iterator[Problem]:
                     members=row.members,
                     sidecars=frozenset(row.sidecars),
                     leader=row.leader,
+                    missing_ids=tuple(peer for peer in row.missing if peer in state.expected),
                 )
 
 

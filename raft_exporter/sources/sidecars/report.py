@@ -27,6 +27,7 @@ from raft_exporter.cluster.evidence import (
     Server,
     Sign,
     Suffrage,
+    UnverifiedProblem,
 )
 from raft_exporter.cluster.names import HOST_NAME
 from raft_exporter.cluster.node import Node
@@ -166,6 +167,7 @@ class _Problem(Struct):
     members: _Ids = []
     sidecars: _Ids = []
     leader: _Address = ""
+    missing: _Ids = []
 
 
 class _Absence(Struct, rename={"peer": "id", "age": "age_seconds", "back_for": "back_for_seconds"}):
@@ -369,7 +371,7 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
 def _with_assessment(report: Report, sent: _Assessment | None) -> Report:
     if sent is None:
         return converted(report)
-    in_problems = (peer for problem in sent.unverified for peer in (*problem.members, *problem.sidecars))
+    in_problems = (peer for problem in sent.unverified for peer in _ids_in(problem))
     _check_ids(
         *{*(voter.peer for voter in sent.voters), *dict(sent.signs), *sent.cant_tell_members, *in_problems}
     )
@@ -378,6 +380,10 @@ def _with_assessment(report: Report, sent: _Assessment | None) -> Report:
     )
     report = replace(report, assessment=assessment)
     return converted(report, api_expired=sent.api_expired) if sent.leaderless is None else report
+
+
+def _ids_in(problem: _Problem | UnverifiedProblem) -> tuple[str, ...]:
+    return *problem.members, *problem.sidecars, *problem.missing
 
 
 def _encode_assessment(known: Assessment, reporter: str) -> _Assessment:
@@ -400,7 +406,7 @@ def _encode_assessment(known: Assessment, reporter: str) -> _Assessment:
         unverified=[
             _Problem(**asdict(problem))
             for problem in known.unverified[:MAX_ENTRIES]
-            if all(is_text(peer, _MAX_ID) for peer in (*problem.members, *problem.sidecars))
+            if all(is_text(peer, _MAX_ID) for peer in _ids_in(problem))
         ],
         resolved=list(known.resolved[:MAX_ENTRIES]),
         restarted=list(known.restarted[:MAX_ENTRIES]),

@@ -5,7 +5,8 @@ from msgspec.structs import replace
 
 from raft_exporter.health.alerts.prometheus_series import Published, Witness
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from tests.cluster.story import N2, N3, Configuration, Story, unreachable
+from raft_exporter.health.problems.problem import Phase
+from tests.cluster.story import N2, N3, Configuration, Story, greeted, unanswered, unreachable
 from tests.health.sidecars import Sidecars
 
 AT_RISK = {"quorum_at_risk", "peer_offline n3"}
@@ -54,6 +55,15 @@ def test_the_page_about_the_next_voter_has_another_label():
     sidecars.dead = set()
     sidecars.run(10).dead = {"n3"}
     assert (page(sidecars.run(18)).missing_ids, page(sidecars).title[:11]) == (("n3",), "n3 is down.")
+
+
+def test_a_new_sidecar_gives_an_unverified_page_the_same_label():
+    sidecars = Sidecars()
+    sidecars.blocked = {(node, "n3"): unanswered for node in sidecars.stories}
+    sidecars.run(30).stopped = {"n3"}
+    sidecars.blocked = dict.fromkeys(sidecars.blocked, greeted)
+    unverified = page(sidecars.run(10).restart("n1").run(30))
+    assert (unverified.phase, unverified.missing_ids) == (Phase.UNVERIFIED, ("n3",))
 
 
 def test_a_voter_that_stops_soon_after_another_one_has_returned_gets_its_own_wait():

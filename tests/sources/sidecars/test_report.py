@@ -81,7 +81,9 @@ REPORT = Report(
         applies_nothing=True,
         cant_tell=("disk_full",),
         cant_tell_members=("n3",),
-        unverified=(UnverifiedProblem("leader_unresponsive", "n1", "audit", ("n1",), ("n1",), "n1"),),
+        unverified=(
+            UnverifiedProblem("leader_unresponsive", "n1", "audit", ("n1",), ("n1",), "n1", ("n2",)),
+        ),
         resolved=(("peer_offline", "n3"),),
         absences=(ReportedAbsence("n2", 12.5, 1.0),),
         waiting=(("peer_offline", "n2", 287.5),),
@@ -179,6 +181,7 @@ BODY = {
                 "members": ["n1"],
                 "sidecars": ["n1"],
                 "leader": "n1",
+                "missing": ["n2"],
             }
         ],
         "resolved": [["peer_offline", "n3"]],
