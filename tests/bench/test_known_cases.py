@@ -100,6 +100,16 @@ LONG_INCIDENTS = {
         FaultKind.CUT_LINK,
         FaultKind.POWER_OFF,
     ),
+    "the sidecar of a firewalled voter continues after an outage": (
+        1060274,
+        FaultKind.FREEZE_SIDECAR,
+        FaultKind.FIREWALL,
+    ),
+    "a sidecar starts beside a dead node while a follower hangs": (
+        1060414,
+        FaultKind.KILL_SIDECAR,
+        FaultKind.HANG,
+    ),
     "a frozen leader continues as a follower": (1030565, FaultKind.PAUSE, FaultKind.NO_REPORTS),
     "a sidecar is paused while its leader loses power": (
         970124,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from raft_exporter.cluster.evidence import Suffrage
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.reports import ReportedContact
 from raft_exporter.cluster.states import Reason, State
@@ -30,7 +31,7 @@ def any_log_changed(known: VoterInput, since: float) -> bool:
 
 def leads_fewer_members(known: VoterInput) -> bool:
     """Return whether static members may have left the cluster. A leader without a majority steps down."""
-    leader = None if known.has_configuration else known.members.get(known.leader.id or "")
+    leader = None if _are_members_confirmed(known) else known.members.get(known.leader.id or "")
     return leader is not None and known.now - leader.main_loop_heard_at < known.thresholds.suspect_after
 
 
@@ -76,6 +77,17 @@ def is_behind_firewall(known: VoterInput, member: Member) -> bool:
     if member is known.own:
         return not member.evidence.main_loop_stopped
     return contact is None or not contact.unanswered
+
+
+def _are_members_confirmed(known: VoterInput) -> bool:
+    """Return whether the voters are those of a Raft configuration: of this node, or in a report."""
+    voters = {member.server.id for member in known.members.voters}
+    reported = (received.report.configuration for received in known.credible.values())
+    return known.has_configuration or any(
+        voters == {server.id for server in configuration.servers if server.suffrage is Suffrage.VOTER}
+        for configuration in reported
+        if configuration
+    )
 
 
 def _contact(known: VoterInput, reporter: str | None, peer: str) -> ReportedContact | None:

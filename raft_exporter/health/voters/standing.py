@@ -97,13 +97,18 @@ def voters_of(known: VoterInput, log: LogHistory, faults: MemberFaults) -> dict[
     for peer, follows in following(known).items():
         if follows or peer not in voters:
             continue
-        absence = voters[peer].absence
-        cannot_catch_up = absence is Absence.CATCHING_UP and peer in faults.partitioned
-        if (not absence or cannot_catch_up) and not participation.stores_entries(
-            known.members[peer], log, known.now
-        ):
+        member, absence = known.members[peer], voters[peer].absence
+        is_unexplained = not absence or _cannot_return(known, member, absence, faults)
+        if is_unexplained and not participation.stores_entries(member, log, known.now):
             voters[peer] = _NOT_FOLLOWING
     return voters
+
+
+def _cannot_return(known: VoterInput, member: Member, absence: Absence, faults: MemberFaults) -> bool:
+    """Return whether a voter seems to be on its way back, but is still cut off."""
+    if absence is Absence.RECOVERING:
+        return member.unconnected_for(known.thresholds, known.now) is not None
+    return absence is Absence.CATCHING_UP and member.server.id in faults.partitioned
 
 
 def applies_nothing(known: VoterInput, trends: Trends) -> bool:

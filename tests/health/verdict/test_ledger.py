@@ -11,6 +11,7 @@ from raft_exporter.cluster.evidence import (
     StatusLost,
     UnverifiedProblem,
 )
+from raft_exporter.cluster.states import State
 from raft_exporter.health.alerts.prometheus_series import MUTED_HELD
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.sources.sidecars.earlier_reports import converted
@@ -241,6 +242,23 @@ def test_a_voter_gets_its_whole_time_to_find_the_leader_after_a_long_time_withou
         sidecars.run(30).not_following = {"n3"}
     assert ("quorum_at_risk", "") not in sidecars.run(35)["n3"].health.findings.firing
     assert ("quorum_at_risk", "") in sidecars.run(10)["n3"].health.findings.firing
+
+
+def test_a_voter_behind_a_firewall_is_not_on_its_way_back_when_only_its_sidecar_returns():
+    sidecars = Sidecars()
+    sidecars.block("n3", unreachable)
+    sidecars.run(5).stopped = {"n3"}
+    sidecars.run(20).stopped = set()
+    verdict = sidecars.run(1.5)["n1"].verdict()
+    assert sidecars["n1"].table.members["n3"].detected.state is State.RECOVERING
+    assert [each.is_mending for each in verdict.problems if each.check.name == "quorum_at_risk"] == [False]
+
+
+def test_a_sidecar_beside_a_dead_node_agrees_that_the_quorum_is_lost_although_the_leader_stays():
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.blocked = {"n2"}, {(node, "n3"): unanswered for node in sidecars.stories}
+    sidecars.run(10).restart("n2", store=True)["n2"].table.configuration = None
+    assert {answer[:3] for answer in sidecars.run(4).answers()} == {("n1", False, "quorum_lost")}
 
 
 def test_it_ends_with_the_leader_at_a_sidecar_that_was_paused_meanwhile():
