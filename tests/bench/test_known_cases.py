@@ -157,11 +157,12 @@ def test_a_voter_that_restarts_behind_a_firewall_gets_no_time_to_catch_up(restar
     assert check(*run(1, faults, end_of(faults))) == []
 
 
-def test_a_voter_that_the_leader_still_reaches_through_a_firewall_must_not_restart():
+@pytest.mark.parametrize("rejects", [False, True])
+def test_a_voter_that_works_behind_a_firewall_must_not_restart_while_another_one_hangs(rejects):
     ports = Service.RAFT, Service.SIDECAR
     faults = [
         Fault(FaultKind.HANG, ("n3",), (4.7, 27.0)),
-        Fault(FaultKind.FIREWALL, ("n2", "n3", "n1"), (10.7, 43.4), ports, rejects=True, directions=("in",)),
+        Fault(FaultKind.FIREWALL, ("n2", "n3", "n1"), (10.7, 43.4), ports, rejects, directions=("in",)),
         Fault(FaultKind.THREE_VOTERS, ()),
     ]
     assert check(*run(1010008, faults, end_of(faults))) == []

@@ -198,15 +198,21 @@ class _Restart:
         """Return whether it is proven that the quorum does not depend on this voter."""
         verdict = self.verdict
         voter, vote = verdict.voters[self.peer], verdict.vote
-        # Until it is known whether writes work, a voter that only refuses connections may be the new leader.
-        # And a leader that stays without a known majority may have a connection from before a firewall.
-        refuses = self.state.members[self.peer].detected.reason is Reason.REFUSED
-        was_led = self.now - self.state.node.leader_since < self.state.thresholds.no_leader_after
-        is_led = was_led if verdict.leader is None else verdict.leader != self.peer
-        may_be_connected = refuses and verdict.writes is False and is_led
-        is_settled = (verdict.writes is not None and not may_be_connected) or vote.is_down(self.peer)
+        # Until it is known whether writes work, a voter that accepts no connections may be the new leader.
+        is_settled = (verdict.writes is not None and not self._may_be_firewalled()) or vote.is_down(self.peer)
         is_lost = voter.standing is Standing.LOST and voter.absence is not Absence.RECOVERING
         return is_lost and is_settled and vote.is_proven_lost(self.peer)
+
+    def _may_be_firewalled(self) -> bool:
+        """Return whether it may work behind a firewall, while a leader stays without a known majority.
+
+        It can still have a connection to that leader, or win the next election.
+        """
+        state, leader = self.state, self.verdict.leader
+        looks_dead = state.members[self.peer].detected.reason in {Reason.REFUSED, Reason.SILENT_FOR_ALL}
+        was_led = self.now - state.node.leader_since < state.thresholds.no_leader_after
+        is_led = was_led if leader is None else leader != self.peer
+        return looks_dead and is_led and self.verdict.writes is False
 
     def _cluster_needs_it(self) -> Iterator[str]:
         verdict, voter = self.verdict, self.verdict.voters[self.peer]
