@@ -110,6 +110,11 @@ LONG_INCIDENTS = {
         FaultKind.KILL_SIDECAR,
         FaultKind.HANG,
     ),
+    "a voter reboots beside a cut link, soon after an outage": (
+        1080225,
+        FaultKind.CUT_LINK,
+        FaultKind.POWER_OFF,
+    ),
     "a frozen leader continues as a follower": (1030565, FaultKind.PAUSE, FaultKind.NO_REPORTS),
     "a sidecar is paused while its leader loses power": (
         970124,

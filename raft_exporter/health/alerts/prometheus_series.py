@@ -76,7 +76,7 @@ class AlertSeries(NamedTuple):
     since: float
     at: float
     is_inherited: bool = False
-    """The problem is older than this sidecar knows. An outage that it has missed may inhibit it."""
+    """The sidecar is new, and the problem is older. An outage that it has missed may inhibit the alert."""
     covered_at: float = NEVER
     """When Alertmanager last inhibited it."""
     has_notified: bool = False
@@ -155,15 +155,16 @@ class Published:
         if known and set(problem.missing_ids) <= set(known.problem.missing_ids):
             return known._replace(problem=_with_labels_of(known.problem, problem), weight=weight, at=now)
         if problem.notifies and problem.key not in self._muted_at:
-            return AlertSeries(problem, weight, now, now, self._is_inherited(problem))
+            return AlertSeries(problem, weight, now, now, self._is_inherited(problem, now))
         return None
 
     def _had_outage(self, now: float) -> bool:
         """Return whether an outage has a series, or had one recently."""
         return now - self._outage_at < _MENDING
 
-    def _is_inherited(self, problem: Problem) -> bool:
-        return problem.check is not QUORUM_LOST and problem.since < self._observing_since + _FIRST_LOOK
+    def _is_inherited(self, problem: Problem, now: float) -> bool:
+        is_older = problem.check is not QUORUM_LOST and problem.since < self._observing_since + _FIRST_LOOK
+        return is_older and now < self._observing_since + GROUP_WAIT
 
     def _delivered(self, series: AlertSeries, now: float) -> AlertSeries:
         """Return a series with what Alertmanager has probably done with its alert."""

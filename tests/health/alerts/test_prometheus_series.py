@@ -66,6 +66,14 @@ def test_a_new_sidecar_gives_an_unverified_page_the_same_label():
     assert (unverified.phase, unverified.missing_ids) == (Phase.UNVERIFIED, ("n3",))
 
 
+def test_a_page_that_begins_long_after_the_start_of_its_sidecar_is_held():
+    sidecars = Sidecars()
+    sidecars.not_following = {"n3"}
+    assert "quorum_at_risk" in firing(sidecars.restart("n1").run(45))
+    sidecars.not_following = set()
+    assert page(sidecars.run(10)).title.startswith("Ended")
+
+
 def test_a_voter_that_stops_soon_after_another_one_has_returned_gets_its_own_wait():
     sidecars = Sidecars(writes=True)
     sidecars.dead = {"n2"}
