@@ -115,6 +115,7 @@ LONG_INCIDENTS = {
         FaultKind.CUT_LINK,
         FaultKind.POWER_OFF,
     ),
+    "only a new sidecar without a store sees a cut link": (1090570, FaultKind.CUT_LINK, FaultKind.NO_STORE),
     "a frozen leader continues as a follower": (1030565, FaultKind.PAUSE, FaultKind.NO_REPORTS),
     "a sidecar is paused while its leader loses power": (
         970124,

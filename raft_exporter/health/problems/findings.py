@@ -139,7 +139,9 @@ def _problem(key: Key, finding: Finding, phase: Phase, since: float, raise_after
 def _has_run(state: ClusterState) -> bool:
     """Return whether the cluster has run before: for this sidecar, its predecessor, or another one."""
     voters = state.members.voters
-    are_online = bool(voters) and all(member.detected.state is State.ONLINE for member in voters)
+    are_up = bool(voters) and all(
+        member.detected.state in {State.ONLINE, State.ASYMMETRIC} for member in voters
+    )
     others = state.reports.latest().values()
     has_fired = any(name in _OUTAGES for received in others for name, _ in received.report.checks)
-    return are_online or bool(state.members.remembered) or has_fired
+    return are_up or bool(state.members.remembered) or has_fired

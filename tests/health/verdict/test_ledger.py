@@ -261,6 +261,12 @@ def test_a_sidecar_beside_a_dead_node_agrees_that_the_quorum_is_lost_although_th
     assert {answer[:3] for answer in sidecars.run(4).answers()} == {("n1", False, "quorum_lost")}
 
 
+def test_a_new_sidecar_does_not_wait_for_the_start_of_a_voter_that_the_others_reach():
+    sidecars = Sidecars()
+    sidecars.blocked, sidecars.stopped = {("n3", "n2"): unreachable}, {"n2"}
+    assert "peer_unreachable n2" in firing(sidecars.restart("n3").run(25))
+
+
 def test_it_ends_with_the_leader_at_a_sidecar_that_was_paused_meanwhile():
     sidecars = Sidecars(5)
     sidecars.frozen, sidecars.evidence["n1"] = {"n2", "n3"}, [RequestServed(served=False, waiting=20.0)]
