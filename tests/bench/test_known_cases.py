@@ -116,6 +116,11 @@ LONG_INCIDENTS = {
         FaultKind.POWER_OFF,
     ),
     "only a new sidecar without a store sees a cut link": (1090570, FaultKind.CUT_LINK, FaultKind.NO_STORE),
+    "the sidecar of a leader freezes just after the election": (
+        1100235,
+        FaultKind.FREEZE_SIDECAR,
+        FaultKind.FIREWALL,
+    ),
     "a frozen leader continues as a follower": (1030565, FaultKind.PAUSE, FaultKind.NO_REPORTS),
     "a sidecar is paused while its leader loses power": (
         970124,

@@ -160,7 +160,7 @@ class Vote:
     @cached_property
     def failing(self) -> dict[Key, set[str]]:
         """The sidecars at which each problem fires."""
-        return self._reporters(lambda received: received.report.checks)
+        return self._reporters(self._checks_of)
 
     def problems(self, own: Mapping[Key, Problem], voters: Mapping[str, Voter]) -> Iterator[Problem]:
         """Yield each problem that most sidecars have, or one sidecar if only one can detect it.
@@ -302,6 +302,11 @@ class Vote:
         return absent or sorted(
             set().union(*broken_links(VoterInput.of(self._state, self.now), self._voters))
         )
+
+    def _checks_of(self, received: ReceivedReport) -> Iterable[Key]:
+        """A check keeps firing for a moment after its end. A late report must not prolong that moment."""
+        has_found_leader = received.leader and received.report.reporter not in self.fresh
+        return (key for key in received.report.checks if not (has_found_leader and key[0] == NO_LEADER.name))
 
     def _reporters(self, keys: Callable[[ReceivedReport], Iterable[Key]]) -> dict[Key, set[str]]:
         """Return the sidecars that have each problem. Checks of later versions are ignored."""

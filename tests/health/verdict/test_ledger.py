@@ -267,6 +267,16 @@ def test_a_new_sidecar_does_not_wait_for_the_start_of_a_voter_that_the_others_re
     assert "peer_unreachable n2" in firing(sidecars.restart("n3").run(25))
 
 
+def test_the_last_report_of_a_new_leader_does_not_bring_back_the_outage():
+    sidecars = Sidecars()
+    sidecars.leader = ""
+    sidecars.block("n2", unreachable)
+    assert "no_leader" in firing(sidecars.run(20))
+    sidecars.leader = "n1"
+    sidecars.run(0.5).stopped = {"n1"}
+    assert False not in {writes for _, writes, *_ in sidecars.run(3).answers()}
+
+
 def test_it_ends_with_the_leader_at_a_sidecar_that_was_paused_meanwhile():
     sidecars = Sidecars(5)
     sidecars.frozen, sidecars.evidence["n1"] = {"n2", "n3"}, [RequestServed(served=False, waiting=20.0)]
