@@ -106,6 +106,8 @@ class Member:
         """Whether a voter has joined since it failed."""
         self.port_answered = False
         """Whether its Raft port has ever answered or closed a probe of any sidecar."""
+        self.has_sidecar = False
+        """Whether a sidecar of its own has ever reported."""
         self.detected = Detected.unknown(now)
         self.returned_at = now
         """When it last became online after at least T in other states."""
@@ -210,6 +212,7 @@ class Member:
             host_name=self.host_name,
             is_replaced=self.is_replaced,
             port_answered=self.port_answered,
+            has_sidecar=self.has_sidecar,
         )
 
     def restore(self, remembered: RememberedMember, age: float, now: float) -> None:
@@ -218,6 +221,7 @@ class Member:
         An offline member stays offline until new evidence contradicts it. All others are unknown until then.
         """
         self.host_name = self.host_name or remembered.host_name
+        self.has_sidecar |= remembered.has_sidecar
         if remembered.has_answered:
             self.trust_silence()
         if self.evidence.contact_at > NEVER:
@@ -321,7 +325,7 @@ class Member:
                 self.evidence.sidecar_host_since = host_at
             self.evidence.sidecar_host_at = max(self.evidence.sidecar_host_at, host_at)
             if result.outcome is Outcome.OK:
-                self.sidecar_at = at
+                self.sidecar_at, self.has_sidecar = at, True
             is_silent = result.outcome in {Outcome.REFUSED, Outcome.TIMEOUT}
             self.has_silent_sidecar = is_silent and self.sidecar_at > NEVER
             self.sealed_at = at if result.sealed else NEVER

@@ -31,6 +31,7 @@ class RememberedMember(Struct, frozen=True):
     is_replaced: bool = False
     port_answered: bool | None = None
     """None in a database of version 0.4.0 or older."""
+    has_sidecar: bool = False
 
     @property
     def has_answered(self) -> bool:

@@ -28,6 +28,8 @@ REMOVED: Final = "The cluster has removed this node. Run raft-exporter health on
 ALONE: Final = "finds no working majority, and too few other sidecars report"
 JUST_WOKEN: Final = "This sidecar has just started, or was paused or cut off. Ask again in a few seconds."
 _UNPROVEN_LEADER: Final = "This sidecar has only just found a leader. Ask again in a few seconds."
+_NEW_SIDECAR: Final = 30.0
+"""Seconds in which sidecars that restart together come back, and find an open problem again."""
 
 
 class _Listed(Protocol):
@@ -160,6 +162,7 @@ def _other_doubts(
         )
     if state.has_just_woken(now):
         yield Doubt(JUST_WOKEN)
+    yield from _missing_sidecars(state, verdict)
     if not (verdict.problems or (verdict.pending and was_well)):
         yield from _unexplained_risks(state, verdict, now)
     if not (verdict.problems or verdict.pending or state.muted(now)):
@@ -175,6 +178,19 @@ def _unknown_voters(state: ClusterState, verdict: Verdict, notices: Notices) -> 
     if verdict.quorum and verdict.quorum.voters_unknown:
         yield Doubt(
             f"The state of {state.names_of(filter(is_unknown, state.members))} is unknown.", _ticket(notices)
+        )
+
+
+def _missing_sidecars(state: ClusterState, verdict: Verdict) -> Iterator[Doubt]:
+    """Yield a doubt if only new sidecars report. They have forgotten what a missing one had found."""
+    reports = verdict.vote.recent
+    voters = (member.server.id for member in state.members.voters if member.has_sidecar)
+    missing = [peer for peer in voters if peer not in reports]
+    uptimes = (received.assessment.uptime for received in reports.values())
+    if missing and all(uptime is not None and uptime < _NEW_SIDECAR for uptime in uptimes):
+        yield Doubt(
+            f"The sidecars have just restarted, and there is no report from {state.names_of(missing)} yet. "
+            "Ask again in half a minute."
         )
 
 

@@ -277,6 +277,24 @@ def test_the_last_report_of_a_new_leader_does_not_bring_back_the_outage():
     assert False not in {writes for _, writes, *_ in sidecars.run(3).answers()}
 
 
+def test_sidecars_that_all_restart_are_not_ok_at_once_while_one_is_missing(unverified):
+    unverified.restart("n2", store=True).restart("n3", store=True)
+    assert statuses_during(unverified, 29) == {"unknown"}
+    assert "no report from n1" in unverified.view("n2").health.unknown
+    assert unverified.run(2).statuses() == {"ok"}
+
+
+@pytest.mark.parametrize("others", ["stay", "restart", "never ran"])
+def test_a_sidecar_that_restarts_is_ok_at_once_if_nothing_is_forgotten(others):
+    sidecars = Sidecars()
+    sidecars.run(30).stopped = {"stay": {"n3"}, "restart": set(), "never ran": {"n2", "n3"}}[others]
+    if others == "restart":
+        sidecars.restart("n2", store=True).restart("n3", store=True)
+    elif others == "never ran":
+        sidecars.restart("n1").run(1)
+    assert sidecars.restart("n1", store=True).run(4).statuses() == {"ok"}
+
+
 def test_it_ends_with_the_leader_at_a_sidecar_that_was_paused_meanwhile():
     sidecars = Sidecars(5)
     sidecars.frozen, sidecars.evidence["n1"] = {"n2", "n3"}, [RequestServed(served=False, waiting=20.0)]
