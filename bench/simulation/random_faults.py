@@ -21,6 +21,8 @@ _LONGEST: Final = 25.0
 """The duration of a fault in seconds. Short ones are as frequent as long ones."""
 _AFTER: Final = 4.0
 """Seconds after the first fault in which the others can start, while members recover."""
+_MAINTENANCE: Final = 12.0, 20.0
+"""The shortest and the longest maintenance, in seconds."""
 _REST: Final = 10.0
 """Seconds after the last fault, in which the sidecars have to agree."""
 _LONG_REST: Final = 20.0
@@ -194,7 +196,7 @@ def _circumstances(rng: random.Random, nodes: tuple[str, ...]) -> Iterator[Fault
     if rng.random() < 0.3:
         for node in rng.sample(nodes, rng.choice((2, 2, 3))):
             start = round(_START + rng.choice((0.1, 2.0, 8.0)) * rng.random(), 2)
-            yield Fault(FaultKind.MAINTENANCE, (node,), (start, round(start + rng.uniform(12, 20), 2)))
+            yield Fault(FaultKind.MAINTENANCE, (node,), (start, round(start + rng.uniform(*_MAINTENANCE), 2)))
             if rng.random() < 0.5:
                 yield Fault(FaultKind.CLOCK_BEHIND, (node,))
         if rng.random() < 0.5:
@@ -217,6 +219,8 @@ def end_of(faults: Sequence[Fault]) -> float:
     """Return when a simulation with these faults ends, in seconds."""
     kinds = {fault.kind for fault in faults}
     rest = (_LONG_REST if kinds & _ALWAYS else _REST) + (ENDED if FaultKind.RESTART_TIME in kinds else 0.0)
+    if kinds >= {FaultKind.CLOCK_STEP, FaultKind.SHARED_OVERRIDES}:
+        rest += _MAINTENANCE[1]  # a maintenance from a clock that is ahead starts when a sidecar learns of it
     return max(fault.span[1] for fault in faults) + BOOT + rest
 
 
