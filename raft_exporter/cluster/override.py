@@ -41,7 +41,7 @@ class Override(Struct, frozen=True, order=True, omit_defaults=True):
     until_online: bool = False
     """It ends when the member was down and is online again."""
     ends_at: float | None = None
-    """An end before ``expires_at``, because a clock was wrong. 0 if it has ended. It is never sent."""
+    """Another end, because a clock was wrong. 0 if it has ended. It is never sent."""
 
     @property
     def shared(self) -> Override:
@@ -50,8 +50,10 @@ class Override(Struct, frozen=True, order=True, omit_defaults=True):
 
     @property
     def end(self) -> float:
-        """When it ends, by the clock of this sidecar."""
-        return self.expires_at if self.ends_at is None else min(self.expires_at, self.ends_at)
+        """When it ends, by the clock of this sidecar. Only a maintenance can end after ``expires_at``."""
+        if self.ends_at is None:
+            return self.expires_at
+        return self.ends_at if self.until_online else min(self.expires_at, self.ends_at)
 
     @property
     def cleared(self) -> bool:

@@ -47,8 +47,12 @@ class Overrides:
                 self._entries[each.peer] = new[each.peer] = entry
         return list(new.values())
 
-    def advance(self, wall: float, monotonic: float) -> None:
-        """Mark the overrides that have ended. A step of the clock ``wall`` does not extend the others."""
+    def advance(self, wall: float, monotonic: float, node: str) -> None:
+        """Mark the overrides that have ended. A step of the clock ``wall`` does not extend the others.
+
+        Nor does it shorten a maintenance that was started at this ``node``: its operator relies on the
+        reservation.
+        """
         offset = wall - monotonic
         step = 0.0 if self._offset is None else offset - self._offset
         if self._offset is None or abs(step) > _STEP:
@@ -56,7 +60,8 @@ class Overrides:
         for peer, each in self._entries.items():
             if each.cleared or each.ends_at == 0:
                 continue
-            moves = step < -_STEP or (step > _STEP and each.ends_at is not None)
+            keeps_duration = each.ends_at is not None or (each.until_online and each.node == node)
+            moves = step < -_STEP or (step > _STEP and keeps_duration)
             entry = replace(each, ends_at=each.end + step) if moves else each
             self._entries[peer] = entry if entry.is_active(wall) else replace(each, ends_at=0.0)
 

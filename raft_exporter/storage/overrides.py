@@ -121,7 +121,7 @@ class OverrideService:
 
     def _active(self) -> dict[str, Override]:
         wall = self._wall()
-        self._overrides.advance(wall, self._monotonic())
+        self._overrides.advance(wall, self._monotonic(), self._state.node.id or "")
         return self._overrides.active(wall)
 
     def _end_expired(self) -> None:

@@ -179,6 +179,13 @@ def test_a_voter_that_works_behind_a_firewall_must_not_restart_while_another_one
     assert check(*run(1010008, faults, end_of(faults))) == []
 
 
+@pytest.mark.parametrize("seed", [1120006, 1130626, 1120236])
+def test_a_clock_that_jumps_ahead_neither_frees_a_reservation_nor_keeps_it(seed):
+    faults = random_faults(seed)
+    assert {FaultKind.CLOCK_STEP, FaultKind.MAINTENANCE} <= {fault.kind for fault in faults}
+    assert check(*run(seed, faults, end_of(faults))) == []
+
+
 @pytest.mark.parametrize("seed", [1020749, 1020988], ids=["behind a firewall", "cut off"])
 def test_a_sidecar_with_a_slow_clock_keeps_its_reservation_while_its_report_is_late(seed):
     faults = random_faults(seed)

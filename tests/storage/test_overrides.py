@@ -190,6 +190,28 @@ def test_a_clock_that_jumps_ahead_does_not_end_the_override_at_other_sidecars(si
     assert left(other) == HOUR
 
 
+@pytest.mark.parametrize("step", [10, 2 * HOUR, 20 * DAY])
+def test_a_clock_that_jumps_ahead_does_not_shorten_a_maintenance_of_its_own_sidecar(sidecar, step):
+    sidecar.overrides.set("n2", "ignore", 60, "ann", "test", until_online=True)
+    sidecar.wall += 20
+    sidecar.step_clock(step)
+    assert (left(sidecar), left(restarted(sidecar))) == (40, 40)
+    sidecar.step_clock(-step)
+    assert left(sidecar) == 40
+    sidecar.wall += 40
+    assert left(sidecar) is None
+
+
+def test_a_host_that_was_suspended_does_not_prolong_the_maintenance_of_another_sidecar(sidecar):
+    started = Sidecar(MEMBERS, wall=sidecar.wall).overrides.set(
+        "n2", "ignore", 60, "ann", "test", until_online=True
+    )
+    sidecar.overrides.take([replace(started, node="n2")])
+    assert left(sidecar) == 60
+    sidecar.step_clock(2 * HOUR)
+    assert left(sidecar) is None
+
+
 def test_an_override_that_has_ended_does_not_start_at_a_sidecar_whose_clock_is_behind(sidecar):
     early, late = Sidecar(MEMBERS, wall=sidecar.wall), Sidecar(MEMBERS, wall=sidecar.wall)
     sidecar.step_clock(HOUR)
