@@ -121,6 +121,11 @@ LONG_INCIDENTS = {
         FaultKind.FREEZE_SIDECAR,
         FaultKind.FIREWALL,
     ),
+    "a sidecar that knows no members starts during an outage": (
+        1140154,
+        FaultKind.KILL_SIDECAR,
+        FaultKind.NO_STORE,
+    ),
     "a frozen leader continues as a follower": (1030565, FaultKind.PAUSE, FaultKind.NO_REPORTS),
     "a sidecar is paused while its leader loses power": (
         970124,

@@ -13,6 +13,7 @@ from raft_exporter.health.problems.problem import Phase, Problem, WhyCantTell
 from raft_exporter.health.problems.unobserved_members import UnobservedMembers
 
 _SLOW_CHECKS: Final = [check for check in CHECKS if check.warm_up]
+_OF_QUORUM: Final = {check.name for check in CHECKS if check.means_no_majority or check.about_voters}
 _NEEDED_BY: Final = {
     need: [other for other in CHECKS if need in other.needs] for check in CHECKS for need in check.needs
 } | {LEADERS_REPORT: [check for check in CHECKS if check.of_leader and check.needs_one_sidecar]}
@@ -81,7 +82,8 @@ class CantTell:
         maybe_older = {
             name for (name, _), since in waiting.items() if since <= self._cold_at[name] or not has_started
         }
-        return {name for name, at in self._cold_at.items() if at == seen.now} | maybe_older
+        without_members = set() if seen.state.knows_members else _OF_QUORUM
+        return {name for name, at in self._cold_at.items() if at == seen.now} | maybe_older | without_members
 
     def _may_have_missed_fault(self, seen: CheckInput) -> bool:
         """Return whether a fault from before the last start, pause or isolation could still be unnoticed."""

@@ -5,6 +5,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import (
     Configuration,
+    NodeIdentity,
     RequestServed,
     ServerOpinion,
     SidecarPaused,
@@ -15,7 +16,7 @@ from raft_exporter.cluster.states import State
 from raft_exporter.health.alerts.prometheus_series import MUTED_HELD
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.sources.sidecars.earlier_reports import converted
-from tests.cluster.story import N1, N2, greeted, probe, unanswered, unreachable
+from tests.cluster.story import N1, N2, Story, greeted, probe, unanswered, unreachable
 from tests.health.alerts.test_prometheus_series import firing
 from tests.health.sidecars import Sidecars
 
@@ -293,6 +294,14 @@ def test_a_sidecar_that_restarts_is_ok_at_once_if_nothing_is_forgotten(others):
     elif others == "never ran":
         sidecars.restart("n1").run(1)
     assert sidecars.restart("n1", store=True).run(4).statuses() == {"ok"}
+
+
+def test_a_sidecar_that_knows_no_members_does_not_end_a_lost_quorum():
+    sidecars = Sidecars()
+    sidecars.leader, sidecars.dead, sidecars.stopped = "", {"n2", "n3"}, {"n3"}
+    sidecars.run(20).stories["n2"] = Story.without_node()
+    sidecars["n2"].take(NodeIdentity("n2", N2.address), at=sidecars.now)
+    assert {sidecars.run(1)["n1"].verdict().status for _ in range(70)} == {"critical"}
 
 
 def test_it_ends_with_the_leader_at_a_sidecar_that_was_paused_meanwhile():
