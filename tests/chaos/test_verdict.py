@@ -80,6 +80,23 @@ def test_a_sidecar_that_was_frozen_may_not_accuse_a_member_that_returned_meanwhi
     assert "false offline" in rules(verdict.wrong_states(faults, states, END))
 
 
+@pytest.mark.parametrize(("closed_until", "expected"), [(14.0, []), (10.5, ["false offline"])])
+def test_a_sidecar_continues_with_a_refusal_from_just_before_its_pause(closed_until, expected):
+    faults = [
+        Fault(Kind.REJECTED_PORT, "n1", "", 10.0, closed_until),
+        Fault(Kind.SIDECAR_FREEZE, "n2", "", 10.8, 20.0),
+    ]
+    states = {("n2", "n1"): [Span("offline", "refused", 19.2, 19.2, 20.3)]}
+    assert rules(verdict.wrong_states(faults, states, END)) == expected
+
+
+@pytest.mark.parametrize(("frozen_at", "expected"), [(9.0, []), (12.5, ["wrong state"])])
+def test_a_node_that_refused_while_it_was_frozen_stays_offline(frozen_at, expected):
+    faults = [Fault(Kind.REJECTED_PORT, "n1", "", 10.0, 12.0), Fault(Kind.FREEZE, "n1", "", frozen_at, 17.5)]
+    states = reported(("online", 0, 10), ("offline", 11, 17.5), ("online", 21, END))
+    assert rules(verdict.wrong_states(faults, states, END)) == expected
+
+
 def test_a_frozen_node_may_not_be_offline_before_ten_seconds_even_with_packet_loss() -> None:
     faults = [Fault(Kind.LOSS, "n1", "", 5.0, 30.0), Fault(Kind.FREEZE, "n1", "", 10.0, 19.0)]
     states = reported(("online", 0, 12), ("stalled", 12.5, 15.5), ("offline", 16, 19), ("online", 24, END))

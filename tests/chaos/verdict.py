@@ -14,7 +14,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from raft_exporter.cluster.states import State
+from raft_exporter.cluster.states import Reason, State
 from raft_exporter.demo.receiver import Notification
 from tests.chaos.timeline import Span
 from tests.lab.raftnodes.expected_states import ABSENT, Expected, World, changes, expected
@@ -79,6 +79,7 @@ def wrong_states(
                 State.OFFLINE in each.expected.states and each.began <= span.began <= each.ended + _RETURN
                 for each in truth
             )
+            justified = justified or _was_refused_before_pause(faults, reporter, member, span)
             was_offline = span.value == State.OFFLINE and justified
             patient = span.value != State.OFFLINE or justified
             wrong = next(_wrong_times(span, truth, margin, patient=patient), None)
@@ -93,6 +94,16 @@ def wrong_states(
                     began,
                     f"{claim}, expected {' or '.join(sorted(right))}",
                 )
+
+
+def _was_refused_before_pause(faults: Sequence[Fault], reporter: str, member: str, span: Span) -> bool:
+    """Return whether a sidecar continues with a state that it had reached just before it was frozen."""
+    pauses = (each for each in faults if (each.kind, each.host) == (Kind.SIDECAR_FREEZE, reporter))
+    return span.reason == Reason.REFUSED and any(
+        World(faults, each.began).has(member, Kind.KILL, Kind.REJECTED_PORT)
+        for each in pauses
+        if each.began <= span.began <= each.ended
+    )
 
 
 def _wrong_times(

@@ -93,6 +93,12 @@ class World:
             if fault.kind in _DELAYS_ENTRIES and at < fault.ended + _RESENT
             for host in (fault.host, fault.other)
         }
+        self._refused_while_frozen = {
+            fault.host
+            for fault in past
+            if fault.kind is Kind.REJECTED_PORT
+            and fault.ended > self._began.get((Kind.FREEZE, fault.host), float("inf"))
+        }
         self.voters = [each for each in self.nodes if not self.has(each, Kind.REMOVAL)]
         self.quorum = len(self.voters) // 2 + 1
 
@@ -160,6 +166,10 @@ class World:
             return frozenset({State.STALLED, State.OFFLINE})
         return frozenset({State.STALLED if self.has(host, *_PAUSES) else State.ONLINE})
 
+    def has_not_returned(self, host: str) -> bool:
+        """Return whether its port refused connections, and its process has been frozen since then."""
+        return host in self._refused_while_frozen
+
     def has_continued(self, host: str) -> bool:
         """Return whether the process was paused until a moment ago."""
         return host in self._continued
@@ -207,6 +217,8 @@ def expected(world: World, reporter: str, member: str) -> Expected:
     if within is None or (world.isolated(reporter) and world.had_removal):
         return unsure  # an isolated node may not know that a removed member was added again
     found = Expected(true_states(world, reporter, member), within)
+    if reporter != member and world.has_not_returned(member):
+        found = Expected(found.states | {State.OFFLINE}, within)
     if world.has(reporter, Kind.LOSS) or world.has(member, Kind.LOSS, Kind.SLOW_CPU):
         if found.states & {State.ONLINE, State.ASYMMETRIC}:
             return unsure
