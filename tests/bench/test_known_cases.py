@@ -95,11 +95,6 @@ LONG_INCIDENTS = {
     "a new sidecar can't name the missing voter": (1010051, FaultKind.CUT_LINK, FaultKind.KILL_SIDECAR),
     "the other sidecars restart just before the page": (1030035, FaultKind.FIREWALL, FaultKind.POWER_OFF),
     "the same without the leader's sidecar": (960147, FaultKind.FIREWALL, FaultKind.KILL_SIDECAR),
-    "the same after both ends of a cut link were isolated": (
-        1040294,
-        FaultKind.CUT_LINK,
-        FaultKind.POWER_OFF,
-    ),
     "the sidecar of a firewalled voter continues after an outage": (
         1060274,
         FaultKind.FREEZE_SIDECAR,
@@ -148,6 +143,15 @@ def test_a_long_incident_breaks_no_rule(incident):
     faults = random_faults(seed)
     assert {fault.kind for fault in faults}.issuperset(kinds)
     assert not check(*run(seed, faults, end_of(faults)))
+
+
+def test_the_wait_for_a_page_goes_on_after_both_ends_of_a_cut_link_were_isolated():
+    faults = [
+        Fault(FaultKind.CUT_LINK, ("n3", "n1"), (5.45, 137.83)),
+        Fault(FaultKind.POWER_OFF, ("n2",), (42.47, 58.35)),
+        Fault(FaultKind.THREE_VOTERS, ()),
+    ]
+    assert check(*run(1040294, faults, end_of(faults))) == []
 
 
 def test_all_sidecars_call_a_member_that_answers_again_recovering():
