@@ -437,12 +437,15 @@ class ReportedAbsence(Struct, frozen=True):
 
 
 class Seat(Struct, frozen=True):
-    """A voter in the roster, with its short name. ``abandoned``: the cluster was recovered without it."""
+    """A voter in the roster, with its short name."""
 
     id: str
     name: str
     address: str = ""
     abandoned: bool = False
+    """The cluster was recovered without it."""
+    failed: bool = False
+    """It was down when the cluster removed it."""
 
 
 class ReportedRoster(Struct, frozen=True):

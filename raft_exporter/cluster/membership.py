@@ -145,7 +145,7 @@ class Members(dict[str, Member]):
                 stays = (
                     (failed or self._was_cut_off(member, wanted))
                     if recovered
-                    else (failed and peer not in left and not member.is_replaced)
+                    else (failed and peer not in left)
                 )
                 if stays and member.is_voter and peer != own:
                     member.removed, member.abandoned = True, recovered
@@ -170,7 +170,7 @@ class Members(dict[str, Member]):
     def seats(self) -> tuple[list[Seat], list[Seat]]:
         """Return the seats of the voters, and those of the removed members."""
         seats = {
-            member: Seat(peer, self.names[peer], member.server.address, member.abandoned)
+            member: Seat(peer, self.names[peer], member.server.address, member.abandoned, member.removed)
             for peer, member in self.items()
         }
         return [seats[each] for each in self.voters], [seat for each, seat in seats.items() if each.removed]

@@ -21,13 +21,13 @@ MAX_VOTERS: Final = 99
 """The largest size in a setting or a report."""
 
 _LASTING: Final = 86_400.0
-"""Seconds after which more than three voters are meant to stay. Replacing hosts adds voters for a while."""
+"""Seconds after which additional voters are meant to stay. Replacing hosts adds voters for a while."""
 _NEW: Final = 15.0
 """Seconds in which a sidecar without a stored roster takes that of the others."""
 
 
 class StoredRoster(Struct, frozen=True):
-    """The roster in the database. The number of voters has been the same for ``unchanged_for`` seconds."""
+    """The roster in the database. There have been at least so many voters for ``unchanged_for`` seconds."""
 
     size: int
     voters: tuple[Seat, ...] = ()
@@ -51,7 +51,9 @@ class Roster:
         self._size = 0
         self._voters: dict[str, Seat] = {}
         self._cluster_id = ""
-        self._changed_at = self._new_until = self._now = 0.0
+        self._reached_at: dict[int, float] = {}
+        """For each number, since when the cluster has had at least so many voters."""
+        self._new_until = self._now = 0.0
 
     @property
     def size(self) -> int:
@@ -77,10 +79,8 @@ class Roster:
             self._begin([*voters, *removed], now)
         self._cluster_id = opinion.cluster_id or self._cluster_id
         before, self._voters = self._voters, {seat.id: seat for seat in voters}
-        if len(before) != len(voters):
-            self._changed_at = now
-        self.vacancies |= {peer: seat for peer, seat in before.items() if peer not in self._voters}
-        self.vacancies |= {seat.id: seat for seat in removed if seat.id in self.vacancies and seat.abandoned}
+        self.vacancies |= {peer: before[peer] for peer in sorted(before.keys() - self._voters.keys())}
+        self.vacancies |= {seat.id: seat for seat in removed if seat.id in self.vacancies}
         self._resize(len(voters), now)
         self._fill([seat for seat in voters if seat.id not in before])
 
@@ -97,7 +97,7 @@ class Roster:
         """Return the roster for the other sidecars, without addresses. None while it is new."""
         if not self._size or self._now < self._new_until:
             return None
-        vacancies = (replace(self.vacancies[peer], address="") for peer in sorted(self.vacancies))
+        vacancies = (replace(seat, address="") for seat in self.vacancies.values())
         return ReportedRoster(self._size, tuple(vacancies))
 
     def remember(self) -> StoredRoster | None:
@@ -105,29 +105,33 @@ class Roster:
         if self.report() is None:
             return None
         seats = tuple(self._voters.values()), tuple(self.vacancies.values())
-        return StoredRoster(self._size, *seats, self._now - self._changed_at, self._cluster_id)
+        unchanged_for = self._now - self._reached_at.get(len(self._voters), self._now)
+        return StoredRoster(self._size, *seats, unchanged_for, self._cluster_id)
 
     def restore(self, stored: StoredRoster, now: float) -> None:
         """Use a stored roster, however old it is."""
         self._size, self._cluster_id, self.is_adopted = stored.size, stored.cluster_id, False
         self._voters = {seat.id: seat for seat in stored.voters}
         self.vacancies = {seat.id: seat for seat in stored.vacancies}
-        self._changed_at, self._new_until, self._now = now - stored.unchanged_for, now, now
+        self._reached_at = dict.fromkeys(range(len(stored.voters) + 1), now - stored.unchanged_for)
+        self._new_until = self._now = now
 
     def _begin(self, seats: Sequence[Seat], now: float) -> None:
-        """An even number of voters is probably a change that is under way."""
-        self._size = len(seats) if len(seats) % 2 else min(len(seats), FAULT_TOLERANT)
+        self._size, self._reached_at, self._new_until = len(seats), {}, now + _NEW
         self._voters, self.vacancies = {seat.id: seat for seat in seats}, {}
-        self._changed_at, self._new_until = now, now + _NEW
 
     def _resize(self, voters: int, now: float) -> None:
-        is_lasting = voters % 2 and now - self._changed_at >= _LASTING
-        self._size = max(self._size, voters if is_lasting else min(voters, FAULT_TOLERANT))
+        self._reached_at = {count: self._reached_at.get(count, now) for count in range(voters + 1)}
+        lasting = (count for count, at in self._reached_at.items() if now - at >= _LASTING)
+        self._size = max(self._size, min(voters, FAULT_TOLERANT), *lasting)
         if self.configured:
             self._size = min(self._size, self.configured)
 
     def _fill(self, new_voters: Sequence[Seat]) -> None:
-        """Give each new voter its own seat, else that with its address or name, else the oldest one."""
+        """Give each new voter its own seat, else that with its address or name, else the newest vacant one.
+
+        It gets the seat of a failed voter only if no other one is vacant. That voter's ticket must stay.
+        """
         vacant = [
             seat
             for seat in self.vacancies.values()
@@ -135,4 +139,5 @@ class Roster:
             and not any(seat.address == new.address or seat.name == new.name for new in new_voters)
         ]
         missing = max(self.size - len(self._voters), 0)
-        self.vacancies = {seat.id: seat for seat in vacant[max(len(vacant) - missing, 0) :]}
+        staying = sorted(vacant, key=lambda seat: not seat.failed)[:missing]
+        self.vacancies = {seat.id: seat for seat in vacant if seat in staying}

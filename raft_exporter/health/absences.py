@@ -11,8 +11,10 @@ from typing import Final
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import ReportedAbsence
+from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks.check import CheckInput, Key
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, remaining_voters
 from raft_exporter.health.maintenance import is_back
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.voters.standing import Absence
@@ -44,6 +46,8 @@ class Absences:
         """When the wait of each member ends, if a restart explains its state."""
         self._stopping_until: dict[str, float] = {}
         """Until when each missing voter may only be shutting down."""
+        self._tolerance_until = NEVER
+        """Until when the return of the voters that wait would restore the failure tolerance."""
         self._unnamed_until = NEVER
         """When the wait of this node ends, if it is sealed or starting, and has not reported its id yet."""
         self._notifying: set[tuple[Key, frozenset[str]]] = set()
@@ -66,6 +70,7 @@ class Absences:
             for peer in seen.absent
             if _may_wait(seen, peer)
         }
+        self._tolerance_until = _tolerance_until(seen, self._stopping_until | self._notify_at)
         self._unnamed_until = seen.state.started_at + seen.sidecar.restart_time if _is_new(seen) else NEVER
         self._notifying = {_identity(each) for each in firing.values() if not self.wait_of(each, now)}
 
@@ -74,14 +79,18 @@ class Absences:
         return {peer: at - now for peer, at in self._notify_at.items() if at > now}
 
     def wait_of(self, problem: Problem, now: float) -> float:
-        """Return the seconds until a problem notifies. It waits only while all its members do."""
+        """Return the seconds until a problem notifies.
+
+        It waits while all its members do. The page for the failure tolerance also waits while enough do.
+        """
         check = problem.check
         if not check.waits_for_restart or _identity(problem) in self._notifying:
             return 0.0
         # The failure of one voter can follow the absence of another, and then has had no time of its own.
         until = self._stopping_until | self._notify_at if check.about_voters else self._notify_at
         ends = (until.get(peer, now) if peer else self._unnamed_until for peer in problem.members)
-        return max(min(ends, default=now) - now, 0.0)
+        enough_until = self._tolerance_until if check is QUORUM_AT_RISK else NEVER
+        return max(min(ends, default=now), enough_until, now) - now
 
     def report(self, now: float) -> tuple[ReportedAbsence, ...]:
         """Return the absences of known age, for the other sidecars."""
@@ -115,6 +124,19 @@ class Absences:
 
 def _identity(problem: Problem) -> tuple[Key, frozenset[str]]:
     return problem.key, frozenset(problem.members)
+
+
+def _tolerance_until(seen: CheckInput, waits_until: Mapping[str, float]) -> float:
+    """Return the last time at which the return of all voters that still wait would let another one fail."""
+    voters, working = {member.server.id for member in seen.state.members.voters}, remaining_voters(seen)
+    if len(working) > majority(len(voters)):
+        return NEVER
+    missing = waits_until.keys() & (seen.voters.keys() | seen.state.roster.vacancies.keys())
+    for peer in sorted(missing, key=waits_until.__getitem__, reverse=True):
+        voters, working = voters | {peer}, working | {peer}
+        if len(working) > majority(len(voters)):
+            return waits_until[peer]
+    return NEVER
 
 
 def _is_new(seen: CheckInput) -> bool:

@@ -128,10 +128,15 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
         events=tuple(reversed(entries)),
         writes=tuple(writes),
         measured_writes=tuple(measured),
-        roster=next(iter(rosters), None),
+        roster=next((each for each in rosters if _is_current(each, members)), None),
     )
     bad = bad_members + bad_overrides + bad_entries + bad_writes + bad_measured + bad_rosters
     return stored, bad + len(overrides) - len(known)
+
+
+def _is_current(roster: StoredRoster, members: Sequence[RememberedMember]) -> bool:
+    """Releases before 0.5.0 update the members, but not the roster. After a rollback, it can be outdated."""
+    return not members or {seat.id for seat in roster.voters} <= {member.server.id for member in members}
 
 
 def events(path: Path, after: int, before: int, limit: int, peer: str | None) -> list[Entry]:

@@ -29,12 +29,20 @@ def after(*history, configured=None, opinion=None):
         "time removes no seat": (("abc", "ab", 400 * DAY), 3, "c"),
         "it returns": (("abc", "ab", "abc"), 3, ""),
         "it is replaced": (("abc", "ab", "abd"), 3, ""),
-        "a new voter fills the oldest seat": (("abcde", "abcd", "abc", "abcf"), 5, "d"),
+        "a new voter fills the newest seat": (("abcde", "abcd", "abc", "abcf"), 5, "e"),
         "a voter that returns fills its own seat": (("abcde", "abcd", "abc", "abcd"), 5, "e"),
-        "3, 6, 3": (("abc", "abcdef", 9 * DAY, "bcdef", "cdef", "def"), 3, ""),
+        "3, 6, 3": (("abc", "abcdef", DAY / 2, "bcdef", "cdef", "def"), 3, ""),
         "3, 6, 3 that is rolled back": (("abc", "abcd", "abcde", 7200.0, "abcdef", "abc"), 3, ""),
-        "3, 4, 3": (("abc", "abcd", 9 * DAY, "bcd"), 3, ""),
-        "six at the first start": (("abcdef", "def"), 3, ""),
+        "3, 4, 3": (("abc", "abcd", DAY / 2, "bcd"), 3, ""),
+        "3, 4, 3 on each day": (("abc", "abcd", "bcd", DAY, "bcde", "cde"), 3, ""),
+        "four at the first start": (("abcd", "abc"), 4, "d"),
+        "six at the first start": (("abcdef", "abcde"), 6, "f"),
+        "four for a day": (("abc", "abcd", DAY, "bcd"), 4, "a"),
+        "a replacement does not restart the day": (
+            ("abc", "abcde", DAY / 2, "abcdef", "bcdef", DAY / 2, "cdef"),
+            5,
+            "b",
+        ),
         "five for a day": (("abc", "abcde", DAY, "abc"), 5, "de"),
         "five at the first start": (("abcde", "abcd"), 5, "e"),
         "1, 2, 1": (("a", "ab", "a"), 2, "b"),
@@ -50,6 +58,15 @@ def test_a_new_voter_takes_the_seat_with_its_address_or_name(new):
     roster = after("abcde", "abcd", "abc")
     roster.update([*seats("abc"), new], (), ServerOpinion(), 999.0)
     assert list(roster.vacancies) == ["e"]
+
+
+@pytest.mark.parametrize("dead", "de", ids=["it failed last", "it failed first"])
+def test_a_new_voter_takes_the_seat_of_a_failed_one_last(dead):
+    roster, failed = after("abcde", "abcd", "abc"), Seat(dead, dead, failed=True)
+    roster.update(seats("abcx"), [failed], ServerOpinion(), 999.0)
+    assert roster.vacancies == {dead: failed}
+    roster.update(seats("abcxy"), [failed], ServerOpinion(), 999.0)
+    assert roster.vacancies == {}
 
 
 def test_the_setting_accepts_a_smaller_size_also_after_it_is_removed():

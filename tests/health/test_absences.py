@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import Configuration, Suffrage
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.views.problems import problem_texts
-from tests.cluster.story import N1, N2, N3, Story, examples, leading, probe, refused, unreachable
+from tests.cluster.story import FIVE, N1, N2, N3, Story, examples, leading, probe, refused, unreachable
 from tests.health.sidecars import Sidecars
 
 PAGE = {"quorum_at_risk", "peer_offline n3"}
@@ -127,11 +127,33 @@ def test_a_member_that_is_cut_off_waits_too():
 
 
 @pytest.mark.slow
-def test_two_restarts_of_five_voters_wait_only_while_both_are_in_time():
+def test_two_missing_voters_of_five_page_when_neither_is_in_time():
     sidecars = waiting(size=5)
     sidecars.dead = {"n5"}
     sidecars.run(10).dead = {"n4", "n5"}
-    assert (sent(sidecars, 28), sent(sidecars, 4)) == (set(), {"quorum_at_risk", "peer_offline n5"})
+    assert (sent(sidecars, 28), sent(sidecars, 10)) == (set(), {"peer_offline n5"})
+    assert sent(sidecars, 4) == {"quorum_at_risk", "peer_offline n4", "peer_offline n5"}
+
+
+@pytest.mark.parametrize("is_removed", [False, True], ids=["still a voter", "removed"])
+def test_a_restart_in_time_is_silent_beside_a_voter_that_has_its_ticket(is_removed):
+    sidecars = waiting(25.0, size=5)
+    sidecars.dead, sidecars.stopped = {"n5"}, {"n5"}
+    sidecars.run(10)
+    if is_removed:
+        members(sidecars, *FIVE[:4])
+    sidecars.run(17).dead = {"n4", "n5"}
+    assert sent(sidecars, 22) == {"peer_offline n5"}
+    assert sidecars.statuses() == {"critical"}
+    assert "quorum_at_risk" in sent(sidecars, 5)
+
+
+def test_the_page_does_not_wait_for_a_voter_whose_return_would_raise_the_quorum():
+    sidecars = waiting(300.0, size=4)
+    sidecars.dead, sidecars.stopped = {"n4"}, {"n4"}
+    members(sidecars.run(3), N1, N2, N3)
+    sidecars.run(1).frozen = {"n3"}
+    assert "quorum_at_risk" in sent(sidecars, 20)
 
 
 @pytest.mark.slow

@@ -14,10 +14,10 @@ from msgspec.structs import replace
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.absences import Absences
-from raft_exporter.health.checks.causes import HOST_SILENT
+from raft_exporter.health.checks.causes import ACCEPT_SIZE, HOST_SILENT
 from raft_exporter.health.checks.check import NO_WRITES, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
-from raft_exporter.health.checks.members import VOTERS_MISSING
+from raft_exporter.health.checks.members import PEER_OFFLINE, VOTERS_MISSING
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
@@ -91,9 +91,10 @@ def notices_of(
                 )
         return found
 
+    size = state.roster.size
     return Notices(
-        problems=_with_parts([with_writes(problem, verdict) for problem in finished(verdict.problems)]),
-        pending=tuple(with_writes(problem, verdict) for problem in finished(verdict.pending)),
+        problems=_with_parts([with_writes(problem, verdict, size) for problem in finished(verdict.problems)]),
+        pending=tuple(with_writes(problem, verdict, size) for problem in finished(verdict.pending)),
         suspected=_with_parts([*map(_as_suspicion, finished(verdict.suspected))]),
     )
 
@@ -113,6 +114,8 @@ def worded(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> Pro
     check, about = problem.check, TemplateContext.of(state.members, state.name_of, sidecar, problem.members)
     what = what_is_wrong(problem, about)
     step = check.step_for(problem.cause, about, abandoned=problem.abandoned)
+    if check in {PEER_OFFLINE, QUORUM_AT_RISK} and ACCEPT_SIZE not in step and _has_removed(problem, state):
+        step = f"{step} {ACCEPT_SIZE}"
     detail, effect, introduced = problem.detail, check.effect, _introduced(problem, sidecar)
     if problem.phase is Phase.UNVERIFIED:
         why, first = _why_unverified(problem, state)
@@ -129,6 +132,10 @@ def worded(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> Pro
         step=step,
         part_of=None,
     )
+
+
+def _has_removed(problem: Problem, state: ClusterState) -> bool:
+    return any(peer in state.members and state.members[peer].removed for peer in problem.members)
 
 
 def _introduced(problem: Problem, sidecar: SidecarStatus) -> PresumedMember:
@@ -159,18 +166,19 @@ def what_is_wrong(problem: Problem, about: TemplateContext) -> str:
     return check.text(problem.cause, about)
 
 
-def with_writes(problem: Problem, verdict: Verdict) -> Problem:
-    """Return a problem that says whether writes work, unless its title is about that."""
+def with_writes(problem: Problem, verdict: Verdict, size: int) -> Problem:
+    """Return a problem that says whether writes work, unless its title is about that.
+
+    ``size`` is the number of voters that the cluster should have.
+    """
     if problem.check.affects_writes or problem.check.states_effect:
         return problem
     sentence, effect = _if_no_writes(verdict), ""
     if verdict.writes and (quorum := verdict.quorum):
         behind = sum(voter.absence is Absence.NOT_FOLLOWING for voter in verdict.voters.values())
         working = min(quorum.voters_online, quorum.voters - behind)
-        effect = f"{WRITES_WORK}."
-        sentence = (
-            f"{WRITES_WORK}, with {working} of {quorum.voters} voters." if working < quorum.voters else effect
-        )
+        effect, seats = f"{WRITES_WORK}.", max(quorum.voters, size)
+        sentence = f"{WRITES_WORK}, with {working} of {seats} voters." if working < seats else effect
         if quorum.voters_unknown and quorum.voters_online <= quorum.quorum:
             sentence += " The failure tolerance may be 0."
     text = problem.text if problem.phase is Phase.PENDING else f"{problem.text} {sentence}".strip()

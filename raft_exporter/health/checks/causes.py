@@ -119,6 +119,12 @@ RETURNING: Final = Cause(
     is_recovery=True,
 )
 FULL_DISK: Final = Cause("full_disk", "Free up disk space on {member}.", "{member} {has} a full disk.")
+NO_ENTRIES: Final = Cause(
+    "no_entries",
+    "On {member}, run df to rule out a full disk, and ping -M do -s 1472 to the leader to rule out "
+    "the loss of large packets. If both look fine, read the server log.",
+    "{member} {is} not receiving log entries.",
+)
 CRASHES: Final = Cause(
     "crashes",
     f"{SEE_LOG} Fix the panic or the OOM kill, and start {{it}} if necessary.",
@@ -167,7 +173,7 @@ OFFLINE: Final = (
     *(MAY_LEAD, FIREWALL, REPLACED, *OBSERVED),
 )
 """The results of :func:`why_offline`."""
-LOST: Final = (*OFFLINE, *CATCHING_UP, FULL_DISK, CRASHES, NOT_FOLLOWING)
+LOST: Final = (*OFFLINE, *CATCHING_UP, FULL_DISK, NO_ENTRIES, CRASHES, NOT_FOLLOWING)
 """The results of :func:`why_lost`."""
 
 _BY_REASON: Final = {
@@ -217,9 +223,13 @@ def why_offline(seen: CheckInput, peer: str) -> Cause | None:
 
 
 def _is_replaced(seen: CheckInput, peer: str) -> bool:
-    """Return whether voters have joined since a member failed. Only a leader can remove it."""
-    has_quorum = seen.quorum is not None and not seen.quorum.lost
-    return has_quorum and (peer, Sign.REPLACED) in seen.signs and seen.state.members[peer].is_voter
+    """Return whether a voter has joined since a member failed, and no other seat was vacant for it.
+
+    Only a leader can remove the member.
+    """
+    quorum = seen.quorum
+    is_surplus = quorum is not None and not quorum.lost and quorum.voters > seen.state.roster.size
+    return is_surplus and (peer, Sign.REPLACED) in seen.signs and seen.state.members[peer].is_voter
 
 
 def _by_probe(seen: CheckInput, peer: str) -> Cause | None:
@@ -300,4 +310,8 @@ def _why_lost(seen: CheckInput, peer: str) -> Cause | None:
         return why_offline(seen, peer)
     if may_lead(seen, peer):
         return MAY_LEAD
-    return FULL_DISK if peer in seen.faults.full_disk else None
+    if peer in seen.faults.full_disk:
+        return FULL_DISK
+    return (
+        NO_ENTRIES if peer in seen.faults.without_entries and member.detected.state is State.ONLINE else None
+    )

@@ -85,7 +85,7 @@ def _detail(seen: CheckInput, peer: str, cause: Cause | None) -> str:
     member = seen.state.members[peer]
     detected = member.detected
     why = f"Reason: {REASONS[detected.reason]}." if cause is None and detected.state is State.OFFLINE else ""
-    removed = f"The cluster has removed it. {causes.ACCEPT_SIZE}" if member.removed else ""
+    removed = "The cluster has removed it." if member.removed else ""
     return " ".join(filter(None, (why, _higher_term(seen, peer), removed)))
 
 
@@ -210,8 +210,7 @@ REPLICATION_STALLED: Final = HealthCheck(
     raise_after=seconds(_WITHOUT_ENTRIES),
     summary="{member} is not receiving log entries.",
     solved="{member} was not receiving log entries.",
-    step="On {member}, run df to rule out a full disk, and ping -M do -s 1472 to the leader to rule out "
-    "the loss of large packets. If both look fine, read the server log.",
+    step=causes.NO_ENTRIES.step,
     condition=_replication_stalled,
     subject=Subject.MEMBER,
     needs=(LOGS,),

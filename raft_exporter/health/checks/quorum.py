@@ -217,14 +217,19 @@ UNNAMED_LINK: Final = Cause(
 """A broken link that other sidecars report, and whose ends this one does not know."""
 
 
+def remaining_voters(seen: CheckInput) -> set[str]:
+    """Return the voters that are not missing, and that no override takes out."""
+    planned = {peer for peer, override in seen.state.overrides.items() if override.state != State.ONLINE}
+    return seen.voters.keys() - seen.absent - planned
+
+
 def _quorum_at_risk(seen: CheckInput) -> Iterator[Finding]:
     """A voter with an override uses up failure tolerance, but does not raise the check alone."""
     state, quorum = seen.state, seen.quorum
     if quorum is None or quorum.lost:
         return
     missing = {peer: absence for peer, absence in seen.absent.items() if peer not in state.overrides}
-    planned = {peer for peer, override in state.overrides.items() if override.state != State.ONLINE}
-    remaining = seen.voters.keys() - seen.absent - planned
+    remaining = remaining_voters(seen)
     vacant = [seat for peer, seat in state.roster.vacancies.items() if peer not in state.overrides]
     if missing and len(remaining) <= quorum.quorum and len(seen.voters) >= FAULT_TOLERANT:
         yield _missing_voters(seen, missing, beyond_tolerance=quorum.quorum - len(remaining))
@@ -258,7 +263,6 @@ def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tol
         beyond_tolerance -= len(late)
     thresholds, by_cause = seen.state.thresholds, causes.why_lost(seen, missing)
     waits = sorted((_time_to_return(seen, *each) for each in missing.items()), reverse=True)
-    is_removed = any(seen.state.members[peer].removed for peer in missing)
     repeats = Absence.REPEATED in missing.values()
     return Finding(
         missing=_missing(seen, by_cause),
@@ -267,7 +271,7 @@ def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tol
         hold=0.0 if repeats else waits[min(beyond_tolerance, len(waits) - 1)],
         cause=_AT_RISK.get(_common(by_cause)),
         members=tuple(missing),
-        detail=f"{causes.details(seen, missing)} {causes.ACCEPT_SIZE if is_removed else ''}".strip(),
+        detail=causes.details(seen, missing),
     )
 
 

@@ -27,7 +27,7 @@ _SHRUNK: Final = Cause(
 CAUSES: Final = (_NOT_PROMOTED, _SHRUNK)
 
 _SHRINKING: Final = 600.0
-"""Seconds for which a cluster that can still lose a voter may be smaller than it was."""
+"""Seconds for which a cluster that can still lose a voter may be smaller after an orderly leave."""
 
 
 def too_small(seen: CheckInput) -> Iterator[Finding]:
@@ -50,7 +50,9 @@ def _too_small(seen: CheckInput) -> Iterator[Finding]:
     elif waiting:
         yield _after_promotion(seen, waiting, seen.about(*waiting).text("{member} {is} still waiting."))
     elif state.is_member and seen.leader.exists and arriving.isdisjoint(non_voters):
-        wait = _SHRINKING if voters >= FAULT_TOLERANT else None
+        # A sidecar that is newer than the removal of a failed voter has no other problem for it.
+        has_failed = any(seat.failed for seat in state.roster.vacancies.values())
+        wait = _SHRINKING if voters >= FAULT_TOLERANT and not has_failed else None
         if reason := _why_more(voters, state.roster):
             yield Finding(raise_after=wait, cause=_SHRUNK, detail=_count(seen, f", but {reason}", non_voters))
 
@@ -64,7 +66,10 @@ def _after_promotion(seen: CheckInput, waiting: Sequence[str], detail: str) -> F
 def _count(seen: CheckInput, expectation: str, non_voters: Sequence[str]) -> str:
     voters = len(seen.state.members.voters)
     count = "There is 1 voter" if voters == 1 else f"There are {voters} voters"
-    names = f" Not a voter: {seen.state.names_of(non_voters)}." if non_voters else ""
+    vacancies = seen.state.roster.vacancies
+    failed = [peer for peer, seat in vacancies.items() if seat.failed and peer not in non_voters]
+    lists = {"Not a voter": non_voters, "Removed after a failure": failed}
+    names = "".join(f" {label}: {seen.state.names_of(peers)}." for label, peers in lists.items() if peers)
     return f"{count}{expectation}.{names}"
 
 

@@ -207,6 +207,7 @@ class _Seat(Struct):
     id: _Id
     name: _Name = ""
     abandoned: bool = False
+    failed: bool = False
 
 
 class _Roster(Struct):
@@ -440,7 +441,9 @@ def _decode_roster(received: _Roster | None) -> ReportedRoster | None:
     if received is None:
         return None
     _check_ids(*(seat.id for seat in received.vacancies))
-    seats = (Seat(seat.id, _seat_name(seat.name), abandoned=seat.abandoned) for seat in received.vacancies)
+    seats = (
+        Seat(seat.id, _seat_name(seat.name), "", seat.abandoned, seat.failed) for seat in received.vacancies
+    )
     return ReportedRoster(received.size, tuple(seats))
 
 
@@ -453,7 +456,9 @@ def _encode_roster(known: ReportedRoster | None) -> _Roster | None:
     if known is None or known.size > MAX_VOTERS:
         return None
     seats = (seat for seat in known.vacancies[:MAX_VOTERS] if is_text(seat.id, _MAX_ID))
-    return _Roster(known.size, [_Seat(seat.id, seat.name[:_MAX_ID], seat.abandoned) for seat in seats])
+    return _Roster(
+        known.size, [_Seat(seat.id, seat.name[:_MAX_ID], seat.abandoned, seat.failed) for seat in seats]
+    )
 
 
 def _is_address(text: str) -> bool:

@@ -75,7 +75,7 @@ def of_cause(story, check, cause, profile):
     )
     may_lead = cause is not None and cause.name == MAY_LEAD.name
     verdict = replace(story.health.verdict(story.table, story.now), writes=None if may_lead else True)
-    return with_writes(worded(problem, story.table, SidecarStatus(profile=profile)), verdict)
+    return with_writes(worded(problem, story.table, SidecarStatus(profile=profile)), verdict, 3)
 
 
 def of_all_causes():

@@ -12,6 +12,7 @@ from raft_exporter.cluster.evidence import (
     ProbeKind,
     Report,
     ReportedLog,
+    ReportedRoster,
     Server,
     ServerOpinion,
     Sign,
@@ -308,8 +309,9 @@ def test_a_member_that_moved_is_not_said_to_be_behind():
 
 def test_the_removal_of_a_replaced_member_ends_its_alerts_at_a_new_sidecar_too():
     story, working = Story(*FIVE[:4]), (leading(), probe("n1"), probe("n2"), probe("n4"))
-    story.run(70, *working, unreachable("n3"))
-    story.take(Report("n2", (), assessment=Assessment(signs=(("n3", Sign.REPLACED),))))
+    report = Report("n2", (), assessment=Assessment(signs=(("n3", Sign.REPLACED),)), roster=ReportedRoster(3))
+    story.run(70, *working, unreachable("n3"), report)
+    assert causes(story)["peer_offline"] == "replaced"
     story.take(Configuration((N1, N2, FIVE[3]), 2))
     story.run(80, *working)
     assert causes(story) == {}

@@ -90,7 +90,7 @@ REPORT = Report(
         at_risk=("n2",),
     ),
     host_names=(("n1", "vault1"),),
-    roster=ReportedRoster(3, (Seat("n4", "n4.global", abandoned=True),)),
+    roster=ReportedRoster(3, (Seat("n4", "n4.global", abandoned=True, failed=True),)),
 )
 MESSAGE = Message(REPORT, (OVERRIDE,))
 WRITTEN = encode(REPORT, (OVERRIDE,), TOKEN)
@@ -189,7 +189,10 @@ BODY = {
         "waiting": [["peer_offline", "n2", 287.5]],
         "at_risk": ["n2"],
     },
-    "roster": {"size": 3, "vacancies": [{"id": "n4", "name": "n4.global", "abandoned": True}]},
+    "roster": {
+        "size": 3,
+        "vacancies": [{"id": "n4", "name": "n4.global", "abandoned": True, "failed": True}],
+    },
     "muted": [{"id": "n3", "seconds": 60.0}],
     "muted_if_refused": [],
     "host_names": {"n1": "vault1"},
