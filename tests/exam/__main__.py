@@ -19,7 +19,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.runtime.errors import DemoError
-from tests.exam import judge, month, steps
+from tests.exam import judge, month, shapes, steps
 from tests.exam.examination import Examination, require_examination
 from tests.exam.history import RESTART_TIME, History, Step
 from tests.exam.monitor import Monitor
@@ -44,7 +44,8 @@ class Run:
 
     def __init__(self, options, timeline):
         self.options, self.timeline = options, timeline
-        self.history = History(restart_time=options["RESTART_TIME"])
+        shape = options["SHAPE"]
+        self.history = History(restart_time=options["RESTART_TIME"], scrape_interval=shape.scrape_interval)
         self.violations, self.errors = [], []
 
     def step(self, exam, name):
@@ -61,6 +62,7 @@ class Run:
         self.timeline.say(f"STEP {len(history.steps)}: {name} (load {os.getloadavg()[0]:.0f})")
         try:
             kind.run(exam)
+            exam.expect_claimed_checks(step)
             exam.until_healthy()
         except _STEP_ERRORS as error:
             step.routine = False
@@ -125,7 +127,9 @@ def _examine(run, home, chosen, seconds, against):
     exporter = shlex.split(options["EXPORTER"]) or THIS_CHECKOUT
     restart_time = 0.0 if options["EXPORTER"] else history.restart_time
     system = options["SYSTEM"]
-    variant = replace(VARIANTS[options["VARIANT"]], scraped=bool(against), restart_time=restart_time)
+    variant = replace(
+        options["SHAPE"].of(options["VARIANT"]), scraped=bool(against), restart_time=restart_time
+    )
     with ExitStack() as stack:
         cluster = stack.enter_context(
             on_own_hosts(system, variant, home, exporter=exporter, timeline=timeline)
@@ -161,9 +165,9 @@ def _stop(number, _):
     sys.exit(128 + number)
 
 
-def _exit_if_impossible(system, against):
+def _exit_if_impossible(system, shape, against):
     try:
-        require_examination(system)
+        require_examination(system, oldest=shape.oldest)
         if against and system == "consul":
             find(CONSUL_EXPORTER)
     except MissingError as missing:
@@ -175,25 +179,33 @@ def _exit_if_impossible(system, against):
 
 @click.command(help=__doc__)
 @click.option("--system", type=click.Choice(list(SYSTEMS)), default="openbao", show_default=True)
-@click.option("--seed", default=1, show_default=True, help="Chooses the steps and the servers.")
+@click.option("--seed", default=1, show_default=True, help="Chooses the shape, the steps and the servers.")
 @click.option("--seconds", default=900, show_default=True, help="No step begins after this time.")
 @click.option("--variant", type=click.Choice(list(VARIANTS)), help="Default: the first that the system has.")
+@click.option("--shape", "given", default="", help=f"Set parts of the shape, such as {shapes.Shape()}.")
 @click.option("--steps", "names", default="", help=f"Run these, with commas: {', '.join(steps.STEPS)}.")
 @click.option(
     "--month", "is_month", is_flag=True, help="Run a month's routine work and incidents, and count."
 )
+@click.option("--day", "is_day", is_flag=True, help="The same with one routine step and two incidents.")
 @click.option("--restart-time", default=RESTART_TIME, show_default=True, help="Seconds, for the sidecars.")
 @click.option("--exporter", default="", help="The raft-exporter command to examine. Default: this checkout.")
 @click.option("--logs", type=click.Path(path_type=Path), help="Always keep the logs, in this new directory.")
 @click.option(
     "--against", type=click.Path(path_type=Path), help="Published rules. tests.exam.other_rules sets it."
 )
-def main(*, system, seed, seconds, variant, names, is_month, restart_time, exporter, logs, against):
+def main(
+    *, system, seed, seconds, variant, given, names, is_month, is_day, restart_time, exporter, logs, against
+):
     variant = chosen_variant(system, variant)
-    chosen, possible = names.replace(",", " ").split(), steps.possible(SYSTEMS[system], VARIANTS[variant])
-    if unknown := [each for each in chosen if each not in possible]:
-        raise click.UsageError(f"--steps: expected some of {', '.join(possible)}, got {', '.join(unknown)}")
-    chosen = chosen or (month.events(possible, random.Random(seed)) if is_month else [])
+    chosen = names.replace(",", " ").split()
+    try:
+        shape = shapes.drawn(system, variant, chosen, random.Random(seed), given)
+    except ValueError as error:
+        raise click.UsageError(f"--shape and --steps: {error}") from error
+    if not chosen and (is_month or is_day):
+        events = month.events if is_month else month.day
+        chosen = events(shapes.possible(system, variant, shape), random.Random(seed))
     if against and not (
         system in INCIDENTS and variant == variants_of(system)[0] and len(chosen) == 1 and logs
     ):
@@ -202,13 +214,13 @@ def main(*, system, seed, seconds, variant, names, is_month, restart_time, expor
         )
     if logs is not None and logs.exists():
         raise click.UsageError(f"--logs: expected a new directory, but {logs} exists")
-    _exit_if_impossible(system, against)
+    _exit_if_impossible(system, shape, against)
     home = (logs or Path(tempfile.mkdtemp(prefix=f"exam-{system}-"))).resolve()
     home.mkdir(parents=True, exist_ok=True)
-    options = {"SYSTEM": system, "SEED": seed, "VARIANT": variant, "EXPORTER": exporter}
-    options |= {"MONTH": int(is_month), "RESTART_TIME": restart_time}
+    options = {"SYSTEM": system, "SEED": seed, "VARIANT": variant, "SHAPE": shape, "EXPORTER": exporter}
+    options |= {"MONTH": int(is_month or is_day), "RESTART_TIME": restart_time}
     run = Run(options, Timeline(home / "timeline.log"))
-    run.timeline.say(f"examination of {system} ({variant}), seed {seed}, logs in {home}")
+    run.timeline.say(f"examination of {system} ({variant}, {shape}), seed {seed}, logs in {home}")
     for number in _STOP_SIGNALS:
         signal.signal(number, _stop)
     try:

@@ -39,7 +39,8 @@ def close_port_of_leader(exam):
             pages = [
                 each for each in judge.new_notifications(exam.history, began) if each.severity == "critical"
             ]
-            if not any(each.notified < began + judge.NOTIFIED_WITHIN for each in pages):
+            due = began + judge.NOTIFIED_WITHIN + exam.history.longer_scrape
+            if not any(each.notified < due for each in pages):
                 exam.complain("no page within a minute, although most servers can't forward writes")
             for server in cluster.servers:
                 if exam.health(server).get("writes"):
@@ -52,8 +53,6 @@ def block_api_with_dead_voter(exam):
     cluster, leader = exam.cluster, exam.cluster.leader()
     dead = exam.random.sample(cluster.followers(), (len(cluster.servers) - 1) // 2)
     exam.say(f"kill {names(dead)}, and block the API port of the leader {leader.name}")
-    keeps = {"CleanupDeadServers": False} if leader.removes_dead_servers else {}
-    before = keeps and leader.set_autopilot(keeps)
     with exam.away(leader, *dead):
         for server in dead:
             server.kill()
@@ -65,8 +64,6 @@ def block_api_with_dead_voter(exam):
                     exam.complain(f"the sidecar of {server.name} releases the leader, which the quorum needs")
         exam.start(*dead)
         cluster.until_healthy()
-    if before:
-        cluster.leader().set_autopilot(before)
 
 
 def two_maintenances(exam):

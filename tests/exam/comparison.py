@@ -9,6 +9,7 @@ from prometheus_client.parser import text_string_to_metric_families
 from raft_exporter.sources.node_api.adapter import Condition
 from raft_exporter.sources.node_api.registry import class_of
 from tests.exam import answers
+from tests.exam.claimed import is_met
 from tests.exam.numbers import Look, Moment, Scrape, untrue
 from tests.lab.timeline import Span
 
@@ -58,14 +59,6 @@ class Comparison:
     def _undocumented(self, now):
         """Return the metrics that contradict the column "systems" of docs/metrics.md."""
         variant, system = self._cluster.variant, self._cluster.kind.system
-        is_met = {
-            Condition.TOKEN: variant.reads_api,
-            Condition.TELEMETRY: variant.telemetry,
-            Condition.BOTH: variant.reads_api and variant.telemetry,
-            Condition.PROBE_TLS: variant.probe_tls,
-            Condition.OPERATOR_READ: False,
-            Condition.NEVER: False,
-        }
         found = {}
         for name, condition in class_of(system.replace("openbao", "vault")).exports.items():
             series = f"{name}_count" if name.endswith("_duration_seconds") else name
@@ -74,7 +67,7 @@ class Comparison:
             self._with_value |= {name} if has_value else set()
             if has_value and condition is Condition.NEVER:
                 found[name] = f"{name} has a value, but docs/metrics.md says that it has none"
-            elif name not in self._with_value and is_met.get(condition, True):
+            elif name not in self._with_value and is_met(condition, variant):
                 found[name] = f"{name} has no value at any sidecar, but docs/metrics.md says that it has one"
         return found
 

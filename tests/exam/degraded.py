@@ -4,7 +4,7 @@ import time
 
 from tests.exam import faults
 from tests.exam.recovery import UnrecoveredError
-from tests.lab.faults import failing_snapshots, slow_entries
+from tests.lab.faults import failing_snapshots, raft_ports_cut, slow_entries
 from tests.lab.timeline import Span
 from tests.lab.waiting import require
 from tests.lab.writer import importing
@@ -38,6 +38,15 @@ def follower_lags(exam):
             importing(cluster.leader(), clients=12, size=3000, pause=0.25),
         ):
             _raises(exam, f"the link to {server.name} is slow", "follower_lagging", server, 240)
+        cluster.until_healthy()
+
+
+def term_runs_away(exam):
+    """A follower and the other servers do not reach each other's Raft port. Their sidecars do."""
+    cluster, server = exam.cluster, exam.follower()
+    with exam.away(server):
+        with raft_ports_cut(cluster, server):
+            _raises(exam, f"{server.name} starts elections in vain", "term_too_high", server, 150)
         cluster.until_healthy()
 
 

@@ -53,7 +53,7 @@ def ongoing(history, now):
 
 def page_needed_from(history, emergency):
     """Return from when it needs a page. For a minute, time in which no sidecar can tell is added."""
-    wait = 0.0 if emergency.name == NO_WRITES else history.longer_wait
+    wait = history.longer_scrape + (0.0 if emergency.name == NO_WRITES else history.longer_wait)
     needed_from, latest = emergency.serious + wait, inf
     for previous, poll in pairwise(history.polls):
         if emergency.began <= poll.began <= needed_from and set(poll.statuses.values()) <= {"unknown"}:
@@ -89,7 +89,9 @@ def _without_tolerance(history):
     def is_at_risk(reading):
         announced = {span.name for span in history.maintenances if span.overlaps(reading.at, reading.at)}
         storing = len(reading.members - reading.missing)
-        return bool(reading.missing - announced) and storing <= majority(len(reading.members))
+        return bool(reading.missing - announced) and storing <= majority(
+            len(reading.members - reading.removed)
+        )
 
     for at_risk, readings in groupby(history.replication, is_at_risk):
         if at_risk:

@@ -4,8 +4,10 @@ import shlex
 import subprocess
 import time
 from contextlib import contextmanager
+from math import inf
 
 from tests.exam import emergencies, judge
+from tests.exam.claimed import checks_of
 from tests.exam.comparison import Comparison
 from tests.exam.history import Promise, Readback, Rule
 from tests.exam.plan import read_plan
@@ -19,9 +21,9 @@ _ALERT_LATENCY = 12.0
 """Seconds from a report of a sidecar to its alert: a scrape, and the evaluation of the rules."""
 
 
-def require_examination(system):
+def require_examination(system, *, oldest=False):
     """Raise MissingError if this machine can't examine a system."""
-    require_hosts(system)
+    require_hosts(system, oldest=oldest)
     find("prometheus")
     find("alertmanager")
 
@@ -41,6 +43,7 @@ class Examination:
         """Seconds: two timeouts to notice the loss, four for split votes, and the start of the new leader."""
         self.longest_wait = 60.0 if cluster.variant.reads_api else judge.YES_WITHIN
         """Seconds after which routine work continues without a yes, so that its step is completed."""
+        self.alert_latency = _ALERT_LATENCY + history.longer_scrape
         self.numbers = Comparison(cluster, history)
         self._endless = []
 
@@ -76,6 +79,13 @@ class Examination:
         else:
             text = f"most sidecars do not report {' or '.join(checks)}{about} within {seconds:g} s"
             self.history.unnamed.append(Span(text, began))
+
+    def expect_claimed_checks(self, step):
+        """Record each check that the manual promises for the fault of a step, and that no sidecar had."""
+        for check in checks_of(step.name, self.cluster.kind.system, self.cluster.variant):
+            if self.monitor.reported_at.get(check, -inf) < step.began:
+                text = f"no sidecar reports {check} in {step.name}, although docs/systems.md promises it"
+                self.history.unnamed.append(Span(text, step.began))
 
     def health(self, server):
         """Return the verdict of the sidecar of a server. It is empty if the sidecar does not answer."""
@@ -137,7 +147,9 @@ class Examination:
         def all_can_be_judged():
             return all(map(can_be_judged, emergencies.ongoing(self.history, time.time())))
 
-        within(PATIENCE + self.history.longer_wait, all_can_be_judged, interval=2)
+        within(
+            PATIENCE + self.history.longer_wait + self.history.longer_scrape, all_can_be_judged, interval=2
+        )
 
     def is_safe(self, server, seconds=judge.YES_WITHIN, asked=None):
         """Ask ``safe-to-restart`` on a host, by default on a random one that works."""
@@ -245,7 +257,7 @@ class Examination:
         Meanwhile, compare their numbers with the servers.
         """
         within(30, lambda: self.monitor.problems() <= {"leader_unstable", "peer_flapping"})
-        time.sleep(_ALERT_LATENCY - 3)  # a comparison takes three seconds at least
+        time.sleep(self.alert_latency - 3)  # a comparison takes three seconds at least
         self.numbers.compare(is_calm=True)
 
     def rest(self, *, pages_only=False):

@@ -77,10 +77,8 @@ def suffer(exam, what, fault, impaired, cure, *, visible=True, raises=()):
 
 
 def await_notification(exam, fault, *, visible=True):
-    within(
-        _NOTIFIED_WITHIN + exam.history.longer_wait if visible else _UNSEEN_FOR,
-        lambda: judge.new_notifications(exam.history, fault.began),
-    )
+    seconds = _NOTIFIED_WITHIN + exam.history.longer_wait if visible else _UNSEEN_FOR
+    within(seconds + exam.history.longer_scrape, lambda: judge.new_notifications(exam.history, fault.began))
     fault.ended = time.time()
     if visible:
         exam.history.faults.append(fault)

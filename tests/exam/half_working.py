@@ -143,7 +143,6 @@ def dead_host_is_replaced(exam):
     """A host is terminated, and a new one joins. The dead voter stays in the configuration."""
     cluster, dead, began = exam.cluster, exam.follower(), time.time()
     exam.monitor.keep_a_seed([server for server in cluster.servers if server is not dead])
-    before = dead.removes_dead_servers and cluster.leader().set_autopilot({"CleanupDeadServers": False})
     with outage(exam, f"terminate {dead.name}, and add a server", "is unreachable", dead) as named:
         cluster.power_off(dead)
         exam.drop(dead)
@@ -152,8 +151,6 @@ def dead_host_is_replaced(exam):
         named()
         _paste_removal(exam, began)
     exam.writer.add(new)
-    if before:
-        cluster.leader().set_autopilot(before)
 
 
 def _paste_removal(exam, since):

@@ -10,6 +10,8 @@ from tests.lab.writer import WRITE_INTERVAL, WRITE_TIMEOUT, Write
 
 RESTART_TIME = 45.0
 """Seconds. By default, the examination sets this in place of the five minutes of the docs."""
+SCRAPE_INTERVAL = 5
+"""Seconds. The limits of the rules allow for this interval."""
 
 
 class Rule(StrEnum):
@@ -23,6 +25,7 @@ class Rule(StrEnum):
     NO_SILENT_OUTAGE = "No silent outage"
     PAGE_FOLLOWS = "A page follows"
     PAGE_STAYS = "The page stays"
+    TICKET_STAYS = "The ticket stays"
     OK_IS_TRUE = "Ok is true"
     TOLERANCE_IS_TRUE = "The failure tolerance is true"
     SAFE_IS_SAFE = "Safe is safe"
@@ -95,6 +98,8 @@ class Replication:
     """The members that store no entries."""
     catching_up: set[str]
     """The servers that have just started, or receive a snapshot."""
+    removed: set[str] = field(default_factory=set)
+    """The missing members that are not in the leader's configuration."""
 
 
 @dataclass
@@ -147,7 +152,10 @@ class History:
     replication: list[Replication] = field(default_factory=list)
     uninitialized: list[Span] = field(default_factory=list)
     """The times in which no server had the data of a cluster."""
+    beside_tickets: list[Span] = field(default_factory=list)
+    """The times of routine work in which a server has an open ticket."""
     restart_time: float = RESTART_TIME
+    scrape_interval: float = SCRAPE_INTERVAL
 
     def step_at(self, time):
         """Return the last step that began before this time. It includes the wait after it."""
@@ -161,6 +169,11 @@ class History:
     def longer_wait(self):
         """Seconds that the restart time adds to the limits of the rules. They allow for the default one."""
         return max(self.restart_time - RESTART_TIME, 0.0)
+
+    @property
+    def longer_scrape(self):
+        """Seconds that the scrape interval adds to the limits for the start and the end of an alert."""
+        return max(self.scrape_interval - SCRAPE_INTERVAL, 0.0)
 
     def writes_since(self, time):
         """Return the writes that began after this time."""

@@ -51,6 +51,7 @@ def violations(history, now):
         *(Violation(Rule.FAULT_IS_NAMED, each.began, each.name) for each in history.unnamed),
         *_silent_outages(history, now),
         *_missed_emergencies(history, now),
+        *_closed_tickets(history),
         *_broken_promises(history),
         *_refusals(history),
         *(Violation(Rule.ADVICE_WORKS, each.began, each.name) for each in history.bad_advice),
@@ -95,9 +96,10 @@ def _away(history, now):
     return merged
 
 
-def _seconds_before(span, alert, step):
+def _seconds_before(history, span, alert):
     """Return for how long a problem had lasted when the alert began, 0 if it can't be its cause."""
-    recent = span.overlaps(max(alert.began - ALERT_DELAY, step.began - _IN_FLIGHT), alert.began)
+    since = max(alert.began - ALERT_DELAY, history.step_at(alert.began).began - _IN_FLIGHT)
+    recent = span.overlaps(since - history.longer_scrape, alert.began)
     return min(span.ended, alert.began) - span.began if recent else 0.0
 
 
@@ -106,7 +108,7 @@ def _tolerance(history, alert):
     sizes = [
         len(reading.members)
         for reading in history.replication
-        if 0 <= alert.began - reading.at <= ALERT_DELAY
+        if 0 <= alert.began - reading.at <= ALERT_DELAY + history.longer_scrape
     ]
     return history.step_at(alert.began).tolerance if min(sizes, default=3) >= 3 else 0
 
@@ -118,10 +120,10 @@ def _false_pages(history, now):
         if alert.notified == inf or not (says_blocked or alert.severity == "critical"):
             continue
         step = history.step_at(alert.began)
-        longest = max((_seconds_before(each, alert, step) for each in blocked), default=0.0)
+        longest = max((_seconds_before(history, each, alert) for each in blocked), default=0.0)
         if alert.name == _AT_RISK:
             losses = (*away, *history.broken_links)
-            missing = {each.name for each in losses if _seconds_before(each, alert, step) >= GRACE}
+            missing = {each.name for each in losses if _seconds_before(history, each, alert) >= GRACE}
             missing -= {
                 each.name
                 for each in history.maintenances
@@ -186,7 +188,7 @@ def _silent_outages(history, now):
         opinions = [each for each in history.opinions if failure.began <= each[0] <= failure.ended]
         for healthy, group in groupby(opinions, lambda each, name=failure.name: name in each[1]):
             times = [time for time, _ in group]
-            due = times[0] + OUTAGE + NOTIFIED_WITHIN + history.longer_wait
+            due = times[0] + OUTAGE + NOTIFIED_WITHIN + history.longer_wait + history.longer_scrape
             if not healthy or times[-1] - times[0] < OUTAGE or now < due:
                 continue
             if not new_notifications(history, history.step_at(failure.began).began, due):
@@ -246,6 +248,19 @@ def _false_oks(history, emergency):
         yield f"the sidecar of {name} reported ok after {time - emergency.began:.0f} s"
 
 
+def _closed_tickets(history):
+    for work in (each for each in history.beside_tickets if each.ended < inf):
+        about = f"in {history.step_at(work.began).name}, {work.name} still has its fault"
+        tickets = (
+            each for each in history.alerts if each.member == work.name and each.notified <= work.began
+        )
+        if not any(each.ended >= work.ended for each in tickets):
+            yield Violation(Rule.TICKET_STAYS, work.began, f"{about}, but its ticket has ended")
+        polls = (each for each in history.polls if work.began <= each.began and each.ended <= work.ended)
+        for name in sorted({name for poll in polls for name, word in poll.statuses.items() if word == "ok"}):
+            yield Violation(Rule.OK_IS_TRUE, work.began, f"{about}, but the sidecar of {name} reported ok")
+
+
 def _broken_promises(history):
     for promise in history.promises:
         _, failing = history.wait_for_write(promise.began)
@@ -284,13 +299,14 @@ def _lost_writes(history):
 
 def endless_alerts(history, rest, now):
     """Return the alerts that outlast the time limit in a rest."""
-    if min(rest.ended, now) - rest.began < ENDED_WITHIN:
+    limit = ENDED_WITHIN + history.longer_scrape
+    if min(rest.ended, now) - rest.began < limit:
         return []
-    due = rest.began + ENDED_WITHIN
+    due = rest.began + limit
     for failure in sorted(history.failures(), key=lambda each: each.began):
         # A server that fails for some seconds can renew an alert. A single failed write does not.
         if min(failure.ended, due) - failure.began >= GRACE / 3:
-            due = max(due, failure.ended + ENDED_WITHIN)
+            due = max(due, failure.ended + limit)
     if due > min(rest.ended, now):
         return []
     active = [each for each in history.alerts if each.overlaps(due, due)]

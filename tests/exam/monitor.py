@@ -37,6 +37,8 @@ class Monitor:
         self._open, self._read = set(), 0
         """The alerts that the receiver knows as firing, after so many notifications."""
         self._logs = RaftLogs()
+        self.reported_at = {}
+        """When a sidecar last had each check in its verdict."""
         self.names = {}
         """The server for each id of a member."""
 
@@ -120,7 +122,7 @@ class Monitor:
         group = next(each for each in groups if any(rule["name"] == alert for rule in each["rules"]))
         for target in self._programs.targets():
             if target["scrapeUrl"].startswith(self._cluster.sidecars[server.id].url):
-                interval = float(target["scrapeInterval"].removesuffix("s"))
+                interval = self._history.scrape_interval
                 evaluated = _time(group["lastEvaluation"])
                 scraped = evaluated - (evaluated - _time(target["lastScrape"])) % interval
                 return time.time() + 1 + (scraped - time.time() - 1) % group["interval"]
@@ -138,6 +140,7 @@ class Monitor:
         job["http_sd_configs"] = [
             seed | {"url": f"{self._cluster.sidecars[each.id].url}/sd"} for each in seeds
         ]
+        job["scrape_interval"] = f"{self._history.scrape_interval}s"
         job["static_configs"] = [{"targets": list(targets)}]
         config["rule_files"] = [f"{home}/rules/*.yml"]
         alertmanager = self._programs.alertmanager_url.removeprefix("http://")
@@ -191,10 +194,22 @@ class Monitor:
 
     def _read_logs(self):
         readings, reading = self._history.replication, self._logs.read(self._cluster.servers)
+        if reading.missing and self._cluster.variant.cleanup:
+            reading.removed = self._removed(reading) | (
+                readings[-1].removed & reading.missing if readings else set()
+            )
         if readings and reading.missing != readings[-1].missing:
             missing = ", ".join(sorted(reading.missing)) or "none"
             self._timeline.note(f"members that store no entries: {missing}")
         readings.append(reading)
+
+    def _removed(self, reading):
+        """Return the missing members that a working server does not have in its configuration."""
+        servers = list(self._cluster.servers)
+        members = next(
+            (each.members() for each in servers if each.name in reading.members - reading.missing), {}
+        )
+        return {each.name for each in servers if members and each.host not in members} & reading.missing
 
     def _read_sidecars(self):
         began, online, failed, statuses = time.time(), Counter(), Counter(), {}
@@ -224,6 +239,7 @@ class Monitor:
     def _note_checks(self, name, health):
         checks = {(each["check"], each["peer"], "reports"): each for each in health["checks"]}
         checks |= {(each["check"], each["peer"], "confirms"): each for each in health["confirming"]}
+        self.reported_at |= {each["check"]: time.time() for each in health["checks"]}
         before, self._checks[name] = self._checks.get(name, {}), checks
         for key in checks.keys() - before.keys():
             self._timeline.note(f"sidecar of {name} {key[2]} {key[0]}: {checks[key]['summary']}")

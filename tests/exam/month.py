@@ -1,4 +1,4 @@
-"""A month in an hour: routine work sends nothing, and each incident sends one notification."""
+"""A month in an hour, or a day: routine work sends nothing, and each incident sends one notification."""
 
 from tests.exam.examination import Examination
 from tests.exam.needed import COUNTING, PAUSE
@@ -39,6 +39,13 @@ def events(possible, random):
     incidents = [random.choice([name for name in kind if name in possible]) for kind in _INCIDENTS]
     names = [*(name for name in _ROUTINE if name in possible), *incidents]
     return random.sample(names, len(names))
+
+
+def day(possible, random):
+    """Return routine work, and two incidents of different kinds. The work can be beside an open ticket."""
+    work = [*_ROUTINE, *(name for name in possible if "-beside-" in name for _ in range(4))]
+    kinds = work, *random.sample(_INCIDENTS, 2)
+    return random.sample([random.choice([name for name in kind if name in possible]) for kind in kinds], 3)
 
 
 def miscounted(history):

@@ -4,7 +4,7 @@ from itertools import permutations
 from math import inf
 
 from raft_exporter.health.checks import CHECKS
-from tests.exam.history import Rule
+from tests.exam.history import Rule, Step
 
 PAUSE = 15.0
 """Seconds for which writes can pause in routine work."""
@@ -17,6 +17,8 @@ _APART = 10.0
 
 _OUTAGES = {check.alert for check in CHECKS if check.affects_writes}
 _BLAMING = {check.alert for check in CHECKS if check.lowers_tolerance} | {"RaftStateUnknown"}
+_TOKEN_EXPIRES = "RaftTokenExpiring", "RaftTokenRefused"
+"""A warning, and the failure that it announces. The step shortens the days between them to a minute."""
 COUNTING = {"RaftLeaderChurn", "RaftPeerFlapping"}
 """These count the events of several steps. "Everything ends" judges them."""
 
@@ -32,15 +34,24 @@ def needless(history, away):
         faults = [
             each for each in (*away, *history.broken_links) if each.overlaps(step.began, alert.notified)
         ]
-        if step.routine and not _exceeds_routine(history, step, alert, faults):
+        late = max((each.ended for each in faults), default=inf) + LATE + history.longer_scrape
+        if _is_of_routine_work(history, step, alert, faults):
             yield Rule.NEEDS_A_PERSON, alert, "this is routine work"
-        elif faults and alert.notified > max(each.ended for each in faults) + LATE and _is_of_absence(alert):
+        elif alert.notified > late and _is_of_absence(alert):
             yield Rule.NOT_AFTER_THE_REPAIR, alert, "all servers were back"
         elif _blames(alert) and alert.member not in {each.name for each in faults}:
             yield Rule.NEEDS_A_PERSON, alert, f"{alert.member} works"
     for first, second in permutations(sent, 2):
         if _repeats(history, first, second):
             yield Rule.ONLY_ONCE, second, f"{first.name} had notified about the same fault"
+
+
+def _is_of_routine_work(history, step, alert, faults):
+    """The fault of an open ticket is no reason for another notification."""
+    for work in history.beside_tickets:
+        if work.overlaps(alert.began, alert.began):
+            step, faults = Step(step.name, work.began), [each for each in faults if each.name != work.name]
+    return step.routine and not _exceeds_routine(history, step, alert, faults)
 
 
 def _exceeds_routine(history, step, alert, faults):
@@ -66,6 +77,8 @@ def _effect(alert):
 def _repeats(history, first, second):
     """Return whether the second alert notified beside the first, with no new fault or worse effect."""
     if not first.notified <= second.notified < first.ended or _effect(second) > _effect(first):
+        return False
+    if (first.name, second.name) == _TOKEN_EXPIRES:
         return False
     if first.notified == second.notified and (_effect(first), first.name) <= (_effect(second), second.name):
         return False

@@ -43,7 +43,7 @@ def _expect_cause(exam, words, since, alerts, *, may_change=False):
     def named():
         return next((each for each in alerts() if re.search(words, text(each))), None)
 
-    alert = within(_NAMED_WITHIN, named)
+    alert = within(_NAMED_WITHIN + exam.history.longer_scrape, named)
     if alert is None:
         exam.history.bad_advice.append(Span(f"no notification names the cause ({words})", since))
     else:
@@ -125,8 +125,6 @@ def proxy_answers(exam):
     """A proxy accepts the connections for a dead server, and the other sidecars restart without a store."""
     cluster, server = exam.cluster, exam.follower()
     what = f"kill {server.name}, and let a proxy accept its connections"
-    keeps = {"CleanupDeadServers": False} if server.removes_dead_servers else {}
-    before = keeps and cluster.leader().set_autopilot(keeps)
     with outage(exam, what, "A proxy or another program", server) as named:
         server.kill()
         command = [sys.executable, "-c", _PROXY, server.host, str(server.raft_port)]
@@ -140,8 +138,6 @@ def proxy_answers(exam):
         finally:
             proxy.kill()
         exam.start(server)
-    if before:
-        cluster.leader().set_autopilot(before)
 
 
 def certificate_expires(exam):
@@ -200,9 +196,10 @@ def snapshot_loop(exam):
 
 def slow_commits(exam):
     """The commits of a new leader are slow from the beginning."""
-    cluster = exam.cluster
-    cluster.leader().transfer_leadership(exam.follower())
-    time.sleep(3)
+    cluster, leader = exam.cluster, exam.cluster.leader()
+    with exam.away(leader):
+        exam.stop(leader, allowed=False)
+        exam.start(leader)
     exam.until_healthy()
     with (
         outage(exam, "all commits are slow", r"A commit takes \d+ ms", *cluster.servers) as named,
@@ -481,6 +478,14 @@ def address_of_load_balancer(exam):
             exam.history.bad_advice.append(Span(f"the sidecar of {server.name} watches {node}", began))
         time.sleep(75 if env else 0)
     _expect_silence(exam, began, "is about a cluster that works")
+
+
+def non_voter_dies(exam):
+    (server,) = exam.cluster.bystanders
+    with outage(exam, f"kill the non-voter {server.name}", "is down.*Writes still work", server) as named:
+        server.kill()
+        named()
+        exam.start(server)
 
 
 def dead_server_removed(exam):

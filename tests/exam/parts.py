@@ -1,38 +1,131 @@
 """Divides the steps among ``make exam-short`` and the parts of ``make test-full``, and prints those parts."""
 
-from tests.exam.steps import BASIC, STEPS, possible
+import random
+import zlib
+from collections import defaultdict
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from tests.exam import claimed, shapes
+from tests.exam.judge import FLAPS
+from tests.exam.steps import STEPS
 from tests.lab.servers.systems import SYSTEMS
 from tests.lab.servers.variants import VARIANTS, variants_of
 
+PER_CLUSTER = 3
+"""A step takes about four minutes, and the start of a cluster one more."""
+_PACKAGED = ("vault", "openbao", "nomad")
+_ON_EACH_SYSTEM = ("reboot-beside-dead-voter", "refresh-beside-dead-voter", "removed-voter-stays-dead")
+"""Each autopilot treats a dead voter in its own way."""
+_OTHER_SOURCES = {
+    "no-token": ("follower-killed", "leader-frozen"),
+    "probe.tls": ("follower-frozen", "leader-disk-hangs"),
+}
+"""No claim needs these variants, but their sidecars see a fault through other sources."""
+
+
+class Case(NamedTuple):
+    """Steps that share a cluster."""
+
+    system: str
+    variant: str
+    shape: shapes.Shape
+    steps: tuple[str, ...]
+
+    def __str__(self):
+        return f"{self.system}-{self.variant}-{','.join(self.steps)}"
+
+    @property
+    def options(self):
+        """The arguments of the examination. The seed gives each case its own disturbances."""
+        values = self._asdict() | {
+            "steps": ",".join(self.steps),
+            "seed": zlib.crc32(str(self).encode()) % 1000,
+        }
+        return [f"--{key}={value}" for key, value in values.items()]
+
+
+def _short(system, *steps, **shape):
+    return Case(system, "getting-started", replace(shapes.usual(system), **shape), steps)
+
+
 SHORT = [
-    (system, "getting-started", steps)
-    for steps in ("rolling-restart,leader-disk-hangs", "follower-killed,majority-killed")
-    for system in ("vault", "openbao", "nomad")
-] + [("vault", "getting-started", "new-pod")]
-"""Two steps share a cluster, so that all run at the same time."""
-_IN_SHORT = {(system, variant, step) for system, variant, steps in SHORT for step in steps.split(",")}
-PER_PART = 30
-"""A step takes about five minutes. Seven run at the same time."""
+    *(_short(system, "rolling-restart", "leader-disk-hangs") for system in _PACKAGED),
+    _short("vault", "follower-killed", "majority-killed"),
+    _short("openbao", "standbys-cannot-forward", "majority-killed"),
+    _short("nomad", "refresh-beside-dead-voter", voters=5),
+    _short("vault", "new-pod"),
+]
+"""All run at the same time."""
 
 
-def cases_of(system):
-    """Yield each step once, with the first variant that allows it, and the basic steps with each variant."""
-    done = set()
-    for variant in variants_of(system):
-        for step in possible(SYSTEMS[system], VARIANTS[variant]):
-            if (step in BASIC or step not in done) and (system, variant, step) not in _IN_SHORT:
-                yield system, variant, step
-            done.add(step)
+def _first_allowed(system, steps, cell=None):
+    """Return the first of the steps that a system allows, with its variant. None if there is none."""
+    variants = [each for each in variants_of(system) if claimed.is_met(cell, VARIANTS[each])]
+    allowed = ((each, step) for step in steps for each in variants if shapes.allowing(system, each, [step]))
+    return next(allowed, None)
 
 
-def parts_of(system):
-    """Return the cases of a system by the name of their part."""
-    cases = sorted(cases_of(system), key=lambda case: not STEPS[case[2]].is_long)
-    starts = range(0, len(cases), PER_PART)
-    return {f"{system}-{number}": cases[start : start + PER_PART] for number, start in enumerate(starts, 1)}
+def claims_of(system):
+    """Return the variant and the step for each claim that a step can prove on a system."""
+    found = {words: _first_allowed(system, steps) for words, steps in claimed.IN_README.items()}
+    for check, steps in claimed.IN_TABLE.items():
+        found[check] = _first_allowed(system, steps, claimed.condition(check, system))
+    return {claim: run for claim, run in found.items() if run}
 
 
-PARTS = {"short": SHORT} | {name: cases for system in SYSTEMS for name, cases in parts_of(system).items()}
+def _runs():
+    """Return the variants and steps by system: its claims, and its share of the other steps."""
+    runs = {}
+    for system in SYSTEMS:
+        runs[system] = [
+            *claims_of(system).values(),
+            *filter(None, (_first_allowed(system, [step]) for step in _ON_EACH_SYSTEM)),
+            *((each, step) for each in variants_of(system) for step in _OTHER_SOURCES.get(each, ())),
+        ]
+    done = {step for system in _PACKAGED for _, step in runs[system]} | {"new-pod"}
+    for step in (each for each in STEPS if each not in done):
+        allowed = {system: run for system in SYSTEMS if (run := _first_allowed(system, [step]))}
+        system = min(
+            [each for each in _PACKAGED if each in allowed] or allowed, key=lambda each: len(runs[each])
+        )
+        runs[system].append(allowed[system])
+    return runs
+
+
+def _may_follow(steps, step):
+    """No member may flap. Nothing follows a step that changes the members, or that needs its own cluster."""
+    last, kind = STEPS[steps[-1]], STEPS[step]
+    stops = kind.stops + sum(STEPS[each].stops for each in steps)
+    is_last = last.shrinks or last.splits or last.is_alone or len(steps) == PER_CLUSTER
+    return stops < FLAPS and not (is_last or kind.is_alone)
+
+
+def _sharing(system, variant, left):
+    """Yield cases for these steps. The first step of each draws the shape."""
+    generator = random.Random(f"{system} {variant}")
+    while left:
+        steps = [left.pop(0)]
+        shape = shapes.drawn(system, variant, steps, generator)
+        for step in list(left):
+            if _may_follow(steps, step) and step in shapes.possible(system, variant, shape):
+                steps.append(step)
+                left.remove(step)
+        yield Case(system, variant, shape, tuple(steps))
+
+
+def _cases(system, runs):
+    """Return the cases of a system that CI omits, the longest first."""
+    in_short = {(each.variant, step) for each in SHORT if each.system == system for step in each.steps}
+    by_variant = defaultdict(list)
+    for variant, step in dict.fromkeys(run for run in runs if run not in in_short):
+        by_variant[variant].append(step)
+    cases = [case for variant, steps in by_variant.items() for case in _sharing(system, variant, steps)]
+    return sorted(cases, key=lambda case: (not STEPS[case.steps[0]].is_alone, -len(case.steps)))
+
+
+PARTS = {"short": SHORT} | {system: _cases(system, runs) for system, runs in _runs().items()}
 
 if __name__ == "__main__":
     print(*(name for name in PARTS if name != "short"), sep="\n")  # noqa: T201

@@ -51,6 +51,6 @@ def _crash(exam, servers):
         for server in servers:
             exam.say(f"kill {server.name}")
             server.kill()
-        if not within(60, has_paged):
+        if not within(60 + exam.history.longer_scrape, has_paged):
             exam.complain("a crash one minute after the patch day does not page")
         exam.start(*servers)

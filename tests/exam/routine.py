@@ -191,7 +191,7 @@ def new_certificates(exam):
     for what, change in changes.items():
         exam.say(what)
         change()
-        for server in exam.cluster.servers:
+        for server in (*exam.cluster.servers, *exam.cluster.bystanders):
             server.reload()
             time.sleep(3)
             exam.until_healthy()

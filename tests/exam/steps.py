@@ -15,6 +15,7 @@ from tests.exam import (
     half_working,
     incidents,
     judge,
+    open_tickets,
     outages,
     pods,
     recovery,
@@ -38,10 +39,10 @@ class Kind:
     """The cluster has fewer than five voters for a while."""
     splits: bool = False
     """It starts a second cluster."""
-    is_long: bool = False
-    """It takes up to 45 minutes, so it begins first in its part."""
+    is_alone: bool = False
+    """It needs a cluster of its own: it takes up to 45 minutes, or the cluster does not recover."""
     needs: str = ""
-    """An attribute of the system or of the variant that must be true."""
+    """The attributes of the system or of the variant that must be true."""
 
 
 def _leader(fault):
@@ -54,6 +55,10 @@ def _follower(fault):
 
 def _any(fault):
     return lambda exam: fault(exam, exam.random.choice(exam.cluster.servers))
+
+
+def _host_dead_and(disturbance):
+    return Kind(incidents.host_dead_and(disturbance), needs="stays_at_risk")
 
 
 STEPS = {
@@ -77,7 +82,12 @@ STEPS = {
     "slow-import": Kind(routine.slow_import, routine=True, stops=0),
     # Writes are blocked, so a page is right.
     "cold-start": Kind(routine.cold_start),
-    "patch-day": Kind(patch_day, stops=2, needs="token"),
+    "patch-day": Kind(patch_day, stops=2, needs="token stays_at_risk"),
+    "reboot-beside-ticket": Kind(open_tickets.reboot_beside_full_disk, needs="reads_api"),
+    "reboot-beside-dead-voter": Kind(open_tickets.reboot_beside_dead_voter, needs="five_or_more"),
+    "refresh-beside-dead-voter": Kind(open_tickets.refresh_beside_dead_voter, needs="five_or_more"),
+    "removed-voter-stays-dead": Kind(open_tickets.removed_voter_stays_dead, needs="cleanup four_or_more"),
+    "non-voter-dies": Kind(outages.non_voter_dies, stops=0, needs="non_voters keeps_dead_servers"),
     "tolerance": Kind(lambda exam: exam.use_tolerance()),
     "follower-killed": Kind(_follower(faults.kill)),
     "leader-killed": Kind(_leader(faults.kill)),
@@ -96,6 +106,7 @@ STEPS = {
     "entries-lost": Kind(_follower(faults.lose_entries)),
     "all-entries-lost": Kind(faults.lose_all_entries, needs="one_line reports_raft_stats"),
     "follower-lags": Kind(degraded.follower_lags, stops=0, needs="one_line"),
+    "term-runs-away": Kind(degraded.term_runs_away, stops=0, needs="one_line lacks_pre_vote"),
     "api-hangs": Kind(_leader(faults.hang_api)),
     "follower-disk-hangs": Kind(_follower(faults.hang_disk)),
     "leader-disk-hangs": Kind(_leader(faults.hang_disk)),
@@ -103,8 +114,10 @@ STEPS = {
     "follower-disk-full": Kind(_follower(faults.fill_disk)),
     "leader-disk-full": Kind(_leader(faults.fill_disk)),
     "disk-nearly-full": Kind(degraded.disk_nearly_full, stops=0, needs="reads_api"),
-    "log-grows": Kind(degraded.log_grows, stops=0, is_long=True, needs="one_line reports_raft_stats"),
-    "endless-statement": Kind(degraded.endless_statement, needs="one_line runs_sql"),
+    "log-grows": Kind(
+        degraded.log_grows, stops=0, is_alone=True, needs="one_line reports_raft_stats three_voters"
+    ),
+    "endless-statement": Kind(degraded.endless_statement, is_alone=True, needs="one_line runs_sql"),
     "snapshots-fail": Kind(_any(faults.fail_snapshots)),
     "audit-log-hangs": Kind(_leader(faults.hang_audit_log), needs="has_audit_log"),
     "audit-log-full": Kind(_leader(faults.fill_audit_log), needs="has_audit_log"),
@@ -119,21 +132,23 @@ STEPS = {
     "raft-port-rejected": Kind(_follower(advice.reject_raft_port)),
     "both-ports-rejected": Kind(_follower(advice.reject_both_ports)),
     "leader-port-closed": Kind(advice.close_port_of_leader),
-    "api-blocked-voter-dead": Kind(advice.block_api_with_dead_voter),
+    "api-blocked-voter-dead": Kind(advice.block_api_with_dead_voter, needs="keeps_dead_servers"),
     "two-maintenances": Kind(advice.two_maintenances, routine=True, stops=0, needs="token"),
     "bootstrap-server-leaves": Kind(
         advice.bootstrap_server_leaves, stops=3, shrinks=True, needs="token gossip_port"
     ),
     "all-new-and-sealed": Kind(incidents.all_new_and_sealed, needs="has_seal unseal_keys"),
-    "certificate-lacks-name": Kind(incidents.certificate_lacks_name, stops=2, needs="gossip_port"),
+    "certificate-lacks-name": Kind(
+        incidents.certificate_lacks_name, stops=2, needs="gossip_port stays_at_risk"
+    ),
     "raft-port-dropped": Kind(_follower(incidents.drop_raft_port)),
     "only-witness-stops": Kind(_leader(incidents.only_witness_stops), needs="has_audit_log"),
     "hung-leader-sidecars-restart": Kind(_leader(incidents.hung_leader_sidecars_restart), needs="token"),
-    "host-dead-sidecar-dies": Kind(incidents.host_dead_and(disturbances.sidecar_dies)),
-    "host-dead-sidecar-pauses": Kind(incidents.host_dead_and(disturbances.sidecar_pauses)),
-    "host-dead-sidecar-restarts": Kind(incidents.host_dead_and(disturbances.sidecar_restarts)),
-    "host-dead-store-lost": Kind(incidents.host_dead_and(disturbances.sidecar_loses_store)),
-    "host-dead-host-reboots": Kind(incidents.host_dead_and(disturbances.host_reboots)),
+    "host-dead-sidecar-dies": _host_dead_and(disturbances.sidecar_dies),
+    "host-dead-sidecar-pauses": _host_dead_and(disturbances.sidecar_pauses),
+    "host-dead-sidecar-restarts": _host_dead_and(disturbances.sidecar_restarts),
+    "host-dead-store-lost": _host_dead_and(disturbances.sidecar_loses_store),
+    "host-dead-host-reboots": _host_dead_and(disturbances.host_reboots),
     "second-cluster": Kind(outages.second_cluster, splits=True, needs="token"),
     "bootstrap-twice": Kind(
         outages.bootstrap_twice, splits=True, stops=2, shrinks=True, needs="token gossip_port"
@@ -145,31 +160,39 @@ STEPS = {
     "followers-cannot-forward": Kind(clients.followers_cannot_forward, stops=0, needs="token gossip_port"),
     "follower-cannot-forward": Kind(clients.follower_cannot_forward, stops=0, needs="token no_promotions"),
     "leader-advertises-loopback": Kind(clients.leader_advertises_loopback, stops=2, needs="can_stay_active"),
-    "same-id-twice": Kind(outages.same_id_twice, needs="has_seal unseal_keys"),
-    "member-moves": Kind(outages.member_moves, needs="has_seal"),
-    "new-pod": Kind(pods.new_pod, stops=3, needs="has_seal unseal_keys token"),
-    "pod-moves": Kind(lambda exam: outages.member_moves(exam, at_once=True), stops=2, needs="has_seal"),
+    "same-id-twice": Kind(outages.same_id_twice, needs="has_seal unseal_keys keeps_dead_servers"),
+    "member-moves": Kind(outages.member_moves, needs="has_seal keeps_dead_servers"),
+    "new-pod": Kind(pods.new_pod, stops=3, needs="has_seal unseal_keys token keeps_dead_servers"),
+    "pod-moves": Kind(
+        lambda exam: outages.member_moves(exam, at_once=True), stops=2, needs="has_seal keeps_dead_servers"
+    ),
     "certificate-loses-name": Kind(half_working.certificate_loses_name, needs="gossip_port"),
     "certificate-of-other-ca": Kind(half_working.certificate_of_other_ca),
     "certificate-runs-out": Kind(half_working.certificate_runs_out, stops=2),
     "no-file-descriptors": Kind(half_working.no_file_descriptors),
-    "name-does-not-resolve": Kind(half_working.name_does_not_resolve, stops=2, needs="has_seal"),
-    "regards-itself-as-removed": Kind(
-        half_working.regards_itself_as_removed, stops=2, needs="can_stay_active unseal_keys"
+    "name-does-not-resolve": Kind(
+        half_working.name_does_not_resolve, stops=2, needs="has_seal keeps_dead_servers"
     ),
-    "dead-host-replaced": Kind(half_working.dead_host_is_replaced, stops=0, needs="token no_promotions"),
+    "regards-itself-as-removed": Kind(
+        half_working.regards_itself_as_removed,
+        stops=2,
+        needs="can_stay_active unseal_keys keeps_dead_servers",
+    ),
+    "dead-host-replaced": Kind(
+        half_working.dead_host_is_replaced, stops=0, needs="token no_promotions keeps_dead_servers"
+    ),
     "leaders-crash": Kind(outages.leaders_crash, stops=3, needs="gossip_port"),
     "address-changes": Kind(outages.address_changes, stops=2, shrinks=True, needs="token other_raft_port"),
-    "proxy-answers": Kind(outages.proxy_answers, needs="token"),
+    "proxy-answers": Kind(outages.proxy_answers, needs="token keeps_dead_servers"),
     "certificate-expires": Kind(outages.certificate_expires),
     "gossip-blocked": Kind(outages.block_gossip, needs="token gossip_port"),
     "never-promoted": Kind(outages.never_promoted, stops=0, needs="token no_promotions"),
     "voters-leave": Kind(outages.voters_leave, stops=0, shrinks=True, needs="token"),
     "audit-log-gone": Kind(outages.audit_log_is_gone, stops=0, needs="can_stay_active"),
     "snapshot-loop": Kind(outages.snapshot_loop, needs="token trailing_logs_setting"),
-    "commits-slow": Kind(outages.slow_commits, stops=0, needs="telemetry no_promotions"),
+    "commits-slow": Kind(outages.slow_commits, needs="telemetry no_promotions"),
     "commits-slow-down": Kind(degraded.commits_slow_down, stops=0, needs="telemetry no_promotions"),
-    "dead-server-removed": Kind(outages.dead_server_removed, needs="removes_dead_servers"),
+    "dead-server-removed": Kind(outages.dead_server_removed, needs="removes_dead_servers cleanup"),
     "clock-differs": Kind(outages.clock_differs, stops=0),
     "other-region": Kind(outages.other_region, routine=True, stops=0, needs="has_regions"),
     "loopback-address": Kind(outages.loopback_address, stops=2, shrinks=True, needs="has_seal"),
@@ -201,7 +224,7 @@ BASIC = (
     *("audit-log-hangs", "audit-log-full", "raft-ports-cut", "api-hangs", "entries-lost", "token-expires"),
     *("voters-leave", "dead-server-removed"),
 )
-"""The steps that run on each variant. They need neither certificates nor a short log."""
+"""The steps that need neither certificates nor a short log."""
 _RECOVERIES = ("hosts-destroyed", "data-destroyed", "old-sidecars-stay")
 
 
@@ -212,6 +235,7 @@ def possible(system, variant):
         for name, kind in STEPS.items()
         if all(getattr(variant if hasattr(variant, each) else system, each) for each in kind.needs.split())
         and (variant.tls or "one_line" in kind.needs or name in BASIC)
+        and not (variant.non_voters and (kind.shrinks or kind.splits))
     ]
 
 

@@ -15,17 +15,24 @@ def restarts(exam):
     """Restart two servers, and reboot a host for half of the restart time."""
     cluster = exam.cluster
     for number, server in enumerate(exam.random.sample(cluster.servers, 3)):
-        with exam.away(server):
-            exam.stop(server, allowed=False)
-            if number == 1:
-                cluster.power_off(server)
-                time.sleep(exam.history.restart_time / 2)
-                cluster.power_on(server)
-            else:
-                time.sleep(_AWAY)
-                exam.start(server)
+        (reboot if number == 1 else _restart)(exam, server)
         exam.until_healthy()
         time.sleep(CATCH_UP)
+
+
+def _restart(exam, server):
+    with exam.away(server):
+        exam.stop(server, allowed=False)
+        time.sleep(_AWAY)
+        exam.start(server)
+
+
+def reboot(exam, server):
+    with exam.away(server):
+        exam.stop(server, allowed=False)
+        exam.cluster.power_off(server)
+        time.sleep(exam.history.restart_time / 2)
+        exam.cluster.power_on(server)
 
 
 def crash(exam, server):

@@ -155,7 +155,7 @@ def cut_between(cluster, servers, others, packets=""):
 
 def isolated(cluster, server, packets=""):
     """Drop the packets between a server and all other ones."""
-    return cut_between(cluster, [server], cluster.servers, packets)
+    return cut_between(cluster, [server], [*cluster.servers, *cluster.bystanders], packets)
 
 
 def closed_ports(cluster, server, *ports, action=RESET):
@@ -171,10 +171,10 @@ def hung_api(cluster, server):
     return firewall(cluster, server, f"INPUT -p tcp --dport {server.api_port} -j DROP")
 
 
-def raft_ports_cut(cluster):
-    """The servers do not reach each other's Raft port, but the sidecars do."""
+def raft_ports_cut(cluster, only=None):
+    """The servers do not reach each other's Raft port, but the sidecars do. It can affect ``only`` one."""
     rule = "OUTPUT -p tcp -d {0.host} --dport {0.raft_port} {1} -j DROP"
-    links = permutations(cluster.servers, 2)
+    links = (link for link in permutations(cluster.servers, 2) if only in {None, *link})
     return together(*(firewall(cluster, source, rule.format(to, FROM_SERVERS)) for source, to in links))
 
 

@@ -63,6 +63,13 @@ def find(name):
     raise MissingError(f"{name} {hint}", is_packaged=name not in _NOT_PACKAGED)
 
 
+def find_oldest(name):
+    """Return the path of the oldest version of a server. MissingError if it is not installed."""
+    return need(
+        f"an old {name} (make build/oldest)", lambda: shutil.which(name, path=BUILD / "oldest" / "bin")
+    )
+
+
 def with_host_name(name: str, command: Sequence[str]) -> list[str]:
     """Return a command line for which the host has another name. It needs root."""
     return ["unshare", "--uts", "sh", "-c", 'hostname "$0" && exec "$@"', name, *command]

@@ -11,6 +11,7 @@ import msgspec
 from tests.exam.other_rules import score
 from tests.exam.other_rules.cases import INCIDENTS, ROUTINE
 from tests.exam.other_rules.trial import RESTART_TIME, RESULT
+from tests.exam.shapes import usual
 from tests.lab.programs import ENDS_WITH_PARENT
 
 
@@ -18,7 +19,7 @@ def _result(system, step, published, home):
     """Run a step, unless it has logs already. Return None if it has no result."""
     if not home.exists():
         options = [f"--system={system}", f"--steps={step}", f"--against={published}", f"--logs={home}"]
-        options.append(f"--restart-time={RESTART_TIME}")
+        options += [f"--restart-time={RESTART_TIME}", f"--shape={usual(system)}"]
         command = [*ENDS_WITH_PARENT, sys.executable, "-m", "tests.exam", *options]
         code = subprocess.run(command, stdout=subprocess.DEVNULL, check=False).returncode
         click.echo(f"{step}: the examination ends with exit code {code}", err=True)

@@ -26,6 +26,9 @@ class AgentServer(Server):
     """One server of Consul or Nomad with a JSON configuration file. The example adds a telemetry file."""
 
     removes_dead_servers = True
+    cleanup_settings: ClassVar[dict[bool, dict[str, Any]]] = {
+        each: {"CleanupDeadServers": each} for each in (True, False)
+    }
     no_promotions: ClassVar[dict[str, Any]] = {"LastContactThreshold": "1us"}
     token_header: ClassVar[str]
     config_flag: ClassVar[str]

@@ -16,10 +16,10 @@ from raft_exporter.runtime.unix_socket import SOCKET
 from tests.lab.certificates import Certificates
 from tests.lab.disk import require_disks
 from tests.lab.network import Loopback, Network, enter
-from tests.lab.programs import ENDS_WITH_PARENT, find
+from tests.lab.programs import ENDS_WITH_PARENT, find, find_oldest
 from tests.lab.servers import getting_started
 from tests.lab.servers.sidecar import Sidecar
-from tests.lab.servers.systems import SYSTEMS
+from tests.lab.servers.systems import SYSTEMS, server_class
 from tests.lab.servers.transit import Transit
 from tests.lab.timeline import Timeline
 from tests.lab.waiting import PATIENCE, require
@@ -29,9 +29,10 @@ _RUN = Path(SOCKET).parent
 _CLONE_NEWNS = 0x20000
 
 
-def require_hosts(system):
+def require_hosts(system, *, oldest=False):
     """Raise MissingError if this machine can't run a system with :func:`on_own_hosts`."""
-    for program in (SYSTEMS[system].program, "ip", "tc", "iptables", "setpriv"):
+    (find_oldest if oldest else find)(SYSTEMS[system].program)
+    for program in ("ip", "tc", "iptables", "setpriv"):
         find(program)
     require_disks()
 
@@ -42,7 +43,7 @@ def on_own_hosts(system, variant, home, **options):
 
     The calling process gets its own mounts and network, and can't return from them.
     """
-    require_hosts(system)
+    require_hosts(system, oldest=variant.oldest)
     _own_mounts()
     with Network() as network:
         enter(network.outside)
@@ -68,13 +69,17 @@ class Cluster(RaftCluster):
 
     def __init__(self, system, variant, home, *, network=None, exporter=THIS_CHECKOUT, timeline=None):
         super().__init__(home)
-        self.kind, self.variant, self.exporter = SYSTEMS[system], variant, exporter
+        self.kind, self.variant, self.exporter = server_class(system, variant), variant, exporter
         self.network = network or Loopback()
         self.certificates, self.transit = Certificates(home) if variant.tls else None, None
         self._timeline = timeline or Timeline(home / "timeline.log")
         self.set_members([self.new_server() for _ in range(variant.voters)])
         self.nodes = {server.id: server for server in self.servers}
+        self.bystanders = []
+        """The members that need not be healthy voters: a non-voter, or one that stays dead."""
         self._token_file = self.servers[0].token_path
+        self._joined = set()
+        """The servers that have been members with their present data."""
 
     def start(self):
         """Start the servers, and their sidecars when the cluster is healthy."""
@@ -86,11 +91,24 @@ class Cluster(RaftCluster):
         require("one leader", self._agreed_leader, interval=0.3)
         self.leader().bootstrap()
         self.until_healthy()
+        if self.variant.cleanup is not None and self.kind.cleanup_settings:
+            self.leader().set_autopilot(self.kind.cleanup_settings[self.variant.cleanup])
+        for _ in range(self.variant.non_voters):
+            self._add_non_voter()
         if self.variant.token:
             self.write_token()
         getting_started.write_secrets(self.home)
-        for server in self.servers:
+        for server in (*self.servers, *self.bystanders):
             self._start_sidecar(server)
+
+    def _add_non_voter(self):
+        leader, server = self.leader(), self.new_server()
+        server.hosts, server.storage["retry_join_as_non_voter"] = leader.hosts, True
+        self.nodes[server.id] = server
+        self.bystanders.append(server)
+        self._create_disks(server)
+        self.join(server, leader)
+        require(f"{server.name} is a member", lambda: server.host in leader.members())
 
     def stop(self):
         """Stop all processes, and unmount the file systems of the servers."""
@@ -119,6 +137,7 @@ class Cluster(RaftCluster):
     def until_healthy(self):
         """Wait until all servers are voters, and have applied what the leader has. DemoError if not."""
         require("a healthy cluster", lambda: self.supervise() or self._healthy())
+        self._joined = set(self.servers)
         index = require("the index of the leader", lambda: self.leader().applied_index())
         for server in self.servers:
             require(f"{server.name} catches up", lambda server=server: server.applied_index() >= index)
@@ -130,16 +149,27 @@ class Cluster(RaftCluster):
                 self._timeline.say(f"  {server.name} has ended by itself, and starts again")
                 time.sleep(1)
                 server.restart()
-            elif server.has_given_up():
-                self._timeline.say(f"  {server.name} has given up its membership, and joins again")
-                server.stop()
-                server.wipe()
-                leader = self.leader()
-                leader.forget(server)
-                self.join(server, leader)
+            elif server.has_given_up() or self._was_cleaned_up(server):
+                self._rejoin(server)
+
+    def _was_cleaned_up(self, server):
+        """Return whether the autopilot has removed a server that does not join again by itself."""
+        if not (self.kind.has_seal and self.variant.cleanup and server in self._joined):
+            return False
+        members = next((each.members() for each in self.servers if each.running and each.leads()), None)
+        return bool(members) and server.host not in members
+
+    def _rejoin(self, server):
+        self._timeline.say(f"  {server.name} has lost its membership, and joins again")
+        server.stop()
+        server.wipe()
+        leader = self.leader()
+        leader.forget(server)
+        self.join(server, leader)
 
     def join(self, server, member):
         """Start a server without data. :meth:`until_healthy` waits for its membership."""
+        self._joined.discard(server)
         try:
             server.join(member)
         except DemoError:  # on a busy machine, a server needs more time until it is unsealed
@@ -193,6 +223,11 @@ class Cluster(RaftCluster):
         """Stop to expect a server as a member."""
         self.set_members([each for each in self.servers if each is not server])
 
+    def take_back(self, server):
+        """Expect a server as a member again."""
+        self.set_members([*self.servers, server])
+        self._joined.add(server)
+
     def power_off(self, server):
         """End all that runs on a host. The other hosts get no answer, not even a reset."""
         self.network.set_connected(server.number, connected=False)
@@ -231,6 +266,8 @@ class Cluster(RaftCluster):
         def unsealed(server):
             if not server.running:  # a killed process ends only when its disk works again
                 server.start()
+            if self._was_cleaned_up(server):
+                self._rejoin(server)
             if self.variant.auto_unseal:
                 return server.is_unsealed()
             return server.call("PUT", "/v1/sys/unseal", {"key": server.unseal_key})["sealed"] is False
@@ -287,10 +324,11 @@ class Cluster(RaftCluster):
 
     def _healthy(self):
         voters = dict.fromkeys((server.host for server in self.servers), True)
+        ignored = dict.fromkeys(server.host for server in self.bystanders)
         return (
             all(server.pid and self.serves(server) for server in self.servers)
             and self._agreed_leader() is not None
-            and all(server.members() == voters for server in self.servers)
+            and all(server.members() | ignored == voters | ignored for server in self.servers)
         )
 
     def _create_disks(self, server):

@@ -96,3 +96,18 @@ class ConsulServer(AgentServer):
         body = {"Policies": [{"Name": "raft-exporter"}], "ExpirationTTL": f"{lifetime}s"}
         token = self.call("PUT", "/v1/acl/token", body)
         return str(token["SecretID"])
+
+
+class OldestConsulServer(ConsulServer):
+    """Consul 1.7 has other keys for TLS and tokens, and can't change the length of its log while it runs."""
+
+    lacks_pre_vote = True
+    trailing_logs_setting = ""
+
+    def settings(self) -> dict[str, Any]:
+        settings = super().settings()
+        if tokens := settings["acl"].get("tokens"):
+            tokens["master"] = tokens.pop("initial_management")
+        for block in settings.pop("tls", {}).values():
+            settings |= block
+        return settings

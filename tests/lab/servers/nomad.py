@@ -83,10 +83,26 @@ class NomadServer(AgentServer):
             "/v1/acl/policy/raft-exporter",
             {"Name": "raft-exporter", "Rules": self.example("policy.hcl")},
         )
-        body = {
-            "Name": "raft-exporter",
-            "Type": "client",
-            "Policies": ["raft-exporter"],
-            "ExpirationTTL": f"{lifetime}s",
-        }
+        body = {"Name": "raft-exporter", "Type": "client", "Policies": ["raft-exporter"]}
+        body |= {"ExpirationTTL": f"{lifetime}s"} if self.tokens_expire else {}
         return str(self.call("POST", "/v1/acl/token", body)["SecretID"])
+
+
+class OldestNomadServer(NomadServer):
+    """Nomad 1.3 can't keep a short log. It has no variables, so a namespace holds each value."""
+
+    lacks_pre_vote = True
+    tokens_expire = False
+    trailing_logs_setting = ""
+
+    def settings(self) -> dict[str, Any]:
+        settings = super().settings()
+        settings["server"] = {key: value for key, value in settings["server"].items() if key not in SHORT_LOG}
+        return settings
+
+    def write_request(self, value: str, key: str = "value") -> tuple[str, str, object]:
+        return "PUT", f"/v1/namespace/{key}", {"Name": key, "Meta": {"value": value}}
+
+    def read(self, key: str) -> str | None:
+        found = self._get(f"/v1/namespace/{key}")
+        return found["Meta"]["value"] if found else None

@@ -33,6 +33,11 @@ class OpenBaoServer(Server, OpenBaoNode):
         "last_contact_threshold": "1s",
         "server_stabilization_time": "20s",
     }
+    cleanup_settings: ClassVar[dict[bool, dict[str, Any]]] = {
+        True: {"cleanup_dead_servers": True, "dead_server_last_contact_threshold": "1m", "min_quorum": 3},
+        False: {"cleanup_dead_servers": False},
+    }
+    has_non_voters = True
     snapshot_save = "/v1/sys/storage/raft/snapshot"
     snapshot_restore = "POST", "/v1/sys/storage/raft/snapshot"
 
@@ -169,6 +174,7 @@ class VaultServer(OpenBaoServer):
     extra: ClassVar[dict[str, Any]] = {"disable_mlock": True}
     seal_settings: ClassVar[dict[str, str]] = {}
     can_stay_active = True
+    has_non_voters = False
     trailing_logs_setting = "trailing_logs"
 
     def keep_log(self, entries: int) -> None:

@@ -17,7 +17,7 @@ from raft_exporter.runtime.errors import DemoError
 from tests.lab.certificates import Certificates
 from tests.lab.disk import Disk
 from tests.lab.faults import SERVERS_GROUP
-from tests.lab.programs import ENDS_WITH_PARENT, find, with_host_name
+from tests.lab.programs import ENDS_WITH_PARENT, find, find_oldest, with_host_name
 from tests.lab.servers import getting_started
 from tests.lab.servers.variants import EXAMPLES, Variant
 
@@ -49,6 +49,11 @@ class Server(RaftNode):
     api_port: ClassVar[int]
     raft_port: ClassVar[int]
     removes_dead_servers: ClassVar[bool] = False
+    """The default of its autopilot."""
+    cleanup_settings: ClassVar[dict[bool, dict[str, Any]]] = {}
+    """The settings with which the autopilot removes dead servers, or keeps them."""
+    has_non_voters: ClassVar[bool] = False
+    lacks_pre_vote: ClassVar[bool] = False
     tokens_expire: ClassVar[bool] = True
     has_audit_log: ClassVar[bool] = False
     has_seal: ClassVar[bool] = False
@@ -124,7 +129,7 @@ class Server(RaftNode):
 
     def binary(self) -> str:
         """Return the path of its program; MissingError if there is none."""
-        return find(self.program)
+        return (find_oldest if self.variant.oldest else find)(self.program)
 
     @abstractmethod
     def leader(self) -> str | None:

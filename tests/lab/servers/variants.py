@@ -23,6 +23,9 @@ class Variant(Struct, frozen=True):
     * ``getting_started``: the sidecars use the files of docs/getting-started.md instead of the example, and
       the servers choose their own ids.
     * ``restart_time``: the seconds that replace the five minutes in these files. 0 removes the key.
+    * ``oldest``: the servers have the oldest version that ``make build/oldest`` installs.
+    * ``non_voters``: so many further servers never vote.
+    * ``cleanup``: the autopilot removes dead servers. None keeps the default of the system.
     """
 
     tls: bool = True
@@ -36,6 +39,30 @@ class Variant(Struct, frozen=True):
     auto_unseal: bool = False
     getting_started: bool = False
     restart_time: float = 0.0
+    oldest: bool = False
+    non_voters: int = 0
+    cleanup: bool | None = None
+
+    @property
+    def keeps_dead_servers(self):
+        return self.cleanup is False
+
+    @property
+    def three_voters(self):
+        return self.voters == 3
+
+    @property
+    def four_or_more(self):
+        return self.voters >= 4
+
+    @property
+    def five_or_more(self):
+        return self.voters >= 5
+
+    @property
+    def stays_at_risk(self):
+        """Whether dead voters use up the failure tolerance for good. A cleanup lowers the quorum."""
+        return self.three_voters or self.keeps_dead_servers
 
     @property
     def unseal_keys(self):
@@ -61,7 +88,6 @@ VARIANTS = {
     "no-token": Variant(token=False),
     "no-telemetry": Variant(telemetry=False),
     "probe.tls": Variant(probe_tls=True),
-    "five-voters": Variant(voters=5),
     "transit": Variant(auto_unseal=True),
     "one-line": ONE_LINE,
     "one-line-token": replace(ONE_LINE, acl=True, token=True),

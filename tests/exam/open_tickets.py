@@ -1,0 +1,71 @@
+"""Routine work while a ticket is open. The work sends nothing, and the ticket stays."""
+
+import time
+from contextlib import contextmanager
+
+from tests.exam import faults, unannounced
+from tests.lab.timeline import Span
+from tests.lab.waiting import require
+
+_WATCHED_FOR = 70.0
+"""Seconds after the work. A ticket that loses its reason keeps firing for a minute."""
+
+
+@contextmanager
+def _with_ticket(exam, what, server):
+    """Wait for the ticket about a fault that has just begun. The context does the work."""
+    exam.say(what)
+    faults.await_notification(exam, Span(what, time.time()))
+    work = Span(server.name, time.time())
+    exam.history.beside_tickets.append(work)
+    try:
+        yield
+        exam.until_healthy()
+        time.sleep(_WATCHED_FOR + exam.alert_latency)
+    finally:
+        work.ended = time.time()
+
+
+@contextmanager
+def _with_dead_voter(exam):
+    """Power off a follower, and yield it when it has its ticket. Until the end, no step waits for it."""
+    cluster, dead = exam.cluster, exam.follower()
+    with exam.away(dead):
+        cluster.power_off(dead)
+        exam.drop(dead)
+        cluster.bystanders.append(dead)
+        try:
+            with _with_ticket(exam, f"power off {dead.name}", dead):
+                yield dead
+        finally:
+            cluster.bystanders.remove(dead)
+            cluster.take_back(dead)
+        exam.say(f"start {', '.join(cluster.repair())}")
+        cluster.until_healthy()
+    exam.writer.add(dead)
+
+
+def reboot_beside_full_disk(exam):
+    full, other = exam.random.sample(exam.cluster.followers(), 2)
+    with full.disk.full(but=200 << 20), _with_ticket(exam, f"the disk of {full.name} is nearly full", full):
+        unannounced.reboot(exam, other)
+
+
+def reboot_beside_dead_voter(exam):
+    with _with_dead_voter(exam):
+        unannounced.reboot(exam, exam.follower())
+
+
+def refresh_beside_dead_voter(exam):
+    with _with_dead_voter(exam):
+        unannounced.refresh_instance(exam, exam.follower())
+
+
+def removed_voter_stays_dead(exam):
+    """The autopilot removes the dead voter. Then a sidecar loses its store, as in a new pod."""
+    cluster = exam.cluster
+    with _with_dead_voter(exam) as dead:
+        require("its removal", lambda: dead.host not in cluster.leader().members())
+        server = exam.follower()
+        exam.say(f"restart the sidecar of {server.name} without its store")
+        cluster.replace_sidecar(server)

@@ -1,0 +1,72 @@
+"""The shape of a cluster: its version, its size, its autopilot, and how often it is scraped."""
+
+from functools import cache
+from itertools import product
+
+import msgspec
+from msgspec.structs import asdict, replace
+
+from tests.exam import steps
+from tests.exam.history import SCRAPE_INTERVAL
+from tests.lab.servers.systems import OLDEST, SYSTEMS, server_class
+from tests.lab.servers.variants import VARIANTS
+
+_VOTERS = (3, 3, 3, 4, 5, 6)
+_SCRAPE_INTERVALS = (5, 5, 5, 15, 15, 60)
+"""The usual values are more likely. They are also the cheapest to run."""
+
+
+class Shape(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """``Variant`` describes the fields. As a text, it is the value of ``--shape``."""
+
+    oldest: bool = False
+    voters: int = 3
+    non_voters: int = 0
+    cleanup: bool = False
+    scrape_interval: int = SCRAPE_INTERVAL
+
+    def __str__(self):
+        return ",".join(f"{key}={value:d}" for key, value in asdict(self).items())
+
+    def of(self, variant):
+        """Return the variant of this name in this shape."""
+        fields = {key: value for key, value in asdict(self).items() if key != "scrape_interval"}
+        return replace(VARIANTS[variant], **fields)
+
+
+def usual(system):
+    """Return three voters of the newest version, with the default autopilot."""
+    return Shape(cleanup=SYSTEMS[system].removes_dead_servers)
+
+
+@cache
+def possible(system, variant, shape):
+    """Return the names of the steps that a cluster allows."""
+    return steps.possible(server_class(system, shape.of(variant)), shape.of(variant))
+
+
+def allowing(system, variant, names, **given):
+    """Return the shapes that allow all these steps. A more likely one is listed several times."""
+    kind = SYSTEMS[system]
+    choices = {
+        "oldest": (False, True) if system in OLDEST else (False,),
+        "voters": _VOTERS,
+        "non_voters": (0, 1) if kind.has_non_voters else (0,),
+        "cleanup": (False, True) if kind.cleanup_settings else (False,),
+    }
+    shapes = (Shape(*values) for values in product(*choices.values()))
+    fitting = (
+        each for each in shapes if all(getattr(each, key) == given[key] for key in choices.keys() & given)
+    )
+    return [each for each in fitting if all(name in possible(system, variant, each) for name in names)]
+
+
+def drawn(system, variant, names, random, text=""):
+    """Return a random shape that allows these steps, and has the values in a text. Else ValueError."""
+    values = {key: value for key, _, value in (each.partition("=") for each in text.split(",") if each)}
+    parsed = msgspec.convert(values, Shape, strict=False)
+    given = {key: getattr(parsed, key) for key in values}
+    if not (shapes := allowing(system, variant, names, **given)):
+        raise ValueError(f"no cluster of {system} ({variant}) allows {' with '.join([*names, *values])}")
+    interval = given.get("scrape_interval") or random.choice(_SCRAPE_INTERVALS)
+    return replace(random.choice(shapes), scrape_interval=interval)
