@@ -46,8 +46,9 @@ class Absences:
         """When the wait of each member ends, if a restart explains its state."""
         self._stopping_until: dict[str, float] = {}
         """Until when each missing voter may only be shutting down."""
-        self._tolerance_until = NEVER
-        """Until when the return of the voters that wait would restore the failure tolerance."""
+        self._voters: set[str] = set()
+        self._remaining: set[str] = set()
+        """The voters of the configuration, and those of them that are not missing."""
         self._unnamed_until = NEVER
         """When the wait of this node ends, if it is sealed or starting, and has not reported its id yet."""
         self._notifying: set[tuple[Key, frozenset[str]]] = set()
@@ -70,7 +71,8 @@ class Absences:
             for peer in seen.absent
             if _may_wait(seen, peer)
         }
-        self._tolerance_until = _tolerance_until(seen, self._stopping_until | self._notify_at)
+        self._voters = {member.server.id for member in seen.state.members.voters}
+        self._remaining = remaining_voters(seen)
         self._unnamed_until = seen.state.started_at + seen.sidecar.restart_time if _is_new(seen) else NEVER
         self._notifying = {_identity(each) for each in firing.values() if not self.wait_of(each, now)}
 
@@ -88,9 +90,9 @@ class Absences:
             return 0.0
         # The failure of one voter can follow the absence of another, and then has had no time of its own.
         until = self._stopping_until | self._notify_at if check.about_voters else self._notify_at
-        ends = (until.get(peer, now) if peer else self._unnamed_until for peer in problem.members)
-        enough_until = self._tolerance_until if check is QUORUM_AT_RISK else NEVER
-        return max(min(ends, default=now), enough_until, now) - now
+        ends = {peer: until.get(peer, now) if peer else self._unnamed_until for peer in problem.members}
+        enough_until = self._enough_until(ends) if check is QUORUM_AT_RISK else NEVER
+        return max(min(ends.values(), default=now), enough_until, now) - now
 
     def report(self, now: float) -> tuple[ReportedAbsence, ...]:
         """Return the absences of known age, for the other sidecars."""
@@ -99,6 +101,16 @@ class Absences:
             for peer, clock in self._clocks.items()
             if clock.began is not None
         )
+
+    def _enough_until(self, ends: Mapping[str, float]) -> float:
+        """Return until when the return of the voters that still wait would restore the failure tolerance."""
+        voters, working = set(self._voters), self._remaining - ends.keys()
+        for peer in sorted(ends, key=ends.__getitem__, reverse=True):
+            voters.add(peer)
+            working.add(peer)
+            if len(working) > majority(len(voters)):
+                return ends[peer]
+        return NEVER
 
     def _follow(self, seen: CheckInput, peer: str) -> None:
         if not _is_out(seen, peer) and is_back(seen, peer):
@@ -124,19 +136,6 @@ class Absences:
 
 def _identity(problem: Problem) -> tuple[Key, frozenset[str]]:
     return problem.key, frozenset(problem.members)
-
-
-def _tolerance_until(seen: CheckInput, waits_until: Mapping[str, float]) -> float:
-    """Return the last time at which the return of all voters that still wait would let another one fail."""
-    voters, working = {member.server.id for member in seen.state.members.voters}, remaining_voters(seen)
-    if len(working) > majority(len(voters)):
-        return NEVER
-    missing = waits_until.keys() & (seen.voters.keys() | seen.state.roster.vacancies.keys())
-    for peer in sorted(missing, key=waits_until.__getitem__, reverse=True):
-        voters, working = voters | {peer}, working | {peer}
-        if len(working) > majority(len(voters)):
-            return waits_until[peer]
-    return NEVER
 
 
 def _is_new(seen: CheckInput) -> bool:

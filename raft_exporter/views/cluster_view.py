@@ -80,9 +80,11 @@ class QuorumView(Struct, frozen=True):
     voters_unknown: int | None = None
     lost: bool = False
     """There is no majority, whatever the state of the unknown voters is."""
+    expected_voters: int | None = None
+    """How many voters the cluster should have. Null if that is unknown."""
 
     @classmethod
-    def of(cls, quorum: Quorum | None, configuration_index: int | None) -> QuorumView:
+    def of(cls, quorum: Quorum | None, configuration_index: int | None, expected: int = 0) -> QuorumView:
         """Create the view. ``quorum`` is None if no member is known."""
         if quorum is None:
             return cls(None, None, None, None, configuration_index)
@@ -94,6 +96,7 @@ class QuorumView(Struct, frozen=True):
             failure_tolerance=quorum.failure_tolerance,
             configuration_index=configuration_index,
             lost=quorum.lost,
+            expected_voters=expected or None,
         )
 
 
@@ -312,7 +315,9 @@ def cluster_view(
             data_owner=checks.sidecar.data_owner or None,
             auto_unseal=checks.sidecar.auto_unseal,
         ),
-        quorum=QuorumView.of(verdict.quorum, state.configuration.index if state.configuration else None),
+        quorum=QuorumView.of(
+            verdict.quorum, state.configuration.index if state.configuration else None, state.roster.size
+        ),
         members=tuple(members),
         reporters=_reporters(state, names, now),
         thresholds_seconds=state.thresholds.thresholds(),

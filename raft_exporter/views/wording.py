@@ -71,7 +71,10 @@ def margin(quorum: QuorumView) -> tuple[str, str]:
     if quorum.voters is None:
         return "no members known", "failure tolerance unknown"
     unknown = f", {quorum.voters_unknown} unknown" if quorum.voters_unknown else ""
-    online = f"{quorum.voters_online} of {quorum.voters} voters online{unknown}, quorum {quorum.quorum}"
+    expected = f", {quorum.expected_voters} expected" if (quorum.expected_voters or 0) > quorum.voters else ""
+    online = (
+        f"{quorum.voters_online} of {quorum.voters} voters online{unknown}{expected}, quorum {quorum.quorum}"
+    )
     tolerance = "unknown" if quorum.failure_tolerance is None else quorum.failure_tolerance
     return online, "quorum lost" if quorum.lost else f"failure tolerance {tolerance}"
 

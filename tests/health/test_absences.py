@@ -5,6 +5,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Configuration, Suffrage
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.problems.problem import Phase
 from raft_exporter.views.problems import problem_texts
 from tests.cluster.story import FIVE, N1, N2, N3, Story, examples, leading, probe, refused, unreachable
 from tests.health.sidecars import Sidecars
@@ -146,6 +147,17 @@ def test_a_restart_in_time_is_silent_beside_a_voter_that_has_its_ticket(is_remov
     assert sent(sidecars, 22) == {"peer_offline n5"}
     assert sidecars.statuses() == {"critical"}
     assert "quorum_at_risk" in sent(sidecars, 5)
+
+
+def test_the_page_beside_a_dead_voter_also_waits_while_it_is_unverified():
+    sidecars = waiting(25.0, size=5)
+    sidecars.dead, sidecars.stopped = {"n5"}, {"n5"}
+    sidecars.run(27).dead = {"n4", "n5"}
+    page = sidecars.run(17)["n1"].health.ledger.open["quorum_at_risk", ""]
+    sidecars.dead = {"n5"}
+    health = sidecars.run(5)["n1"].health
+    assert "n4" not in health.findings.absent
+    assert health.absences.wait_of(replace(page, phase=Phase.UNVERIFIED), sidecars.now) > 0
 
 
 def test_the_page_does_not_wait_for_a_voter_whose_return_would_raise_the_quorum():

@@ -57,6 +57,14 @@ def change(path: Path, *statements: str) -> None:
         connection.commit()
 
 
+def test_a_roster_is_dropped_if_the_cluster_has_shrunk_during_a_rollback(tmp_path):
+    path = tmp_path / "state.db"
+    database.write(path, FILLED, StoreConfig())
+    assert stored_in(path).roster == FILLED.roster
+    change(path, "DELETE FROM members WHERE peer = 'n1'")
+    assert stored_in(path).roster is None
+
+
 def moved(path: Path) -> list[str]:
     return sorted(each.name for each in path.parent.iterdir() if "-17" in each.name)
 

@@ -167,6 +167,7 @@ def _other_doubts(
         yield from _unexplained_risks(state, verdict, now)
     if not (verdict.problems or verdict.pending or state.muted(now)):
         yield from _too_few_voters(state, sidecar)
+    yield from _unknown_failures(state, now)
 
 
 def _unknown_voters(state: ClusterState, verdict: Verdict, notices: Notices) -> Iterator[Doubt]:
@@ -209,6 +210,14 @@ def _too_few_voters(state: ClusterState, sidecar: SidecarStatus) -> Iterator[Dou
         yield Doubt(
             f"The cluster has {voters} of {expected} expected voters, so one more failure stops writes."
         )
+
+
+def _unknown_failures(state: ClusterState, now: float) -> Iterator[Doubt]:
+    """Yield the failed voters that were removed before this sidecar started. It has no state for them."""
+    for peer, seat in state.roster.vacancies.items():
+        if seat.failed and peer not in state.members and peer not in state.muted(now):
+            text = f"{seat.name} was removed after a failure, and this sidecar can't see it."
+            yield Doubt(f"{text} Run raft-exporter health on another host.", VOTERS_MISSING.name)
 
 
 def _doubt(pending: Problem) -> Doubt:

@@ -73,7 +73,8 @@ export function tolerance(quorum) {
 export function voters(quorum) {
   if (quorum.voters === null) return "no members known";
   const unknown = quorum.voters_unknown ? `, ${quorum.voters_unknown} unknown` : "";
-  return `${quorum.voters_online} of ${quorum.voters} voters online${unknown}, quorum ${quorum.quorum}`;
+  const expected = quorum.expected_voters > quorum.voters ? `, ${quorum.expected_voters} expected` : "";
+  return `${quorum.voters_online} of ${quorum.voters} voters online${unknown}${expected}, quorum ${quorum.quorum}`;
 }
 
 /** Format a Unix time as time of day, with the date if it is not today. The style "short" omits the seconds. */

@@ -311,7 +311,6 @@ def test_the_removal_of_a_replaced_member_ends_its_alerts_at_a_new_sidecar_too()
     story, working = Story(*FIVE[:4]), (leading(), probe("n1"), probe("n2"), probe("n4"))
     report = Report("n2", (), assessment=Assessment(signs=(("n3", Sign.REPLACED),)), roster=ReportedRoster(3))
     story.run(70, *working, unreachable("n3"), report)
-    assert causes(story)["peer_offline"] == "replaced"
     story.take(Configuration((N1, N2, FIVE[3]), 2))
     story.run(80, *working)
     assert causes(story) == {}

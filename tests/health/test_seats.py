@@ -1,0 +1,69 @@
+"""A voter that dies and is removed keeps its ticket, until a voter takes its own seat."""
+
+import pytest
+
+from raft_exporter.cluster.evidence import Configuration, Server
+from raft_exporter.health.checks.causes import ACCEPT_SIZE
+from raft_exporter.views.wording import margin
+from tests.cluster.story import Story, leading, probe, refused
+from tests.health.sidecars import Sidecars
+
+SERVERS = [Server(f"n{number}", f"10.0.0.{number}:7000") for number in range(1, 8)]
+
+
+def run(story, seconds, members, dead):
+    """The members are numbers. n1 leads."""
+    servers = tuple(SERVERS[number - 1] for number in members)
+    probes = [probe(f"n{number}") for number in members if number not in dead]
+    story.take(Configuration(servers))
+    story.run(story.now + seconds, leading(), *probes, *(refused(f"n{number}") for number in dead), every=1.0)
+    return {problem.key: problem for problem in story.verdict().problems}
+
+
+def with_dead_voter(size):
+    story = Story(*SERVERS[:size])
+    run(story, 20, range(1, size + 1), ())
+    run(story, 10, range(1, size + 1), [size])
+    return story
+
+
+@pytest.mark.parametrize("size", [4, 5, 6])
+def test_the_ticket_of_a_removed_voter_counts_against_the_roster_and_begins_with_the_repair(size):
+    story = with_dead_voter(size)
+    ticket = run(story, 70, range(1, size), [size])["peer_offline", f"n{size}"]
+    assert ticket.text == f"The cluster has removed it. Writes still work, with {size - 1} of {size} voters."
+    assert ticket.step.startswith(f"Start n{size}")
+    assert ticket.step.endswith(ACCEPT_SIZE)
+
+
+@pytest.mark.parametrize("killed", [[], [4]], ids=["it leaves in order", "it is killed"])
+def test_replacing_another_host_keeps_the_ticket(killed):
+    story = with_dead_voter(5)
+    run(story, 20, [1, 2, 3, 4], [5])
+    run(story, 5, [1, 2, 3, 4], [5, *killed])
+    run(story, 5, [1, 2, 3], [5, *killed])
+    found = run(story, 70, [1, 2, 3, 6], [5])
+    assert found.keys() == {("peer_offline", "n5")}
+    assert not run(story, 10, [1, 2, 3, 6, 7], [])
+
+
+def test_a_dead_voter_is_not_called_replaced_if_the_new_one_has_another_seat():
+    story = with_dead_voter(5)
+    run(story, 10, [1, 2, 3, 5], [5])
+    assert run(story, 30, [1, 2, 3, 5, 6], [5])["peer_offline", "n5"].cause.name == "refused"
+    assert run(story, 30, [1, 2, 3, 5, 6, 7], [5])["peer_offline", "n5"].cause.name == "replaced"
+
+
+def test_sidecars_that_are_newer_than_the_removal_do_not_say_ok_and_take_over_the_ticket():
+    sidecars = Sidecars(5).run(12)
+    sidecars.dead, sidecars.stopped = {"n5"}, {"n5"}
+    four = sidecars["n1"].table.configuration.servers[:4]
+    sidecars.run(5).evidence = {node: [Configuration(four)] for node in sidecars.stories}
+    sidecars.run(12)
+    for node in four[1:]:
+        sidecars.stories[node.id] = Story(*four, node=node, now=sidecars.now)
+    verdict = sidecars.run(5)["n4"].verdict()
+    assert (verdict.status, verdict.unknown[:30]) == ("unknown", "n5 was removed after a failure")
+    assert margin(sidecars.view("n4").quorum)[0] == "4 of 4 voters online, 5 expected, quorum 3"
+    (problem,) = sidecars.run(60)["n4"].verdict().problems
+    assert problem.text.startswith("There are 4 voters, but usually 5. Removed after a failure: n5.")
