@@ -32,7 +32,7 @@ demo: setup ## Run a small Raft cluster with its sidecars; ARGS="--for 30s --che
 # Tests of one file run in one process.
 PYTEST = $(PYTHON_BIN) -m pytest --numprocesses 4 --dist loadfile
 # A step of the examination mostly waits, and the steps take different times.
-EXAMINE = $(PYTHON_BIN) -m pytest tests/exam --numprocesses 7 --maxschedchunk 1
+EXAMINE = $(PYTHON_BIN) -m pytest tests/exam --maxschedchunk 1
 # Without micromamba, the tests that need these programs are skipped. With CI=true, they fail.
 conda = $(if $(shell command -v micromamba),$(addprefix build/,$(1)))
 
@@ -64,7 +64,7 @@ exam: setup $(call conda,servers oldest) ## Examine routine work and faults on a
 
 .PHONY: exam-short
 exam-short: setup $(call conda,servers) ## Examine the main faults on Vault, OpenBao and Nomad (root; ten minutes)
-	$(EXAMINE) --part short $(ARGS)
+	$(EXAMINE) --numprocesses 7 --part short $(ARGS)
 
 # These parts have ordinary tests. The others are steps of the examination.
 TEST_PARTS := other alone
@@ -74,7 +74,7 @@ PARTS = $(TEST_PARTS) $$($(PYTHON_BIN) -m tests.exam.parts)
 .PHONY: test-full
 test-full: setup build/raftnode build/promtool $(call conda,servers oldest seaweedfs) ## Run all that CI omits (root); PART=vault takes under an hour
 	for part in $(or $(PART),$(PARTS)); do \
-		if [[ " $(TEST_PARTS) " = *" $$part "* ]]; then run="$(PYTEST)"; else run="$(EXAMINE)"; fi; \
+		if [[ " $(TEST_PARTS) " = *" $$part "* ]]; then run="$(PYTEST)"; else run="$(EXAMINE) --numprocesses 6"; fi; \
 		code=0; $$run --part $$part $(ARGS) || code=$$?; \
 		case $$code in 0) passed=1 ;; 5) ;; *) failed="$${failed:-} $$part" ;; esac; \
 	done; \

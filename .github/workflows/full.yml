@@ -1,4 +1,4 @@
-# Every Saturday, runs the tests that the checks of each change omit. No runner has Consul or rqlite.
+# Every Saturday, runs the tests that the checks of each change omit. No runner has rqlite, or a current Consul.
 name: full
 
 on:
@@ -21,7 +21,7 @@ jobs:
       - id: list
         run: |
           make setup
-          make --silent test-parts | grep -Ev '^(consul|rqlite)-' >parts
+          make --silent test-parts | grep -Ev '^rqlite$' >parts
           echo "names=$(jq --raw-input --null-input --compact-output '[inputs]' parts)" >>"$GITHUB_OUTPUT"
         env:
           CI: "false" # This job runs no test, so it needs none of their packages.

@@ -8,7 +8,7 @@ from raft_exporter.health.checks.leader import NO_LEADER
 
 _NUMBERS = (
     r"needs (?P<quorum>\d+) of its (?P<voters>\d+) voters, and has (?P<voters_online>\d+)",
-    r"with \d+ of (?P<voters>\d+) voters",
+    r"with \d+ of (?P<seats>\d+) voters",
     r"There (?:is|are) (?P<voters>\d+) voters?\b",
 )
 
@@ -27,6 +27,9 @@ def denies_writes(view):
 def contradictions(view):
     """Yield each text in the answer of /api/v1/cluster that contradicts the evidence in the same answer."""
     health, quorum = view["health"], view["quorum"]
+    quorum = quorum | {
+        "seats": quorum["voters"] and max(quorum["voters"], quorum.get("expected_voters") or 0)
+    }
     for text in _texts(view):
         if NO_LEADER.summary in text and health.get("leader"):
             yield f"{NO_LEADER.summary} stands beside the leader {health['leader']}"

@@ -102,12 +102,17 @@ def _may_follow(steps, step):
     return stops < FLAPS and not (is_last or kind.is_alone)
 
 
+def _cost(shape):
+    """Each server needs CPU time. A slow scrape delays the start and the end of each alert."""
+    return (shape.voters + shape.non_voters) * (120 + shape.scrape_interval)
+
+
 def _sharing(system, variant, left):
-    """Yield cases for these steps. The first step of each draws the shape."""
+    """Yield cases for these steps. The first step of each draws two shapes, and takes the cheaper one."""
     generator = random.Random(f"{system} {variant}")
     while left:
         steps = [left.pop(0)]
-        shape = shapes.drawn(system, variant, steps, generator)
+        shape = min((shapes.drawn(system, variant, steps, generator) for _ in range(2)), key=_cost)
         for step in list(left):
             if _may_follow(steps, step) and step in shapes.possible(system, variant, shape):
                 steps.append(step)

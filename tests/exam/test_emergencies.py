@@ -147,3 +147,12 @@ def test_a_member_is_missing_unless_its_log_keeps_changing(tmp_path):
     assert [bool(read(7).catching_up) for _ in range(6)] == [True] * 5 + [False]
     (tmp_path / "snapshots" / "2-9-1.tmp").mkdir(parents=True)
     assert read(7).catching_up == {"n1"}
+
+
+@pytest.mark.parametrize(("size", "rules"), [(3, NO_PAGE), (4, [])])
+def test_the_removal_of_a_dead_voter_can_restore_the_failure_tolerance(size, rules):
+    replication = readings(members=FIVE[:size])
+    assert broken(history(replication=replication)) == NO_PAGE
+    for reading in replication:
+        reading.removed = reading.missing
+    assert broken(history(replication=replication)) == rules

@@ -3,6 +3,7 @@
 import random
 
 import pytest
+from msgspec.structs import replace
 
 from tests.exam import month
 from tests.exam.history import History, Message, Step
@@ -26,3 +27,12 @@ def test_routine_work_sends_nothing_and_an_incident_one_notification():
     steps = [Step(name, 100 * number, routine=number < 2) for number, name in enumerate(names)]
     messages = [Message(at, "pager", "RaftQuorumAtRisk") for at in (150, 350, 410, 900)]
     assert month.miscounted(History(steps=steps, messages=messages)) == ["noisy", "missed", "twice"]
+
+
+def test_a_day_has_routine_work_and_two_different_incidents():
+    steps = possible(SYSTEMS["nomad"], replace(VARIANTS["getting-started"], voters=5))
+    days = [month.day(steps, random.Random(seed)) for seed in range(30)]
+    for day in days:
+        assert len(set(day)) == 3
+        assert sum(STEPS[name].routine or "-beside-" in name for name in day) == 1
+    assert any("reboot-beside-dead-voter" in day for day in days)

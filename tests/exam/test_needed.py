@@ -1,9 +1,10 @@
 """The rules that count the notifications."""
 
+from dataclasses import replace
 from math import inf
 
 from tests.cluster.story import examples
-from tests.exam.history import Alert, Rule
+from tests.exam.history import Alert, Poll, Rule
 from tests.exam.judge import violations
 from tests.exam.test_judge import history, page, ticket
 from tests.lab.timeline import Span
@@ -87,3 +88,38 @@ def test_routine_work_that_blocks_writes_may_notify():
 def test_a_later_outage_excuses_no_notification():
     found = history((["n1", "n2", "n3"], 210, 230), routine=True, alerts=[ticket(OFFLINE, 75)])
     assert Rule.NEEDS_A_PERSON in [each.rule for each in violations(found, 250)]
+
+
+@examples(
+    "alerts, statuses, broken",
+    {
+        "only the ticket": ([about("n1", OFFLINE, 70)], "warning", []),
+        "a page for the work": (
+            [about("n1", OFFLINE, 70), page(AT_RISK, 130)],
+            "warning",
+            [Rule.NEEDS_A_PERSON],
+        ),
+        "the ticket ends": ([replace(about("n1", OFFLINE, 70), ended=150)], "warning", [Rule.TICKET_STAYS]),
+        "a sidecar says ok": ([about("n1", OFFLINE, 70)], "ok", [Rule.OK_IS_TRUE]),
+    },
+)
+def test_work_beside_a_ticket_sends_nothing_and_leaves_it_open(alerts, statuses, broken):
+    found = history(
+        absences=[*DOWN, Span("n2", 110, 135)],
+        beside_tickets=[Span("n1", 100, 180)],
+        alerts=alerts,
+        polls=[Poll(150, 151, {"n3": statuses})],
+    )
+    assert [each.rule for each in violations(found, 250)] == broken
+
+
+@examples("interval, broken", {"every 15 s": (15, [Rule.NOT_AFTER_THE_REPAIR]), "every 60 s": (60, [])})
+def test_an_alert_may_be_later_by_the_scrape_interval(interval, broken):
+    found = history(absences=DOWN, alerts=[ticket(OFFLINE, 225)], scrape_interval=interval)
+    assert [each.rule for each in violations(found, 250)] == broken
+
+
+def test_the_failure_of_a_token_is_news_after_its_warning_but_not_the_reverse():
+    for names, broken in ((("Expiring", "Refused"), []), (("Refused", "Expiring"), [Rule.ONLY_ONCE])):
+        alerts = [ticket(f"RaftToken{name}", at) for name, at in zip(names, (70, 80), strict=True)]
+        assert [each.rule for each in violations(history(alerts=alerts), 250)] == broken

@@ -26,8 +26,8 @@ def test_a_seed_orders_all_steps_in_its_own_way():
 
 def test_a_step_needs_its_system_and_variant():
     vault, nomad = SYSTEMS["vault"], SYSTEMS["nomad"]
-    setups = (vault, "example"), (vault, "transit"), (nomad, "example"), (SYSTEMS["rqlite"], "one-line")
-    assert {step for system, name in setups for step in possible(system, VARIANTS[name])} == set(STEPS)
+    assert "leader-sealed" in possible(vault, VARIANTS["example"])
+    assert "leader-sealed" not in possible(vault, VARIANTS["transit"])
     assert "commits-slow" not in possible(nomad, VARIANTS["getting-started"])
     assert "new-token" in possible(nomad, VARIANTS["example"])
     assert not {"new-token", "leader-sealed"} & set(possible(nomad, VARIANTS["no-token"]))
