@@ -59,6 +59,14 @@ class NodeError(_CountedError):
         super().__init__(reason, message)
 
 
+class RedirectError(NodeError):
+    """The node sends its client to ``location``, which can be empty."""
+
+    def __init__(self, message: str, location: str) -> None:
+        self.location = location
+        super().__init__("redirect", message)
+
+
 class SealedError(NodeError):
     """The node runs, but its Raft does not until it is unsealed."""
 

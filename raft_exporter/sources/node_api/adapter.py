@@ -40,6 +40,8 @@ MAX_JSON: Final = 512 * 1024
 _MIN_HEARTBEAT_TIMEOUT, _MAX_HEARTBEAT_TIMEOUT = 0.005, 600.0
 """The valid range in seconds. hashicorp/raft does not accept less than five milliseconds."""
 NO_SETTING: Final = "no setting adds it: the server does not report it"
+FORWARDING: Final = "forwarding test"
+"""The key of the hint that says why the sidecar can't tell whether its node forwards requests."""
 _JSON: Final = ("application/json",)
 _REASONS: Final = {401: "permission", 403: "permission", 404: "not_found"}
 NO_CONFIG: Final = NodeConfig()
@@ -245,6 +247,13 @@ class Adapter(ABC):
         if answer.status == 403 or (answer.status == 500 and b"token" in answer.body[:1024]):
             return f"{' or '.join(self.names)} reports that the token is invalid or has expired."
         return "" if answer.status == 200 else None
+
+    def _set_hint(self, key: str, hint: str) -> None:
+        """Add or replace a hint. An empty one removes it."""
+        if hint:
+            self.hints[key] = hint
+        else:
+            self.hints.pop(key, None)
 
     @property
     def may_wait(self) -> bool:

@@ -20,7 +20,7 @@ from urllib.parse import urlsplit
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.config.schema import TlsConfig
-from raft_exporter.runtime.errors import NodeError, StartError, system_reason
+from raft_exporter.runtime.errors import NodeError, RedirectError, StartError, system_reason
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret, place, secret_lines
 from raft_exporter.runtime.watched_files import FileState, state_of
@@ -105,8 +105,8 @@ class Api:
         context: ssl.SSLContext | None,
     ) -> None:
         self._session = session
-        self._is_socket = bool(socket_of(url))
-        self._url = "http://localhost" if self._is_socket else url
+        self.is_socket = bool(socket_of(url))
+        self._url = "http://localhost" if self.is_socket else url
         self.timeout = timeout
         self._headers = {"Accept-Encoding": "identity", **headers}
         self._tls = tls
@@ -134,7 +134,7 @@ class Api:
 
     def at(self, url: str, timeout: float) -> Api | None:
         """Return the API of another server, without the token. None if the session is bound to a socket."""
-        if self._is_socket:
+        if self.is_socket:
             return None
         return Api(self._session, url, timeout, headers={}, tls=TlsConfig(), context=self._context)
 
@@ -177,7 +177,8 @@ class Api:
                 server_hostname=self._tls.server_name,
             ) as response:
                 if 300 <= response.status < 400:
-                    raise NodeError("redirect", f"{name}: expected no redirect, got status {response.status}")
+                    message = f"{name}: expected no redirect, got status {response.status}"
+                    raise RedirectError(message, response.headers.get("Location", ""))
                 body = await read_body(response, MAX_BODY)
                 if body is None:
                     raise NodeError("too_large", f"{name}: expected at most {MAX_BODY} bytes, got more")

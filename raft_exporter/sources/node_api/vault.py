@@ -8,7 +8,8 @@ A standby forwards the requests that it can't answer to the active node. Without
 them instead, with any token and without one. It also does so if only the forwarding fails:
 ``vault_forwarding.py`` tells the two apart.
 
-Only the active node knows the logs of all members (``autopilot``). A standby forwards this request.
+Only the active node knows the logs of all members (``autopilot``). Every standby forwards this request, so it
+also tests the forwarding of a standby whose ``sys/health`` does not confirm that.
 
 The server writes all requests to its audit log, except those for its health, its leader and its seal. So each
 turn has only the first two. The others follow the ``Pace``, and their last answers apply in between.
@@ -51,6 +52,7 @@ from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import (
     EVERY,
+    FORWARDING,
     NO_CONFIG,
     OPTIONAL_SHARE,
     Adapter,
@@ -89,7 +91,7 @@ from raft_exporter.sources.node_api.vault_answers import (
     member_logs,
     servers_in,
 )
-from raft_exporter.sources.node_api.vault_forwarding import FailedForwarding
+from raft_exporter.sources.node_api.vault_forwarding import FailedForwarding, ForwardedRead
 from raft_exporter.sources.node_api.vault_seal import GAUGE_PAUSE, Seal
 from raft_exporter.sources.node_api.vault_token import NO_FORWARDING
 
@@ -107,6 +109,17 @@ _LEADER_VALID: Final = 3.0
 """Seconds for which the last known leader applies without an answer. An older answer names no leader."""
 _MEMBERS_VALID: Final = 30.0
 """Seconds after a request for which the members in its late answer are used."""
+_NO_FORWARDED_READ: Final = OptionalHint(
+    "the server does not report whether a standby can forward requests, and the test needs a token whose "
+    f"policy has read on {AUTOPILOT.removeprefix('/v1/')}"
+)
+_NO_READ_ON_SECONDARY: Final = OptionalHint(
+    "the server does not report whether a standby can forward requests, and a DR secondary refuses the test"
+)
+_NO_REDIRECT_TEST: Final = OptionalHint(
+    "with a Unix socket in node.api.url, the sidecar can't follow a redirect, so standbys that can't forward "
+    "requests raise only a ticket"
+)
 
 _T = TypeVar("_T")
 
@@ -189,7 +202,7 @@ class VaultAdapter(Adapter):
         self._active: tuple[bool, str] | None = None
         """The last answer of ``sys/leader``, without the indices."""
         self._is_settled = False
-        """Whether Raft and ``sys/leader`` named the same leader in the last turn."""
+        """Whether Raft and ``sys/leader`` named one leader in the last turn, and no forwarding failed."""
         self._servers: Servers | None = None
         self._leader_until = NEVER
         """Until when the leader in ``_servers`` applies."""
@@ -204,6 +217,7 @@ class VaultAdapter(Adapter):
         self._seal = Seal()
         self._members = PatientRequest(CONFIGURATION)
         self._forwarded = PatientRequest(CONFIGURATION)
+        self._forwarded_read = ForwardedRead()
         self._failed_forwarding: FailedForwarding | None = None
         self._names_active = False
         """Whether ``sys/leader`` has named another node. With ``redact_addresses``, it never does."""
@@ -254,6 +268,7 @@ class VaultAdapter(Adapter):
         own_id, protocol_version = self._identify(known, own_address, api.host)
         self._update_deposed(health, logs)
         leadership = self._raft_leadership(health, leader, known, own_id, loop.time())
+        self._test_forwarding(api, health, leader)
         leadership = self._with_forwarding(leadership, api, health, leader, loop.time())
         status = replace(
             self._status(health, leader, leadership),
@@ -265,7 +280,7 @@ class VaultAdapter(Adapter):
         if leader is not None:
             self._active = leader.is_self, leader.address
         names_same_leader = leader is None or leader.address in {"", status.leader_address}
-        self._is_settled = bool(status.leader_id) and names_same_leader and not leadership.cannot_forward
+        self._is_settled = bool(status.leader_id) and names_same_leader and self._failed_forwarding is None
         identity = None if own_id is None else NodeIdentity(own_id, self._address, self._heartbeat_timeout)
         opinion = replace(
             self._opinion(health, own_address, logs),
@@ -287,7 +302,7 @@ class VaultAdapter(Adapter):
             self._intervals.reset()
             self._servers, self._metrics, self._autopilot, self._is_settled = None, None, None, False
             if error.reason != "timeout":
-                self._failed_forwarding = None
+                self._forwarded_read, self._failed_forwarding = ForwardedRead(), None
                 self._active_term, self._terms = 0, Terms()
             if error.reason in {"sealed", "refused"}:
                 self._seal.forget_failure()
@@ -295,7 +310,8 @@ class VaultAdapter(Adapter):
                 await self._update_seal(api, is_active=False)
             raise
         self.product = Product(health.product, version_or_empty(health.version), self.product.auto_unseal)
-        own = health.ha_state, self._active, self._failed.get(CONFIGURATION), self._is_settled
+        failures = self._failed.get(CONFIGURATION), self._forwarded_read.failure
+        own = health.ha_state, self._active, failures, self._is_settled
         is_well = self.situation.is_well and self._is_settled
         self._pace.begin((own, self.situation.summary), is_well=is_well, backs_off=api.backs_off)
         return health
@@ -360,21 +376,44 @@ class VaultAdapter(Adapter):
             self._leads = role is Role.LEADER
         return _Leadership(role, named.node_id, named.address)
 
+    def _test_forwarding(self, api: Api, health: Health, leader: Leader | None) -> None:
+        """Send a forwarded read if a standby does not report that it can forward. Name what stays unknown."""
+        is_unproven = health.standby and not health.ha_connection_healthy
+        active = self._forwarded_read.active_address if leader is None else leader.address
+        if not is_unproven or active != self._forwarded_read.active_address:
+            self._forwarded_read = ForwardedRead(active)
+        if is_unproven and not health.is_dr_secondary:
+            self._forwarded_read.send_if_due(api.without(NO_FORWARDING), self._pace)
+        hint = _NO_REDIRECT_TEST if api.is_socket else ""
+        if health.standby and health.ha_connection_healthy is None:
+            if health.is_dr_secondary:
+                hint = _NO_READ_ON_SECONDARY
+            elif self._forwarded_read.is_refused:
+                hint = _NO_FORWARDED_READ
+        self._set_hint(FORWARDING, hint)
+
     def _with_forwarding(
         self, raft: _Leadership, api: Api, health: Health, leader: Leader | None, now: float
     ) -> _Leadership:
         """Add what the forwarding of requests shows. It decides about the leader if ``raft`` can't tell."""
-        failure = self._failed.get(CONFIGURATION)
-        has_no_active = self._names_no_active(leader, health) or failure == NO_ACTIVE
-        redirects = failure == "redirect" and not health.is_dr_secondary
+        failures = self._failed.get(CONFIGURATION), self._forwarded_read.failure
+        has_no_active = self._names_no_active(leader, health) or NO_ACTIVE in failures
+        redirects = "redirect" in failures and not health.is_dr_secondary
         fails = has_no_active or redirects or health.ha_connection_healthy is False
         if not fails or raft.leader_id == "" or not health.standby:
             self._failed_forwarding = None
         elif leader is not None:
             period = self._period_with(leader, now)
             reporting = self.situation.reporting_leader
-            if address := period.followed_address(leader, reporting, now, has_no_active=has_no_active):
-                are_lost = has_no_active or period.redirect_fails(api, leader, now)
+            address = period.followed_address(leader, reporting, now, has_no_active=has_no_active)
+            # A standby that reads the members by itself names the leader of its own Raft.
+            if raft.leader_address == leader.address and period.outlasts_election(
+                self._heartbeat_timeout, now
+            ):
+                address = address or raft.leader_address
+            if address:
+                url = leader.leader_address or self._forwarded_read.redirect_url
+                are_lost = has_no_active or period.redirect_fails(api, url, now)
                 leader_id = id_at(address, self.situation.servers)
                 return _Leadership(
                     Role.FOLLOWER, leader_id, address, cannot_forward=True, requests_fail=are_lost

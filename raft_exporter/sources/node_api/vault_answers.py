@@ -67,7 +67,7 @@ class Health(Struct, frozen=True):
     removed_from_cluster: bool = False
     cluster_id: Annotated[str, Meta(pattern=r"\A[ -~]{0,256}\Z")] = ""
     ha_connection_healthy: bool | None = None
-    """Whether the active node answered in the last ten seconds. Only a Vault standby reports it."""
+    """Whether the active node answered in the last ten seconds. Only standbys of Vault 1.19+ report it."""
 
     @property
     def ha_state(self) -> tuple[object, ...]:
@@ -287,9 +287,14 @@ def member_logs(found: Autopilot, age: float) -> list[MemberLog]:
     ]
 
 
+def finds_no_active(answer: HttpAnswer) -> bool:
+    """Return whether a standby answers that it knows no node to which it could forward the request."""
+    return answer.status == 500 and b"active cluster node not found" in answer.body[:1024]
+
+
 def servers_in(answer: HttpAnswer) -> Servers:
     """Return the members in a response. NodeError if there are none."""
-    if answer.status == 500 and b"active cluster node not found" in answer.body[:1024]:
+    if finds_no_active(answer):
         raise NodeError(NO_ACTIVE, f"{CONFIGURATION}: the cluster has no active node")
     if answer.status != 200:
         reason = {403: "permission", 404: "not_found"}.get(answer.status, "status")

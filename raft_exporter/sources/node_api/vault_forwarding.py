@@ -1,7 +1,7 @@
-"""Tells a Vault standby that can't forward requests from one that has no leader.
+"""Tests whether a standby of Vault or OpenBao can forward requests, and whether it has a leader if it can't.
 
-Both redirect their clients, and both still name the last active node. A standby does not report its Raft
-state. So it has no leader, unless there is evidence for one from after the forwarding failed.
+A standby without a leader redirects its clients too, and still names the last active node. So it needs
+evidence of a leader from after the forwarding failed.
 """
 
 from __future__ import annotations
@@ -9,16 +9,31 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Collection
+from http import HTTPStatus
 from typing import Final
 
 from raft_exporter.cluster.states import NEVER
-from raft_exporter.runtime.errors import NodeError
+from raft_exporter.runtime.errors import NodeError, RedirectError
 from raft_exporter.runtime.tasks import start_once
+from raft_exporter.sources.node_api.adapter import FORWARDING
 from raft_exporter.sources.node_api.client import Api
-from raft_exporter.sources.node_api.pace import ReportingLeader
+from raft_exporter.sources.node_api.pace import Pace, ReportingLeader
 from raft_exporter.sources.node_api.throttle import PATIENT
-from raft_exporter.sources.node_api.vault_answers import Leader, ask_health
+from raft_exporter.sources.node_api.vault_answers import (
+    AUTOPILOT,
+    NO_ACTIVE,
+    Leader,
+    ask_health,
+    finds_no_active,
+)
 
+_READ_PAUSE: Final = 20
+"""Turns between two forwarded reads. The servers audit each one."""
+_REFUSED_PAUSE: Final = 60
+_READ_PATIENCE: Final = 40.0
+"""Seconds. If its packets are dropped, a standby holds a request for up to 30 s, and then redirects it."""
+_FORGETS_LEADER: Final = 3
+"""HeartbeatTimeouts within which a follower stops naming a leader that sends no heartbeats."""
 _NOTICE: Final = 2.0
 """Seconds that the leader's sidecar needs to notice a closed port, or the end of the leadership."""
 _COMMITS: Final = 3
@@ -31,6 +46,45 @@ _REDIRECT_PAUSE: Final = 5.0
 """Seconds between two tests of the redirect, and the timeout of each."""
 _NO_ACTIVE_THERE: Final = {"refused", "unreachable", "timeout", "sealed", "not_initialized", "removed"}
 """After other errors, such as an untrusted certificate, the redirect may work for a client."""
+
+
+class ForwardedRead:
+    """Sends a read that only the active node answers, in the background. It is for one active node.
+
+    A read that hangs proves nothing, because the active node can be the cause. The last result then stays.
+    """
+
+    def __init__(self, active_address: str = "") -> None:
+        self.active_address = active_address
+        self.failure = ""
+        """``redirect`` or ``NO_ACTIVE`` if the standby did not forward the last read. Otherwise empty."""
+        self.redirect_url = ""
+        """The API to which it redirected that read. ``redact_addresses`` does not hide it."""
+        self.is_refused = False
+        """The token lacks the permission. A standby can refuse that without asking the active node."""
+        self._sent: asyncio.Task[None] | None = None
+        self._hangs = False
+
+    def send_if_due(self, api: Api, pace: Pace) -> None:
+        """Send the read, unless one is open. After a failure, it is due more often for a while."""
+        is_open = self._sent is not None and not self._sent.done()
+        usual = _REFUSED_PAUSE if self.is_refused else _READ_PAUSE
+        pause = 1 if self._hangs else usual
+        if not is_open and pace.is_due(FORWARDING, pause, hurries=bool(self.failure)):
+            self._sent = start_once(PATIENT, self._read(api.patient(_READ_PATIENCE)))
+
+    async def _read(self, api: Api) -> None:
+        self._hangs = False
+        try:
+            answer = await api.get(AUTOPILOT)
+        except RedirectError as error:
+            self.failure, self.redirect_url = error.reason, error.location.partition(AUTOPILOT)[0]
+        except NodeError as error:
+            self._hangs = error.reason == "timeout"
+        else:
+            if answer.status != HTTPStatus.TOO_MANY_REQUESTS:
+                self.failure, self.redirect_url = NO_ACTIVE if finds_no_active(answer) else "", ""
+                self.is_refused = answer.status == HTTPStatus.FORBIDDEN
 
 
 class FailedForwarding:
@@ -66,10 +120,14 @@ class FailedForwarding:
         awaits_report = reporting is not None and not self._names_member  # only that names the leader
         return self.active_address if keeps_committing and not (has_no_active or awaits_report) else ""
 
-    def redirect_fails(self, api: Api, active: Leader, now: float) -> bool:
-        """Return whether the redirect led to no active node. The test has no token, and blocks no turn."""
+    def outlasts_election(self, heartbeat_timeout: float, now: float) -> bool:
+        """Return whether the standby's own Raft would have given up a leader that failed at the beginning."""
+        return now - self._began >= _FORGETS_LEADER * heartbeat_timeout
+
+    def redirect_fails(self, api: Api, url: str, now: float) -> bool:
+        """Return whether ``url`` led to no active node. The test has no token, and blocks no turn."""
         is_due = now - self._tested_at >= _REDIRECT_PAUSE and (self._test is None or self._test.done())
-        if is_due and active.leader_address and (there := api.at(active.leader_address, _REDIRECT_PAUSE)):
+        if is_due and url and (there := api.at(url, _REDIRECT_PAUSE)):
             self._test, self._tested_at = start_once(PATIENT, self._follow_redirect(there)), now
         return self._redirect_fails
 

@@ -127,6 +127,7 @@ class Direct(Api):
     def __init__(self, answers, timeout=PATIENCE):
         self._url = "http://127.0.0.1"
         self._headers = {}
+        self.is_socket = False
         self.timeout = timeout
         self.requests = []
         self._answers = answers

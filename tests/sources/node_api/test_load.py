@@ -40,6 +40,7 @@ from tests.sources.node_api.test_vault import (
 )
 
 WELL = Situation("all online", is_well=True, sees_logs=True, sees_main_loop=True)
+FORWARDS = health(ha_connection_healthy=True)
 OK, LIMITED = HttpAnswer(200, "", b""), HttpAnswer(429, "", b"")
 
 
@@ -63,23 +64,29 @@ async def audited(node, turns, count):
     ("node", "situation", "expected"),
     [
         (active(), WELL, {CONFIGURATION: 12, METRICS: 2, AUTOPILOT: 2}),
-        (standby(), WELL, {CONFIGURATION: 2, METRICS: 2}),
-        (standby(), replace(WELL, sees_logs=False), {CONFIGURATION: 2, METRICS: 2, AUTOPILOT: 12}),
+        (standby(health=FORWARDS), WELL, {CONFIGURATION: 2, METRICS: 2}),
+        (standby(), WELL, {CONFIGURATION: 2, METRICS: 2, AUTOPILOT: 3}),
         (
-            standby(configuration=returns(configuration(nonvoter="n3"))),
+            standby(health=FORWARDS),
+            replace(WELL, sees_logs=False),
+            {CONFIGURATION: 2, METRICS: 2, AUTOPILOT: 12},
+        ),
+        (
+            standby(health=FORWARDS, configuration=returns(configuration(nonvoter="n3"))),
             WELL,
             {CONFIGURATION: 2, METRICS: 2, AUTOPILOT: 2},
         ),
-        (standby(), replace(WELL, is_well=False), {CONFIGURATION: 2, METRICS: 2}),
+        (standby(), replace(WELL, is_well=False), {CONFIGURATION: 2, METRICS: 2, AUTOPILOT: 3}),
         (
             standby(configuration=DENIED, metrics=DENIED, autopilot=DENIED),
             replace(WELL, sees_logs=False),
-            {CONFIGURATION: 2, METRICS: 2, AUTOPILOT: 2, VaultAdapter.whoami_path: 2},
+            {CONFIGURATION: 2, METRICS: 2, AUTOPILOT: 3, VaultAdapter.whoami_path: 2},
         ),
     ],
     ids=[
         "active",
         "standby",
+        "a standby that needs the forwarding test",
         "a member without sidecar",
         "a non-voter",
         "a lasting problem",
@@ -107,7 +114,7 @@ async def test_a_new_field_that_keeps_changing_adds_no_audited_requests(monkeypa
         echo_duration_ms: int = 0
 
     def changing(request):
-        return health(echo_duration_ms=len(node.headers))(request)
+        return health(ha_connection_healthy=True, echo_duration_ms=len(node.headers))(request)
 
     monkeypatch.setattr(vault_answers, "_HEALTH", Decoder(Extended))
     node = standby(health=changing)
