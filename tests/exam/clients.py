@@ -1,6 +1,7 @@
 """Raft works, but the clients get something else: requests that fail, or servers with different data."""
 
 import json
+import re
 import time
 from contextlib import contextmanager
 
@@ -13,6 +14,7 @@ from tests.lab.timeline import Span
 from tests.lab.waiting import require
 
 _MOST = "Most servers can't forward requests.*The leader itself works"
+_CLOSED_PORT = 8199
 
 
 def _without_forwarding(exam, followers):
@@ -29,6 +31,34 @@ def followers_cannot_forward(exam):
         _without_forwarding(exam, followers),
     ):
         named()
+
+
+def _restart_with(exam, settings):
+    """Restart each server with its new settings, the leader last."""
+    for server in (*exam.cluster.followers(), exam.cluster.leader()):
+        allowed = exam.is_safe(server, judge.CATCH_UP + judge.YES_WITHIN)
+        with exam.away(server):
+            exam.stop(server, allowed=allowed)
+            server.settings |= settings[server]
+            exam.start(server)
+        exam.until_healthy()
+
+
+def standbys_cannot_forward(exam):
+    """Raft works, but no standby can forward, and its redirect leads to a closed port."""
+    cluster = exam.cluster
+    usual = {each: {"api_addr": each.settings["api_addr"]} for each in cluster.servers}
+    _restart_with(exam, {each: {"api_addr": f"{each.scheme}://{each.host}:{_CLOSED_PORT}"} for each in usual})
+    standbys, began = cluster.followers(), time.time()
+    with (
+        outage(exam, f"{names(standbys)} can't forward", _MOST) as named,
+        _without_forwarding(exam, standbys),
+    ):
+        named()
+    pages = [each for each in judge.new_notifications(exam.history, began) if each.severity == "critical"]
+    if not any(re.search(_MOST, f"{each.summary} {each.description}") for each in pages):
+        exam.complain("no page says that the standbys can't forward")
+    _restart_with(exam, usual)
 
 
 def follower_cannot_forward(exam):
