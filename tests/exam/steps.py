@@ -143,6 +143,7 @@ STEPS = {
         clients.old_servers_return, splits=True, stops=2, shrinks=True, needs="has_seal unseal_keys token"
     ),
     "followers-cannot-forward": Kind(clients.followers_cannot_forward, stops=0, needs="token gossip_port"),
+    "standbys-cannot-forward": Kind(clients.standbys_cannot_forward, stops=2, needs="has_seal token"),
     "follower-cannot-forward": Kind(clients.follower_cannot_forward, stops=0, needs="token no_promotions"),
     "leader-advertises-loopback": Kind(clients.leader_advertises_loopback, stops=2, needs="can_stay_active"),
     "same-id-twice": Kind(outages.same_id_twice, needs="has_seal unseal_keys"),
