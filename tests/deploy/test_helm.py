@@ -1,6 +1,7 @@
 """deploy/helm: lint and render the chart with Helm, and compare it with the other examples."""
 
 import json
+import os
 import re
 import subprocess
 from pathlib import Path
@@ -107,7 +108,7 @@ def service(tmp_path):
 
 def sidecar_pod(helm: str, service: Path, *, native: bool = False, **values: object) -> Resource:
     off = {part: {"enabled": False} for part in PARTS}
-    sidecar = {"image": "registry.example.org/raft-exporter:0.3.0"} | values
+    sidecar = {"image": f"registry.example.org/raft-exporter:{__version__}"} | values
     given: Values = {"native": native, "sidecar": sidecar}
     return of_kind(rendered(helm, given | {"raft-exporter": off}, service), "Pod")
 
@@ -235,7 +236,7 @@ def test_the_suggested_configuration_has_the_paths_of_the_secret(helm, service):
 
 
 def test_the_template_creates_the_sidecar_of_the_example(helm, service):
-    pod = sidecar_pod(helm, service, config="orders", secret="orders", store="data")
+    pod = sidecar_pod(helm, service, config="orders", secret="orders", store="data", restartTime="5m")
     kubernetes_validate.validate(pod, OLDEST, strict=True)
     assert list(violations(pod["spec"])) == []
     _, in_chart = pod["spec"]["containers"]
@@ -259,6 +260,63 @@ def test_the_sidecar_has_a_restart_time_and_no_hook(helm, service, parameters, v
     _, sidecar = sidecar_pod(helm, service, config="orders", **parameters)["spec"]["containers"]
     assert sidecar["env"] == [{"name": "RAFT_EXPORTER_RUN_RESTART_TIME", "value": value}]
     assert "lifecycle" not in sidecar
+
+
+def with_fake_exporter(command, folder, script, variables=()):
+    """Run a command of the container with a shell script as raft-exporter, and return its output."""
+    program = folder / "raft-exporter"
+    program.write_text(f"#!/bin/sh\n{script}\n")
+    program.chmod(0o755)
+    environment = {"PATH": f"{folder}:{os.defpath}"} | {each["name"]: each["value"] for each in variables}
+    return subprocess.check_output(command, env=environment, text=True, timeout=60)
+
+
+@pytest.mark.parametrize(
+    ("parameters", "text", "variable"),
+    [
+        ({}, "cluster:\n  restart_time: 20m\n", ""),
+        ({}, "cluster: {name: orders, restart_time: 20m}\n", ""),
+        ({}, '{"cluster": {"restart_time": "20m"}}', ""),
+        ({}, "cluster:\n  name: orders # restart_time: 20m\n", "5m"),
+        ({}, None, "5m"),
+        ({"restartTime": "7m"}, "cluster:\n  restart_time: 20m\n", "7m"),
+    ],
+    ids=["block", "flow", "JSON", "a comment", "no ConfigMap", "the parameter"],
+)
+def test_the_default_restart_time_does_not_override_the_config_map(
+    helm, service, tmp_path, parameters, text, variable
+):
+    _, sidecar = sidecar_pod(helm, service, config="orders", **parameters)["spec"]["containers"]
+    file = tmp_path / "raft-exporter.yml"
+    if text is not None:
+        file.write_text(text)
+    command = [word.replace(sidecar["args"][-1], str(file)) for word in sidecar["command"]]
+    script = 'echo "$RAFT_EXPORTER_RUN_RESTART_TIME"; kill $PPID; exec sleep 60'  # the loop ends both
+    assert with_fake_exporter(command, tmp_path, script, sidecar["env"]) == f"{variable}\n"
+
+
+@pytest.mark.parametrize(
+    ("version", "has_hook"),
+    [
+        *((each, True) for each in (":0.4.0", ":v0.3.0", ":stable", f"@sha256:{'1' * 64}", "")),
+        *((each, False) for each in (":0.5.0", ":v0.10.1-2", ":1.0.0", f":0.5.0@sha256:{'1' * 64}")),
+    ],
+)
+def test_an_image_that_may_lack_the_restart_time_gets_the_hook(helm, service, version, has_hook):
+    image = f"registry.example.org:5000/raft-exporter{version}"
+    pod = sidecar_pod(helm, service, config="orders", image=image)
+    kubernetes_validate.validate(pod, OLDEST, strict=True)
+    assert ("lifecycle" in pod["spec"]["containers"][1]) is has_hook
+
+
+@pytest.mark.parametrize("has_restart_time", [False, True])
+def test_the_hook_starts_a_maintenance_only_without_a_restart_time(helm, service, tmp_path, has_restart_time):
+    _, sidecar = sidecar_pod(helm, service, config="orders", image="raft-exporter")["spec"]["containers"]
+    usage = printed("run", "--help") if has_restart_time else "--listen"
+    (tmp_path / "usage").write_text(usage)
+    script = f'if [ "$*" = "run --help" ]; then cat {tmp_path}/usage; else echo "$@"; fi'
+    ran = with_fake_exporter(sidecar["lifecycle"]["preStop"]["exec"]["command"], tmp_path, script)
+    assert ran == ("" if has_restart_time else "maintenance start --wait 20s --for 10m --author kubernetes\n")
 
 
 def test_a_sidecar_with_args_needs_no_configuration(helm, service):

@@ -5,7 +5,7 @@ The container of the sidecar, for the pod of a node. Parameters:
   config        the ConfigMap with raft-exporter.yml (required without args)
   secret        a Secret with the tokens, mounted at /etc/raft-exporter/secrets
   store         the name of a volume for the database, mounted at /var/lib/raft-exporter
-  restartTime   how long a pod may be away without a notification; default: 5m. It overrides the configuration file.
+  restartTime   how long a pod may be away without a notification; default: cluster.restart_time of the ConfigMap, or 5m
   resources     the resources of the container
 The pod also needs the volumes of raft-exporter.sidecarVolumes, with the same parameters, and the label raft-cluster.
 */}}
@@ -15,7 +15,11 @@ The pod also needs the volumes of raft-exporter.sidecarVolumes, with the same pa
   command: # restart the sidecar inside its container: a container that exits makes the pod unready
     - sh
     - -c
-    - trap 'kill $!; wait; exit 0' TERM; while :; do raft-exporter "$@" & wait $!; echo "exit code $?"; sleep 180 & wait $!; done
+    - >-
+      {{- if not (or .restartTime .args) }}
+      grep -qs '^[^#]*restart_time' /etc/raft-exporter/config/raft-exporter.yml && unset RAFT_EXPORTER_RUN_RESTART_TIME;
+      {{- end }}
+      trap 'kill $!; wait; exit 0' TERM; while :; do raft-exporter "$@" & wait $!; echo "exit code $?"; sleep 180 & wait $!; done
     - raft-exporter
   args:
     - run
@@ -32,6 +36,16 @@ The pod also needs the volumes of raft-exporter.sidecarVolumes, with the same pa
     - name: raft-exporter
       containerPort: 19641
   {{- /* No probes: one that fails makes the pod unready. */}}
+  {{- /* Versions before 0.5.0 have no restart time. Unless the tag rules them out, the hook asks the program. */}}
+  {{- if not (regexMatch `:v?(0\.([5-9]|[1-9][0-9]+)|[1-9][0-9]*\.[0-9]+)\.[0-9]+[^/]*$` .image) }}
+  lifecycle:
+    preStop: # without a restart time, mute the alerts about this node until its new pod is online, for at most 10 minutes
+      exec:
+        command:
+          - sh
+          - -c
+          - raft-exporter run --help | grep -q -e --restart-time || exec raft-exporter maintenance start --wait 20s --for 10m --author kubernetes
+  {{- end }}
   resources:
     {{- if .resources }}
     {{- toYaml .resources | nindent 4 }}
