@@ -219,6 +219,16 @@ def test_a_sidecar_that_never_started_is_reported(scenario, run):
     run(scenario)
 
 
+def test_a_sidecar_that_never_started_is_reported_beside_a_known_one_that_is_down(scenario, run):
+    cluster = scenario.cluster()
+    cluster.stop("n2", range(2000))
+    cluster.stop("n3", range(240, 2000))
+    unknown = sidecar_down("n2", "n2:19641", peer="", via="")
+    scenario.fires(240, "RaftExporterDown", unknown)
+    scenario.fires(420, "RaftExporterDown", unknown, sidecar_down("n3"))
+    run(scenario)
+
+
 def test_other_targets_and_hosts_that_left_the_cluster_raise_no_alert(scenario, run):
     cluster = scenario.cluster()
     scenario.add("up", {"cluster": "orders", "job": "raft", "instance": "web:80"}, 0)

@@ -279,14 +279,19 @@ spec:
             raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness
           )
         )
-        or on (cluster, namespace, job)
+        or on (cluster, namespace, job, instance)
         (
-          # Otherwise: a target with an unknown member is down, and some member has no sidecar.
+          # A target with an unknown member is down, and some member has neither a sidecar nor this alert.
           group by (cluster, namespace, job, instance, raft_member) (
             label_replace(up == 0, "raft_member", "$1", "pod", "(.+)")
           )
           and on (cluster, namespace, job)
-          (raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness)
+          (
+            raft_cluster_peer > 0
+            unless on (cluster, namespace, raft_peer) raft_cluster_witness
+            unless on (cluster, namespace, raft_peer)
+            label_replace(ALERTS{alertname="RaftExporterDown"}, "raft_peer", "$1", "peer", "(.+)")
+          )
         )
       for: 1m
       labels:
