@@ -283,16 +283,14 @@ def with_fake_exporter(command, folder, script, variables=()):
     ],
     ids=["block", "flow", "JSON", "a comment", "no ConfigMap", "the parameter"],
 )
-def test_the_default_restart_time_does_not_override_the_config_map(
-    helm, service, tmp_path, parameters, text, variable
-):
+def test_the_default_restart_time_does_not_override_the_config_map(helm, service, parameters, text, variable):
     _, sidecar = sidecar_pod(helm, service, config="orders", **parameters)["spec"]["containers"]
-    file = tmp_path / "raft-exporter.yml"
+    file = service.parent / "raft-exporter.yml"
     if text is not None:
         file.write_text(text)
     command = [word.replace(sidecar["args"][-1], str(file)) for word in sidecar["command"]]
     script = 'echo "$RAFT_EXPORTER_RUN_RESTART_TIME"; kill $PPID; exec sleep 60'  # the loop ends both
-    assert with_fake_exporter(command, tmp_path, script, sidecar["env"]) == f"{variable}\n"
+    assert with_fake_exporter(command, file.parent, script, sidecar["env"]) == f"{variable}\n"
 
 
 @pytest.mark.parametrize(
