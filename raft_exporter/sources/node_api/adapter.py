@@ -42,6 +42,8 @@ _MIN_HEARTBEAT_TIMEOUT, _MAX_HEARTBEAT_TIMEOUT = 0.005, 600.0
 NO_SETTING: Final = "no setting adds it: the server does not report it"
 FORWARDING: Final = "forwarding test"
 """The key of the hint that says why the sidecar can't tell whether its node forwards requests."""
+PROMOTIONS: Final = "promotions"
+"""The key of the hint that the server does not report which non-voters are meant to vote."""
 _JSON: Final = ("application/json",)
 _REASONS: Final = {401: "permission", 403: "permission", 404: "not_found"}
 NO_CONFIG: Final = NodeConfig()
@@ -79,6 +81,12 @@ class OptionalHint(str):
     """A hint about an endpoint that no health check needs. Without it, nothing fails."""
 
     __slots__ = ()
+
+
+UNKNOWN_PROMOTIONS: Final = OptionalHint(
+    "the server does not report whether its non-voters are meant to vote, so a missing promotion raises an "
+    "alert only with cluster.expected_voters"
+)
 
 
 class Product(NamedTuple):

@@ -32,8 +32,11 @@ from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.text import version_or_empty
 from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import (
+    FORWARDING,
     NO_CONFIG,
     OPTIONAL_SHARE,
+    PROMOTIONS,
+    UNKNOWN_PROMOTIONS,
     Adapter,
     Condition,
     OptionalHint,
@@ -222,14 +225,15 @@ class Agent(Adapter):
                 snapshot_threshold=own.snapshot_threshold,
                 trailing_logs=own.trailing_logs,
             )
+            has_nonvoters = any(server.suffrage is Suffrage.NONVOTER for server in self._servers)
+            is_unknown = has_nonvoters and not own.member.known_tags.promotes_all
+            self._set_hint(PROMOTIONS, UNKNOWN_PROMOTIONS if is_unknown else "")
         # A token that can't read the agent would only cause another refusal in the server log.
         leads = own is not None and role is Role.LEADER
         now = asyncio.get_running_loop().time()
         autopilot = self._autopilot.poll(api, now, leads=leads)
-        for path, hint in ((MEMBERS, self._gossip.hint), (AUTOPILOT, self._autopilot.hint)):
-            self.hints.pop(path, None)
-            if hint:
-                self.hints[path] = hint
+        self._set_hint(MEMBERS, self._gossip.hint)
+        self._set_hint(AUTOPILOT, self._autopilot.hint)
         return replace(
             opinion,
             autopilot=autopilot,
@@ -240,6 +244,8 @@ class Agent(Adapter):
     def _cannot_forward(self, api: Api, status: NodeStatus, now: float) -> bool:
         """Test the way to the leader, unless the server would refuse the read, and log that."""
         is_refused = f"{self.forwarded_path}?stale=true" in self._refused
+        hint = f"a token with {self.configuration_permission} shows whether a follower can forward requests"
+        self._set_hint(FORWARDING, OptionalHint(hint) if is_refused else "")
         follows = status.role is Role.FOLLOWER and not is_refused
         if self.refused_token:  # Nomad answers 500 to an expired token
             api = api.without(self.auth_header)

@@ -16,9 +16,11 @@ from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.text import version_or_empty
 from raft_exporter.sources.node_api.adapter import (
+    FORWARDING,
     OF_TELEMETRY,
     Adapter,
     Condition,
+    OptionalHint,
     address_of,
     basic_authentication,
     configuration,
@@ -30,6 +32,7 @@ from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.raft_stats import SUFFRAGES, GoDuration, Id, RaftAddress, RaftStats
 
 STATUS: Final = "/status"
+_NO_FORWARDING_TEST: Final = OptionalHint("the sidecar does not test whether a follower forwards requests")
 
 
 class _Leader(Struct, frozen=True):
@@ -117,6 +120,7 @@ class RqliteAdapter(Adapter):
         store, self.raft_requires_tls = found.store, found.mux.tls == "enabled"
         if store.raft is None:
             raise NodeError("status", f"{STATUS}: expected an open store, got one that is not open yet")
+        self.hints[FORWARDING] = _NO_FORWARDING_TEST
         self.data_dir = self.server_dir = store.dir
         members, servers = None, list[Server]()
         if store.nodes is not None:

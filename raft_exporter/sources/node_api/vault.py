@@ -55,6 +55,8 @@ from raft_exporter.sources.node_api.adapter import (
     FORWARDING,
     NO_CONFIG,
     OPTIONAL_SHARE,
+    PROMOTIONS,
+    UNKNOWN_PROMOTIONS,
     Adapter,
     Condition,
     OptionalHint,
@@ -305,7 +307,7 @@ class VaultAdapter(Adapter):
                 self._forwarded_read, self._failed_forwarding = ForwardedRead(), None
                 self._active_term, self._terms = 0, Terms()
             if error.reason in {"sealed", "refused"}:
-                self._seal.forget_failure()
+                self._seal.reset()
             if error.reason in {"sealed", "not_initialized"}:
                 await self._update_seal(api, is_active=False)
             raise
@@ -318,6 +320,7 @@ class VaultAdapter(Adapter):
 
     async def _update_seal(self, api: Api, *, is_active: bool) -> None:
         await self._seal.update(api, is_active=is_active)
+        self._set_hint("seal test", self._seal.hint)
         if self._seal.auto_unseal is not None:
             self.product = self.product._replace(auto_unseal=self._seal.auto_unseal)
 
@@ -542,6 +545,8 @@ class VaultAdapter(Adapter):
         has_nonvoters = self._servers is not None and not all(
             server.voter for server in self._servers.servers
         )
+        if not has_nonvoters:
+            self._set_hint(PROMOTIONS, "")
         if health.standby:
             self._autopilot = None
         if health.standby and not (needs_logs or has_nonvoters or self._missing()):
@@ -551,6 +556,8 @@ class VaultAdapter(Adapter):
             return None
         found = await self._optional(AUTOPILOT, ask_autopilot, api.without(NO_FORWARDING))
         self._autopilot = None if health.standby else found
+        if found is not None and has_nonvoters:
+            self._set_hint(PROMOTIONS, "" if found.has_node_types else UNKNOWN_PROMOTIONS)
         await self._update_moved(api, found)
         return found
 

@@ -194,6 +194,11 @@ class Autopilot(Struct, frozen=True):
         )
 
     @property
+    def has_node_types(self) -> bool:
+        """Whether it reports which members are meant to vote."""
+        return any(server.node_type for server in self.servers.values())
+
+    @property
     def in_contact(self) -> set[str]:
         """The members that have reported to the active node lately, from whichever address."""
         ages = ((server.id, parse_go_duration(server.last_contact)) for server in self.servers.values())

@@ -9,7 +9,7 @@ from msgspec import Struct
 from msgspec.json import Decoder
 
 from raft_exporter.runtime.errors import NodeError
-from raft_exporter.sources.node_api.adapter import EVERY, OPTIONAL_SHARE, read
+from raft_exporter.sources.node_api.adapter import EVERY, OPTIONAL_SHARE, OptionalHint, read
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.vault_answers import ask_seal_status
 
@@ -22,6 +22,11 @@ GAUGE_PAUSE: Final = 7
 """Turns between two requests for the gauge. The server sets it every 60 s, which is no multiple of this."""
 _FAILURE_VALID: Final = 660
 """Turns for which a failure counts without a newer result. A new active server tests after ten minutes."""
+_NO_RESULT: Final = OptionalHint(
+    "the server has not reported a test of its seal yet, so seal_failing can't fire. If this lasts for ten "
+    "minutes, check that the token has read on sys/metrics, that telemetry.prometheus_retention_time is "
+    "above 0, and that the seal does not have health_check_enabled = false"
+)
 
 
 class _Backends(Struct, frozen=True):
@@ -42,6 +47,7 @@ class Seal:
         self._wait = 0
         self._has_backend_status = True
         """Vault has this endpoint since version 1.15. OpenBao has a gauge instead."""
+        self._had_gauge = False
 
     @property
     def fails(self) -> bool:
@@ -53,14 +59,19 @@ class Seal:
         """Whether the server tests its seal, and only its metrics have the result."""
         return self._is_active and bool(self.auto_unseal) and not self._has_backend_status
 
+    @property
+    def hint(self) -> str:
+        """Why the state of the seal is unknown, or an empty text."""
+        return _NO_RESULT if self.needs_gauge and not self._had_gauge else ""
+
     def take_gauge(self, *, fails: bool | None) -> None:
         """Add what the metrics of the server say. None: they lack the gauge."""
         if self.needs_gauge and fails is not None:
-            self._fails_for = _FAILURE_VALID if fails else 0
+            self._fails_for, self._had_gauge = _FAILURE_VALID if fails else 0, True
 
-    def forget_failure(self) -> None:
-        """The server is down or sealed. If it reports its state again, it has used the seal."""
-        self._fails_for = 0
+    def reset(self) -> None:
+        """The server is down or sealed. When it is back, it has used the seal, and can be another version."""
+        self._fails_for, self._has_backend_status, self._had_gauge = 0, True, False
 
     async def update(self, api: Api, *, is_active: bool) -> None:
         """Send the requests that are due. A failure changes nothing."""

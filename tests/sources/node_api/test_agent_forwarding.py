@@ -7,6 +7,7 @@ import pytest
 from raft_exporter.cluster.evidence import ServerOpinion
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.sources.http import HttpAnswer
+from raft_exporter.sources.node_api.adapter import FORWARDING
 from raft_exporter.sources.node_api.agent_forwarding import AgentForwarding
 from raft_exporter.sources.node_api.throttle import PATIENT
 from tests.cluster.story import examples
@@ -65,3 +66,4 @@ async def test_only_a_follower_with_the_permission_tests_it(monkeypatch, system,
             opinions += (await turns()).of(ServerOpinion)
             await asyncio.gather(*(each for each in asyncio.all_tasks() if each.get_name() == PATIENT))
     assert (opinions[-1].cannot_forward, opinions[-1].requests_fail) == (fails, fails)
+    assert ("operator:read" in adapter.hints.get(FORWARDING, "")) is (system is CONSUL and bool(refused))

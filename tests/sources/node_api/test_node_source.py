@@ -95,7 +95,9 @@ async def test_the_status_is_lost_after_three_failures_and_comes_back(caplog):
         assert turns == [([], True), ([], True), ([StatusLost()], False), ([], False)]
         assert rejected(source.inputs) == {"status": 4}
         assert source.error == "/status: expected status 200, got 500 (Internal Server Error)"
-        assert [record.levelno for record in caplog.records] == [logging.INFO, logging.WARNING]
+        hint, *changes = caplog.records
+        assert (hint.levelno, hint.message) == (logging.INFO, "node endpoint not available")
+        assert [record.levelno for record in changes] == [logging.INFO, logging.WARNING]
         node.answers["/status"] = returns({"store": {}})
         await source.update()
         assert source.error == "/status: expected an open store, got one that is not open yet"

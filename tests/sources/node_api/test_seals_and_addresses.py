@@ -6,9 +6,10 @@ import pytest
 
 from raft_exporter.cluster.evidence import Role, Server, ServerOpinion
 from raft_exporter.config.schema import LoginConfig, NodeConfig
+from raft_exporter.runtime.errors import SealedError
 from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api import vault as vault_adapter
-from raft_exporter.sources.node_api.adapter import EVERY, OptionalHint, Product
+from raft_exporter.sources.node_api.adapter import EVERY, PROMOTIONS, OptionalHint, Product
 from raft_exporter.sources.node_api.gossip import MEMBERS
 from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.node_api.vault import VaultAdapter
@@ -54,6 +55,26 @@ def with_nonvoter(system, **tags):
 async def test_only_a_community_edition_means_each_server_to_vote(system, tags, waiting, expected):
     found = await opinion(system, with_nonvoter(system, expect="6", **tags))
     assert (found.future_voters, found.expected_voters) == (waiting, expected)
+
+
+@both
+@pytest.mark.parametrize(("build", "has_hint"), [("1.21.4:abc", False), ("1.21.4+ent:abc", True), ("", True)])
+async def test_a_hint_says_that_an_agent_s_non_voters_may_wait_unnoticed(system, build, has_hint):
+    assert (PROMOTIONS in (await system.turn(with_nonvoter(system, build=build))).hints) is has_hint
+
+
+@pytest.mark.parametrize(
+    ("nonvoter", "node_type", "has_hint"), [("n3", "", True), ("n3", "voter", False), ("", "", False)]
+)
+async def test_a_hint_says_that_the_autopilot_of_vault_lacks_the_node_types(nonvoter, node_type, has_hint):
+    body = vault.autopilot()
+    for server in body["data"]["servers"].values():
+        server.update({"node_type": node_type} if node_type else {})
+    node = vault.active(
+        autopilot=returns(body), configuration=returns(vault.configuration(nonvoter=nonvoter))
+    )
+    async with asking(node, VaultAdapter(), token="root") as turns:
+        assert (PROMOTIONS in (await turns(2)).hints) is has_hint
 
 
 @both
@@ -169,6 +190,31 @@ async def test_a_failure_of_the_seal_stays_until_a_test_passes(later, fails):
     assert (await last_opinion(with_gauge(7), adapter, 10)).seal_fails
     await last_opinion(later(), adapter, 10)
     assert adapter._seal.fails is fails
+
+
+@pytest.mark.parametrize(
+    ("node", "has_hint"),
+    [
+        (lambda: with_gauge(None), True),
+        (lambda: with_gauge(0), False),
+        (lambda: vault.standby(seal=TRANSIT), False),
+        (vault.active, False),
+    ],
+    ids=["no gauge", "a test has passed", "a standby", "no auto-unseal"],
+)
+async def test_a_hint_says_that_the_server_has_reported_no_test_of_its_seal(node, has_hint):
+    adapter = VaultAdapter()
+    await last_opinion(node(), adapter, 12)
+    assert ("seal_failing can't fire" in adapter.hints.get("seal test", "")) is has_hint
+
+
+async def test_a_restarted_server_is_asked_again_for_the_state_of_its_seal():
+    adapter, node = VaultAdapter(), with_gauge(None)
+    await last_opinion(node, adapter, 10)
+    with pytest.raises(SealedError):
+        await vault.turn(vault.standby(health=vault.health(503, sealed=True), seal=TRANSIT), adapter)
+    node.answers[BACKEND_STATUS] = returns({"healthy": False})
+    assert (await last_opinion(node, adapter, 10)).seal_fails
 
 
 async def test_an_older_server_with_recovery_keys_has_auto_unseal():
