@@ -95,7 +95,8 @@ class Health(Struct, frozen=True):
 class Leader(Struct, frozen=True):
     """``sys/leader``: the active node, and the indices of the requested node."""
 
-    is_self: bool
+    is_self: bool = False
+    """A standby of OpenBao 2.6 omits it."""
     leader_address: Annotated[str, Meta(max_length=512)] = ""
     """The URL to which a standby redirects."""
     leader_cluster_address: Annotated[str, Meta(max_length=512)] = ""

@@ -224,6 +224,15 @@ async def test_a_standby_that_became_active_is_asked_for_its_main_loop_at_once()
 
 STANDBYS = {
     "a standby": ({}, Role.FOLLOWER, "n1"),
+    "OpenBao 2.6 omits is_self": (
+        {
+            "leader": returns(
+                {"leader_cluster_address": "https://127.0.0.1:28301", "raft_committed_index": 33}
+            )
+        },
+        Role.FOLLOWER,
+        "n1",
+    ),
     "a DR secondary": ({"health": health(472)}, Role.FOLLOWER, "n1"),
     "a performance standby": ({"health": health(473, performance_standby=True)}, Role.FOLLOWER, "n1"),
     "without an active node": ({"health": health(474)}, Role.FOLLOWER, "n1"),
