@@ -65,5 +65,7 @@ def test_sidecars_that_are_newer_than_the_removal_do_not_say_ok_and_take_over_th
     verdict = sidecars.run(5)["n4"].verdict()
     assert (verdict.status, verdict.unknown[:30]) == ("unknown", "n5 was removed after a failure")
     assert margin(sidecars.view("n4").quorum)[0] == "4 of 4 voters online, 5 expected, quorum 3"
-    (problem,) = sidecars.run(60)["n4"].verdict().problems
+    assert not sidecars["n4"].health.findings.pending
+    sidecars.stories["n1"] = Story(*four, now=sidecars.run(12).now)
+    (problem,) = sidecars.run(65)["n4"].verdict().problems
     assert problem.text.startswith("There are 4 voters, but usually 5. Removed after a failure: n5.")

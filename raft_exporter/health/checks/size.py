@@ -50,11 +50,18 @@ def _too_small(seen: CheckInput) -> Iterator[Finding]:
     elif waiting:
         yield _after_promotion(seen, waiting, seen.about(*waiting).text("{member} {is} still waiting."))
     elif state.is_member and seen.leader.exists and arriving.isdisjoint(non_voters):
-        # A sidecar that is newer than the removal of a failed voter has no other problem for it.
-        has_failed = any(seat.failed for seat in state.roster.vacancies.values())
-        wait = _SHRINKING if voters >= FAULT_TOLERANT and not has_failed else None
+        # A sidecar that is newer than the removal of a failed voter knows only its seat.
+        failed = [peer for peer, seat in state.roster.vacancies.items() if seat.failed]
+        if any(_is_reported_offline(seen, peer) for peer in failed):
+            return
+        wait = _SHRINKING if voters >= FAULT_TOLERANT and not failed else None
         if reason := _why_more(voters, state.roster):
             yield Finding(raise_after=wait, cause=_SHRUNK, detail=_count(seen, f", but {reason}", non_voters))
+
+
+def _is_reported_offline(seen: CheckInput, peer: str) -> bool:
+    reports = seen.known.reports_within(seen.state.thresholds.gone_after).values()
+    return any(("peer_offline", peer) in received.report.checks for received in reports)
 
 
 def _after_promotion(seen: CheckInput, waiting: Sequence[str], detail: str) -> Finding:
