@@ -92,7 +92,8 @@ class Cluster(RaftCluster):
         self.leader().bootstrap()
         self.until_healthy()
         if self.variant.cleanup is not None and self.kind.cleanup_settings:
-            self.leader().set_autopilot(self.kind.cleanup_settings[self.variant.cleanup])
+            settings = self.kind.cleanup_settings[self.variant.cleanup]
+            require("the autopilot takes its settings", lambda: self.leader().set_autopilot(settings))
         for _ in range(self.variant.non_voters):
             self._add_non_voter()
         if self.variant.token:

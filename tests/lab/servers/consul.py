@@ -102,6 +102,7 @@ class OldestConsulServer(ConsulServer):
     """Consul 1.7 has other keys for TLS and tokens, and can't change the length of its log while it runs."""
 
     lacks_pre_vote = True
+    samples_main_loop = False
     trailing_logs_setting = ""
 
     def settings(self) -> dict[str, Any]:

@@ -53,6 +53,8 @@ class Server(RaftNode):
     cleanup_settings: ClassVar[dict[bool, dict[str, Any]]] = {}
     """The settings with which the autopilot removes dead servers, or keeps them."""
     has_non_voters: ClassVar[bool] = False
+    samples_main_loop: ClassVar[bool] = True
+    """Whether its metrics have the samples that hashicorp/raft 1.3.9 added."""
     lacks_pre_vote: ClassVar[bool] = False
     tokens_expire: ClassVar[bool] = True
     has_audit_log: ClassVar[bool] = False
