@@ -48,7 +48,8 @@ class Absences:
         """Until when each missing voter may only be shutting down."""
         self._voters: set[str] = set()
         self._remaining: set[str] = set()
-        """The voters of the configuration, and those of them that are not missing."""
+        self._vacant: set[str] = set()
+        """The voters of the configuration, those of them that are not missing, and those that have left."""
         self._unnamed_until = NEVER
         """When the wait of this node ends, if it is sealed or starting, and has not reported its id yet."""
         self._notifying: set[tuple[Key, frozenset[str]]] = set()
@@ -72,7 +73,7 @@ class Absences:
             if _may_wait(seen, peer)
         }
         self._voters = {member.server.id for member in seen.state.members.voters}
-        self._remaining = remaining_voters(seen)
+        self._remaining, self._vacant = remaining_voters(seen), set(seen.state.roster.vacancies)
         self._unnamed_until = seen.state.started_at + seen.sidecar.restart_time if _is_new(seen) else NEVER
         self._notifying = {_identity(each) for each in firing.values() if not self.wait_of(each, now)}
 
@@ -102,8 +103,9 @@ class Absences:
             if clock.began is not None
         )
 
-    def _enough_until(self, ends: Mapping[str, float]) -> float:
+    def _enough_until(self, missing: Mapping[str, float]) -> float:
         """Return until when the return of the voters that still wait would restore the failure tolerance."""
+        ends = {**{peer: self._notify_at.get(peer, NEVER) for peer in self._vacant}, **missing}
         voters, working = set(self._voters), self._remaining - ends.keys()
         for peer in sorted(ends, key=ends.__getitem__, reverse=True):
             voters.add(peer)

@@ -149,6 +149,15 @@ def test_a_restart_in_time_is_silent_beside_a_voter_that_has_its_ticket(is_remov
     assert "quorum_at_risk" in sent(sidecars, 5)
 
 
+def test_a_voter_that_leaves_beside_a_dead_one_has_the_restart_time_to_be_replaced():
+    sidecars = waiting(25.0, size=5)
+    sidecars.dead, sidecars.stopped = {"n5"}, {"n5"}
+    members(sidecars.run(27), N1, N2, N3, FIVE[4])
+    sidecars.dead = sidecars.stopped = {"n4", "n5"}
+    assert sent(sidecars, 22) == {"peer_offline n5"}
+    assert "quorum_at_risk" in sent(sidecars, 5)
+
+
 def test_the_page_beside_a_dead_voter_also_waits_while_it_is_unverified():
     sidecars = waiting(25.0, size=5)
     sidecars.dead, sidecars.stopped = {"n5"}, {"n5"}
