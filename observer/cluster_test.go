@@ -22,7 +22,14 @@ import (
 )
 
 // deadline is the timeout of eventually and await.
-const deadline = 15 * time.Second
+const deadline = 30 * time.Second
+
+const (
+	// quick is the HeartbeatTimeout of a single node, which can't lose its lease. It is also the tick of each observer.
+	quick = 100 * time.Millisecond
+	// patient is the HeartbeatTimeout in a cluster, and the leader's lease. A busy machine pauses a process for less.
+	patient = 5 * time.Second
+)
 
 // TestMain adds the sink to each go-metrics. The version of raft and the build tags select the one that raft reports to.
 func TestMain(m *testing.M) {
@@ -111,15 +118,13 @@ type testNode struct {
 	transport *raft.InmemTransport
 }
 
-func newTestNode(t *testing.T, id string) *testNode {
+func newTestNode(t *testing.T, id string, timeout, lease time.Duration) *testNode {
 	t.Helper()
 	config := raft.DefaultConfig()
 	config.LocalID = raft.ServerID(id)
-	config.HeartbeatTimeout = 100 * time.Millisecond
-	config.ElectionTimeout = 100 * time.Millisecond
-	config.LeaderLeaseTimeout = 50 * time.Millisecond
+	config.HeartbeatTimeout, config.ElectionTimeout, config.LeaderLeaseTimeout = timeout, timeout, lease
 	config.LogOutput = io.Discard
-	_, transport := raft.NewInmemTransport(raft.ServerAddress("addr-" + id))
+	_, transport := raft.NewInmemTransportWithTimeout(raft.ServerAddress("addr-"+id), deadline)
 	n := &testNode{id: id, fsm: &testFSM{}, transport: transport}
 	n.store, n.wrapped = &testStore{InmemStore: raft.NewInmemStore()}, WrapFSM(n.fsm)
 	var err error
@@ -127,17 +132,31 @@ func newTestNode(t *testing.T, id string) *testNode {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { n.raft.Shutdown().Error() })
+	t.Cleanup(func() {
+		n.raft.Shutdown().Error()
+		// Otherwise, the other nodes wait for the timeout of their requests when they stop.
+		go func() {
+			for rpc := range transport.Consumer() {
+				rpc.Respond(nil, raft.ErrRaftShutdown)
+			}
+		}()
+	})
 	return n
 }
 
-// newCluster starts n1..nN and returns them, the leader first.
+// newCluster starts n1..nN and returns them. n1 leads until the test starts an election.
 func newCluster(t *testing.T, size int) []*testNode {
 	t.Helper()
 	var nodes []*testNode
 	var servers []raft.Server
 	for i := range size {
-		n := newTestNode(t, fmt.Sprintf("n%d", i+1))
+		timeout, lease := patient, patient
+		if size == 1 {
+			timeout, lease = quick, quick/2
+		} else if i > 0 {
+			lease = quick // raft accepts no timeout below the lease, and a test may shorten that of a follower
+		}
+		n := newTestNode(t, fmt.Sprintf("n%d", i+1), timeout, lease)
 		nodes = append(nodes, n)
 		servers = append(servers, raft.Server{ID: raft.ServerID(n.id), Address: n.transport.LocalAddr()})
 	}
@@ -145,14 +164,18 @@ func newCluster(t *testing.T, size int) []*testNode {
 	if err := nodes[0].raft.BootstrapCluster(raft.Configuration{Servers: servers}).Error(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "every node knows one leader", func() bool {
-		leader, _ := nodes[0].raft.LeaderWithID()
-		for i, n := range nodes {
-			if address, _ := n.raft.LeaderWithID(); address != leader || address == "" {
+	if size > 1 {
+		// n1 starts an election at once, as in a transfer of the leadership.
+		request := raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
+		err := nodes[1].transport.TimeoutNow(servers[0].ID, servers[0].Address, &request, new(raft.TimeoutNowResponse))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	eventually(t, "every node knows the leader", func() bool {
+		for _, n := range nodes {
+			if _, leader := n.raft.LeaderWithID(); leader != servers[0].ID {
 				return false
-			}
-			if n.raft.State() == raft.Leader {
-				nodes[0], nodes[i] = nodes[i], nodes[0]
 			}
 		}
 		return nodes[0].raft.State() == raft.Leader
@@ -191,6 +214,7 @@ func (n *testNode) apply(t *testing.T) {
 func observe(t *testing.T, r *raft.Raft, c Config, change func(*Observer)) *Observer {
 	t.Helper()
 	s := defaults()
+	s.maxTick, s.writeTimeout = quick, deadline
 	s.backoff = backoff{first: 2 * time.Millisecond, last: 20 * time.Millisecond}
 	o, err := newObserver(r, c, s)
 	if err != nil {

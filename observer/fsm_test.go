@@ -81,7 +81,7 @@ func TestWrapperKeepsTheInterfacesAndShowsEachCall(t *testing.T) {
 }
 
 func TestFSMWithoutTheWrapperIsAnError(t *testing.T) {
-	node := newTestNode(t, "n1")
+	node := newTestNode(t, "n1", quick, quick)
 	config := node.config("")
 	config.FSM = node.fsm
 	if _, err := Start(node.raft, config); err == nil || !strings.Contains(err.Error(), "observer.WrapFSM") {

@@ -1,6 +1,15 @@
 // Package observer sends the status and observations of a hashicorp/raft node to its
 // raft-exporter sidecar, and returns the sidecar's view of the members. It never blocks Raft,
 // uses bounded memory while the sidecar is down, and reconnects automatically.
+//
+// A service needs three steps, which the example of [Start] shows:
+//
+//  1. Give [Sink] to go-metrics, once in the process. hashicorp/raft reports its heartbeats and its
+//     main loop only there. Without the sink, the sidecar may not detect a hung disk.
+//  2. Call [Start] for each Raft node, and keep the [Observer].
+//  3. Call [Observer.Stop] where the service shuts Raft down.
+//
+// [WrapFSM] also shows a blocked state machine. [Observer.Members] returns who is online.
 package observer
 
 import (
@@ -20,6 +29,8 @@ type settings struct {
 	channel int
 	// queue is the number of events that wait for the sidecar: some minutes at ten failed heartbeats a second.
 	queue int
+	// maxTick is the longest time between two "stats" messages.
+	maxTick time.Duration
 	// writeTimeout is the timeout of a write to the sidecar.
 	writeTimeout time.Duration
 	// configurationRepeat is the interval at which an unchanged configuration is sent again.
@@ -33,6 +44,7 @@ func defaults() settings {
 	return settings{
 		channel:             1024,
 		queue:               4096,
+		maxTick:             time.Second,
 		writeTimeout:        time.Second,
 		configurationRepeat: 10 * time.Second,
 		viewValid:           3 * time.Second,
@@ -42,7 +54,7 @@ func defaults() settings {
 
 // Config configures an Observer.
 type Config struct {
-	// NodeID is the server id of this node. Required.
+	// NodeID is the server id of this node, as in raft.Config.LocalID. Required.
 	NodeID string
 	// Address is the Raft address of this node, as in the Raft configuration. Required.
 	Address string
@@ -56,7 +68,8 @@ type Config struct {
 	ConfigurationIndex func() uint64
 	// Logger logs when the connection to the sidecar is established or lost. Optional.
 	Logger *slog.Logger
-	// FSM is the result of WrapFSM that was given to raft.NewRaft. Optional.
+	// FSM is the result of WrapFSM that was given to raft.NewRaft. Optional. Without it, the
+	// wrapper has no effect.
 	FSM raft.FSM
 }
 
@@ -83,6 +96,11 @@ type Observer struct {
 
 // Start registers a non-blocking observer with r and starts to send. It does not wait for
 // the sidecar, and does not fail if the sidecar is down.
+//
+// Also give [Sink] to go-metrics. Otherwise, the sidecar gets no heartbeats and no sign of the
+// main loop, and may not detect a hung disk.
+//
+// hashicorp/raft does not reveal its id or its FSM, so Start can't check that c has the same ones.
 func Start(r *raft.Raft, c Config) (*Observer, error) {
 	o, err := newObserver(r, c, defaults())
 	if err != nil {
@@ -140,8 +158,14 @@ func (o *Observer) start() {
 }
 
 // Stop stops the observer and waits until its goroutines have ended. Queued events are not
-// sent, and the channels of Watch are closed. It can be called more than once, and before or after raft.Shutdown.
+// sent, and the channels of Watch are closed. It can be called more than once, and before or after
+// raft.Shutdown. On a nil Observer, it does nothing.
+//
+// Do not stop the observer of a node that keeps running: the sidecar may report that node as down.
 func (o *Observer) Stop() {
+	if o == nil {
+		return
+	}
 	o.once.Do(func() {
 		o.stop()
 		o.running.Wait()

@@ -21,7 +21,7 @@ import (
 )
 
 func TestBadConfigIsAnError(t *testing.T) {
-	node := newTestNode(t, "n1")
+	node := newTestNode(t, "n1", quick, quick)
 	good := func() Config { return Config{NodeID: "n1", Address: "addr-n1", Socket: "unix:/nowhere/s"} }
 	for name, c := range map[string]struct {
 		change func(*Config)
@@ -173,6 +173,11 @@ func fill(o *Observer, n int) {
 	for range n {
 		o.events.put(event{at: time.Now(), kind: "failed_heartbeat", peer: strings.Repeat("p", 1000)})
 	}
+}
+
+func TestStopOfAnObserverThatWasNotStartedDoesNothing(t *testing.T) {
+	var o *Observer
+	o.Stop()
 }
 
 func TestStopAfterRaftIsShutDown(t *testing.T) {

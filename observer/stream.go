@@ -15,7 +15,6 @@ import (
 )
 
 const (
-	maxTick = time.Second
 	// eventBurst is the number of observations that are sent before a due tick is handled.
 	eventBurst = 256
 	// heartbeatsPerLine keeps lines shorter than maxLine.
@@ -164,7 +163,7 @@ func (s *stream) run(ctx context.Context) error {
 
 // tick returns the interval T of the protocol. The timeout can change while Raft runs.
 func (s *stream) tick() time.Duration {
-	return min(s.o.raft.ReloadableConfig().HeartbeatTimeout, maxTick)
+	return min(s.o.raft.ReloadableConfig().HeartbeatTimeout, s.o.maxTick)
 }
 
 var errTooLong = errors.New("message too long")

@@ -27,7 +27,7 @@ func TestConnectionBeginsWithHelloConfigurationStats(t *testing.T) {
 
 	for field, want := range map[string]any{
 		"type": "hello", "age_ms": 0.0, "stream_version": 1.0, "node_id": follower.id,
-		"address": "addr-" + follower.id, "heartbeat_timeout_ms": 100.0, "election_timeout_ms": 100.0,
+		"address": "addr-" + follower.id, "heartbeat_timeout_ms": 5000.0, "election_timeout_ms": 5000.0,
 		"groups": 1.0, "views": true,
 	} {
 		if hello[field] != want {
@@ -47,6 +47,19 @@ func TestConnectionBeginsWithHelloConfigurationStats(t *testing.T) {
 	inside := stats["stats"].(map[string]any)
 	if inside["state"] != "Follower" || inside["num_peers"] != "2" || len(inside) != len(follower.raft.Stats()) {
 		t.Errorf("stats: %v", inside)
+	}
+}
+
+func TestTickIsTheHeartbeatTimeoutButAtMostASecond(t *testing.T) {
+	for timeout, want := range map[time.Duration]time.Duration{quick: quick, patient: time.Second} {
+		node := newTestNode(t, "n1", timeout, timeout)
+		o, err := newObserver(node.raft, node.config(""), defaults())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := (&stream{o: o}).tick(); got != want {
+			t.Errorf("%s: the tick is %s, want %s", timeout, got, want)
+		}
 	}
 }
 
@@ -141,9 +154,17 @@ func TestElectionIsTold(t *testing.T) {
 	nodes[0].transport.DisconnectAll()
 	nodes[1].transport.Disconnect(nodes[0].transport.LocalAddr())
 	nodes[2].transport.Disconnect(nodes[0].transport.LocalAddr())
+	for _, n := range nodes[1:] {
+		timeouts := n.raft.ReloadableConfig()
+		timeouts.HeartbeatTimeout, timeouts.ElectionTimeout = quick, quick
+		if err := n.raft.ReloadConfig(timeouts); err != nil {
+			t.Fatal(err)
+		}
+	}
 
 	s.await(t, "the leader lost", func(l line) bool { return l.kind("leader") && l["leader_id"] == "" && l["leader_address"] == "" })
 	s.await(t, "a new leader", func(l line) bool { return l.kind("leader") && l["leader_id"] != "" && l["leader_id"] != nodes[0].id })
+	connect(nodes...) // the old leader steps down before its lease ends
 	for _, state := range []string{"Follower", "Candidate", "Leader"} {
 		s.await(t, state, func(l line) bool { return l.kind("state") && l["state"] == state })
 	}
@@ -165,7 +186,7 @@ func TestConfigurationIsToldOnChangeWithItsIndex(t *testing.T) {
 	observe(t, leader.raft, config, nil)
 	s.await(t, "the first index", func(l line) bool { return l.is("configuration") && l["index"] == 1.0 })
 
-	learner := newTestNode(t, "n9")
+	learner := newTestNode(t, "n9", patient, patient)
 	connect(append(nodes, learner)...)
 	added := leader.raft.AddNonvoter("n9", "addr-n9", 0, deadline)
 	if err := added.Error(); err != nil {
@@ -193,6 +214,7 @@ func TestUnchangedConfigurationIsToldNowAndThen(t *testing.T) {
 	rare, often := newSidecar(t), newSidecar(t)
 	observe(t, node.raft, node.config(rare.socket), nil)
 	observe(t, node.raft, node.config(often.socket), func(o *Observer) { o.configurationRepeat = time.Millisecond })
+	rare.await(t, "the first configuration", func(l line) bool { return l.is("configuration") })
 	for range 4 {
 		often.await(t, "the same configuration again", func(l line) bool { return l.is("configuration") })
 		often.forget()
@@ -364,7 +386,7 @@ func TestAgeOfTheMainLoopGrowsWhileTheStoreHangs(t *testing.T) {
 }
 
 func TestMainLoopIsUnknownWithoutSamplesOrWithSeveralGroups(t *testing.T) {
-	node := newTestNode(t, "n1")
+	node := newTestNode(t, "n1", quick, quick)
 	node.raft.Shutdown().Error()
 	o := observe(t, node.raft, node.config("unix:/nowhere/s"), nil)
 	s := &stream{o: o, sent: make([]serverEntry, 3)}

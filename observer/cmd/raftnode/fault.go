@@ -161,7 +161,7 @@ func (t *gatedTransport) isCut(target raft.ServerAddress) bool {
 		return false
 	}
 	addresses, _ := os.ReadFile(t.cut) // without the file, all connections work
-	return slices.Contains(strings.Fields(string(addresses)), string(target))
+	return slices.Contains(strings.Fields(string(addresses)), addressOf(string(target)))
 }
 
 func (t *gatedTransport) pass(id raft.ServerID, target raft.ServerAddress, request *raft.AppendEntriesRequest) error {

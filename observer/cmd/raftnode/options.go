@@ -19,6 +19,7 @@ type options struct {
 	id, raft, http string
 	store, data    string
 	transport, pem string
+	named          bool
 	bootstrap      bool
 	peers          []raft.Server
 	join           string
@@ -46,6 +47,7 @@ func parse(args []string, usage io.Writer) (options, error) {
 	flags.StringVar(&o.http, "http", "", "HTTP address, `host:port` (required)")
 	flags.StringVar(&o.transport, "transport", "plain", "protocol of the Raft port: plain, tls (mutual), or shared (with HTTP)")
 	flags.StringVar(&o.pem, "pem", "", "`file` for -transport tls, with a certificate for localhost and its key, the same on all nodes")
+	flags.BoolVar(&o.named, "named", false, "use Raft addresses without a port, such as 127.0.0.1/7001, as a message bus does")
 	flags.StringVar(&o.store, "store", "memory", "storage of the Raft log: memory or bolt")
 	flags.StringVar(&o.data, "data", "", "`directory` for -store bolt")
 	flags.BoolVar(&o.bootstrap, "bootstrap", false, "bootstrap a cluster of the -peer servers, unless the node has state")
@@ -83,6 +85,11 @@ func parse(args []string, usage io.Writer) (options, error) {
 	if flags.NArg() > 0 {
 		return o, fmt.Errorf("unexpected argument %q", flags.Arg(0))
 	}
+	if o.named {
+		for i, peer := range o.peers {
+			o.peers[i].Address = raft.ServerAddress(nameOf(string(peer.Address)))
+		}
+	}
 	return o, o.check()
 }
 
@@ -111,6 +118,8 @@ func (o *options) check() error {
 		return errors.New("-data is only used with -store bolt")
 	case o.bootstrap && o.join != "":
 		return errors.New("-bootstrap and -join exclude each other")
+	case o.named && o.join != "":
+		return errors.New("-named and -join exclude each other")
 	case o.nonvoter && o.join == "":
 		return errors.New("-nonvoter needs -join")
 	case !o.bootstrap && len(o.peers) > 0:

@@ -21,7 +21,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-const deadline = 20 * time.Second
+const deadline = 30 * time.Second
 
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
@@ -51,6 +51,12 @@ func freeAddress(t *testing.T) string {
 	return ""
 }
 
+// patient are the timeouts of a cluster that must keep its leader. A busy machine pauses a process for less.
+var patient = []string{
+	"-heartbeat-timeout", "5s", "-election-timeout", "5s", "-leader-lease-timeout", "5s", "-transport-timeout", "10s",
+}
+
+// flagsFor has short timeouts. A single voter can't lose its lease.
 func flagsFor(id, raftAddress string, more ...string) []string {
 	return append([]string{
 		"-id", id, "-raft", raftAddress, "-http", "127.0.0.1:0", "-fault", "127.0.0.1:0", "-log-level", "off",
@@ -75,7 +81,7 @@ func start(t *testing.T, args ...string) *node {
 }
 
 // startCluster bootstraps n1..n3 and returns them, the leader first.
-func startCluster(t *testing.T) []*node {
+func startCluster(t *testing.T, more ...string) []*node {
 	t.Helper()
 	var addresses, peers []string
 	for i := range 3 {
@@ -87,7 +93,12 @@ func startCluster(t *testing.T) []*node {
 	for i, address := range addresses {
 		id := fmt.Sprintf("n%d", i+1)
 		flags := append([]string{"-bootstrap", "-cut", filepath.Join(cut, id)}, peers...)
-		nodes = append(nodes, start(t, flagsFor(id, address, flags...)...))
+		nodes = append(nodes, start(t, flagsFor(id, address, append(flags, more...)...)...))
+	}
+	// n1 starts an election at once, as in a transfer of the leadership.
+	request := raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
+	if err := nodes[1].transport.TimeoutNow("n1", nodes[0].transport.LocalAddr(), &request, new(raft.TimeoutNowResponse)); err != nil {
+		t.Fatal(err)
 	}
 	return leaderFirst(t, nodes)
 }
@@ -150,7 +161,7 @@ func expect(t *testing.T, want int, method, address, path, body string) map[stri
 }
 
 func TestWritesReplicateAndFollowersNameTheLeader(t *testing.T) {
-	nodes := startCluster(t)
+	nodes := startCluster(t, patient...)
 	leader, follower := nodes[0], nodes[1]
 	put := expect(t, 200, "PUT", leader.httpAddr, "/kv/colour", "green")
 	if put["key"] != "colour" || put["index"].(float64) < 3 {
@@ -182,10 +193,21 @@ func TestWritesReplicateAndFollowersNameTheLeader(t *testing.T) {
 	expect(t, 404, "GET", leader.httpAddr, "/kv/none", "")
 }
 
+func TestNamedAddressesHaveNoPortAndReplicate(t *testing.T) {
+	leader := startCluster(t, append([]string{"-named"}, patient...)...)[0]
+	expect(t, 200, "PUT", leader.httpAddr, "/kv/a", "1")
+	for _, server := range leader.raft.GetConfiguration().Configuration().Servers {
+		if checkAddress(string(server.Address)) == nil {
+			t.Errorf("%s has a port", server.Address)
+		}
+	}
+}
+
 func TestJoinThroughAFollowerAndRemove(t *testing.T) {
-	nodes := startCluster(t)
+	nodes := startCluster(t, patient...)
 	leader, follower := nodes[0], nodes[1]
-	learner := start(t, flagsFor("n4", freeAddress(t), "-join", "http://"+follower.httpAddr+"/", "-nonvoter")...)
+	joining := append([]string{"-join", "http://" + follower.httpAddr + "/", "-nonvoter"}, patient...)
+	learner := start(t, flagsFor("n4", freeAddress(t), joining...)...)
 	suffrage := func(n *node, id string) string {
 		_, answer := call(t, "GET", n.httpAddr, "/configuration", "")
 		for _, s := range answer["servers"].([]any) {
@@ -215,7 +237,7 @@ func TestJoinThroughAFollowerAndRemove(t *testing.T) {
 }
 
 func TestTransferMovesTheLeadership(t *testing.T) {
-	nodes := startCluster(t)
+	nodes := startCluster(t, patient...)
 	old := nodes[0]
 	expect(t, 200, "POST", old.httpAddr, "/transfer", "")
 	eventually(t, "another leader", func() bool {
@@ -226,7 +248,7 @@ func TestTransferMovesTheLeadership(t *testing.T) {
 }
 
 func TestObservationsAreRecordedInOrder(t *testing.T) {
-	nodes := startCluster(t)
+	nodes := startCluster(t, patient...)
 	leader, lost := nodes[0], nodes[1]
 	if err := lost.stop(); err != nil {
 		t.Fatal(err)
@@ -317,7 +339,7 @@ func TestStalledLogHangsWritesAndNothingElse(t *testing.T) {
 
 func TestALeaderThatIsCutOffIsReplacedAndReturnsAsFollower(t *testing.T) {
 	t.Parallel()
-	nodes := startCluster(t)
+	nodes := startCluster(t) // the test holds even if the leader changes before the cut
 	old, others := nodes[0], nodes[1:]
 	var addresses []string
 	for _, n := range others {
@@ -557,11 +579,14 @@ func TestSnapshotInstallationIsSeenToBeginAndEnd(t *testing.T) {
 			Configuration: raft.EncodeConfiguration(servers), ConfigurationIndex: 1, Size: 1000,
 		}
 		failed := make(chan error)
+		rest, end := io.Pipe() // the transfer lasts until the observer has reported it
+		data := io.MultiReader(strings.NewReader("too short"), rest)
 		go func() {
 			address := raft.ServerAddress(target.options.raft)
-			failed <- sender.InstallSnapshot("n2", address, &request, new(raft.InstallSnapshotResponse), strings.NewReader("too short"))
+			failed <- sender.InstallSnapshot("n2", address, &request, new(raft.InstallSnapshotResponse), data)
 		}()
 		s.await(`"installing_snapshot":true`)
+		end.Close()
 		if err := <-failed; err == nil {
 			t.Error("half a snapshot was taken")
 		}
@@ -629,6 +654,7 @@ func TestBadFlagsAreOneLineAndExit2(t *testing.T) {
 		{"-peer", "n1=here"},
 		{"-join", "127.0.0.1:8001"},
 		{"-nonvoter"},
+		{"-named", "-join", "http://127.0.0.1:1"},
 		{"-heartbeat-timeout", "soon"},
 		{"-heartbeat-timeout", "1ms"},
 		{"-leader-lease-timeout", "2s"},

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -45,7 +46,22 @@ func listenRaft(o options) (raft.StreamLayer, error) {
 	if err != nil {
 		return nil, errors.Join(err, port.Close())
 	}
+	if o.named {
+		opened = named{opened}
+	}
 	return opened, nil
+}
+
+// named is a layer whose addresses are names. A sidecar can't probe them.
+type named struct{ raft.StreamLayer }
+
+func nameOf(address string) string { return strings.ReplaceAll(address, ":", "/") }
+func addressOf(name string) string { return strings.ReplaceAll(name, "/", ":") }
+
+func (n named) Addr() net.Addr { return &net.UnixAddr{Name: nameOf(n.StreamLayer.Addr().String())} }
+
+func (n named) Dial(name raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	return n.StreamLayer.Dial(raft.ServerAddress(addressOf(string(name))), timeout)
 }
 
 // withTLS adds mutual TLS. All nodes have the same certificate, and trust only that one.
