@@ -6,10 +6,36 @@ import (
 	"io"
 	"log"
 
+	metrics "github.com/armon/go-metrics"
 	"github.com/hashicorp/raft"
 
 	"github.com/raft-exporter/raft-exporter/observer"
 )
+
+// A service without metrics of its own. One that already calls metrics.NewGlobal adds the sink to that call,
+// in a metrics.FanoutSink.
+func ExampleStart() {
+	// 1. Give the sink to go-metrics, once in the process. Without a build tag, observer.Sink() is the same sink.
+	metricsConfig := metrics.DefaultConfig("")
+	metricsConfig.EnableRuntimeMetrics = false
+	if _, err := metrics.NewGlobal(metricsConfig, observer.SinkFor[metrics.Label]()); err != nil {
+		log.Fatal(err)
+	}
+
+	node := startRaft("n1")
+
+	// 2. Start the observer, and keep it for as long as the node runs.
+	o, err := observer.Start(node, observer.Config{NodeID: "n1", Address: "n1"})
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	// 3. Stop the observer where you stop Raft.
+	o.Stop()
+	if err := node.Shutdown().Error(); err != nil {
+		log.Fatal(err)
+	}
+}
 
 // workers returns the members that get background jobs, such as building reports. A wrong answer only costs a retry.
 func workers(view observer.View) []raft.ServerID {

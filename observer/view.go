@@ -31,12 +31,31 @@ const (
 	Offline State = "offline"
 )
 
+// The values of Member.Reason, as in the sidecar's API. A later sidecar may send other values.
+const (
+	ReasonNoEvidence         = "no_evidence"
+	ReasonJoined             = "joined"
+	ReasonRestored           = "restored"
+	ReasonIsolated           = "isolated"
+	ReasonFresh              = "fresh"
+	ReasonInstallingSnapshot = "installing_snapshot"
+	ReasonRefused            = "refused"
+	ReasonProcessGone        = "process_gone"
+	ReasonRecovering         = "recovering"
+	ReasonMainLoopSilent     = "main_loop_silent"
+	ReasonProcessSilent      = "process_silent"
+	ReasonBadAnswer          = "bad_answer"
+	ReasonHeardByOthers      = "heard_by_others"
+	ReasonSilent             = "silent"
+	ReasonSilentForAll       = "silent_for_all"
+)
+
 // Member is a server of the Raft configuration, with its state.
 type Member struct {
 	raft.Server
 	// State is the detected state, or the state of an operator's override.
 	State State
-	// Reason is the reason for the detected state, as in the sidecar's API, such as "refused".
+	// Reason is the reason for the detected state, such as ReasonRefused. It is empty in a stale view.
 	Reason string
 	// Since is when the detected state began.
 	Since time.Time

@@ -22,7 +22,7 @@ type service struct {
 
 func open(id, address string) (*service, error) {
 	// 1. Give the sink to go-metrics, once in the process.
-	metricsConfig := metrics.DefaultConfig("my-service")
+	metricsConfig := metrics.DefaultConfig("")
 	metricsConfig.EnableRuntimeMetrics = false
 	if _, err := metrics.NewGlobal(metricsConfig, observer.Sink()); err != nil {
 		return nil, err

@@ -5,6 +5,7 @@ import re
 
 import pytest
 
+from raft_exporter.cluster.states import Reason
 from tests.lab.programs import find
 from tests.observer.go_module import OBSERVER, ROOT, SERVICE, TAG, heartbeats, run
 
@@ -39,7 +40,10 @@ def create(folder, raft, own_metrics=None):
 
 
 def add_observer(folder, program):
-    run(folder, "sh", "-ec", block("sh"), CHECKOUT=str(ROOT))
+    (folder / "third_party").mkdir()
+    (folder / "third_party/raft-exporter").symlink_to(ROOT)
+    run(folder, "sh", "-ec", block("sh"))
+    assert str(ROOT) not in (folder / "go.mod").read_text()
     (folder / "main.go").write_text(program)
     run(folder, "go", "mod", "tidy")
 
@@ -56,6 +60,15 @@ def program_with(metrics, sink):
 
 def test_the_readme_has_the_whole_example():
     assert block("go") == EXAMPLE
+
+
+def test_the_module_has_the_licence_of_the_project():
+    assert (ROOT / "observer/LICENSE").read_bytes() == (ROOT / "LICENSE").read_bytes()
+
+
+def test_each_reason_has_a_constant():
+    source = (ROOT / "observer/view.go").read_text()
+    assert set(re.findall(r'^\tReason\w+ += "(\w+)"$', source, re.MULTILINE)) == set(Reason)
 
 
 @pytest.mark.parametrize("tags", ["", TAG])

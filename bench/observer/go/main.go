@@ -122,7 +122,7 @@ func main() {
 		// The zero configuration is that of a service that never calls NewGlobal.
 		config, sink := new(metrics.Config), metrics.MetricSink(new(metrics.BlackholeSink))
 		if observed {
-			config, sink = metrics.DefaultConfig("service"), observer.Sink()
+			config, sink = metrics.DefaultConfig(""), observer.Sink()
 			config.EnableRuntimeMetrics = false
 			o := must(observer.Start(leader, observer.Config{NodeID: "0", Address: "0", Socket: "unix:" + socket, FSM: fsm.wrapped}))
 			defer o.Stop()
