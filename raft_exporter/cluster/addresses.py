@@ -3,10 +3,21 @@
 from __future__ import annotations
 
 import ipaddress
+import re
 from collections.abc import Iterable
 from functools import lru_cache
+from typing import Final
 
 from raft_exporter.cluster.evidence import Server
+
+_HOST_AND_PORT: Final = re.compile(r"(?:\[[^\[\]]+\]|[A-Za-z0-9_.-]+):(?P<port>[1-9][0-9]{0,4})")
+_MAX_PORT: Final = 65_535
+
+
+def is_portless(address: str) -> bool:
+    """Return whether an address is known, and is not ``host:port``. On a message bus, it is only a name."""
+    match = _HOST_AND_PORT.fullmatch(address)
+    return bool(address) and (match is None or int(match["port"]) > _MAX_PORT)
 
 
 @lru_cache(maxsize=1024)

@@ -152,12 +152,14 @@ class StatusLost(Struct, frozen=True, tag=True):
     """The source of the node's status disconnected.
 
     ``sealed``: the node runs, but waits to be unsealed. ``refused``: the port of its API is closed.
-    ``main_loop``: this source has also reported the main loop.
+    ``main_loop``: this source has also reported the main loop. ``observer``: the source is the observer,
+    whose connection ends with the process.
     """
 
     sealed: bool = False
     refused: bool = False
     main_loop: bool = False
+    observer: bool = False
 
 
 class ServerOpinion(Struct, frozen=True, tag=True):
@@ -369,6 +371,7 @@ class ReportedMember(Struct, frozen=True):
     ``unanswered`` means that its main loop does not answer, although its host does. ``unconnected`` is the
     time for which the probes can't connect to its Raft port, None if they can. ``never_connected``: they
     never could. ``port_answered``: its Raft port has ever answered or closed a probe of any sidecar.
+    ``gone``: it is the node of that sidecar, has no port to probe, and its process has ended.
     """
 
     peer: str
@@ -382,6 +385,7 @@ class ReportedMember(Struct, frozen=True):
     unconnected: float | None = None
     never_connected: bool = False
     port_answered: bool = False
+    gone: bool = False
 
 
 class SidecarPaused(Struct, frozen=True, tag=True):

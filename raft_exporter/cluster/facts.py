@@ -7,7 +7,7 @@ from functools import cached_property
 
 from msgspec import Struct
 
-from raft_exporter.cluster.states import NEVER, Detected, State
+from raft_exporter.cluster.states import NEVER, Detected, Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
 
 
@@ -83,6 +83,14 @@ class MemberEvidence(Struct):
     """Credible reporters without contact to the member. The member's own sidecar does not count."""
     reporters_needed: int = 1
     """The number of such reporters that confirms a failure in full."""
+    portless: bool = False
+    """Its Raft address has no port, so this sidecar can't probe it. Only then, the following fields count."""
+    awaited_since: float = NEVER
+    """Since when this node leads, and would know of an answer to its heartbeats."""
+    disconnected_at: float = NEVER
+    """When the process of this node closed the connection to its sidecar. Other members have none."""
+    reported_missing: bool = False
+    """A credible reporter should have contact with it, and has none."""
 
     @property
     def is_own_port(self) -> bool:
@@ -157,17 +165,42 @@ class Facts:
         return bool(failed) and e.reported_closed_at > self._contact_at
 
     @cached_property
+    def is_disconnected(self) -> bool:
+        """It is this node, its process has closed the connection, and no sidecar has had contact since."""
+        return self.evidence.disconnected_at > self.evidence.reported_at
+
+    @cached_property
+    def is_gone(self) -> bool:
+        """It has no port, its own sidecar has lost the connection to its process, and no sidecar hears it.
+
+        A service can also stop only its observer. Then the heartbeats go on for longer than in a shutdown.
+        """
+        e, t = self.evidence, self._limits
+        if not e.portless or self.is_heard:
+            return False
+        has_ended = e.reported_at < e.disconnected_at + t.alone_after and e.disconnected_at > NEVER
+        return e.reported_closed_at > NEVER or (has_ended and self._contact_age_of_all >= self._report_valid)
+
+    @cached_property
     def contact(self) -> Contact:
         """Who has had contact with its process within ``suspect_after``."""
         if self._now - self._contact_at < self._limits.suspect_after:
             return Contact.HERE
-        heard = self._now - self.evidence.reported_at < self._limits.suspect_after
+        heard = self._now - self.evidence.reported_at < self._report_valid
         return Contact.OTHERS if heard and not self.evidence.isolated else Contact.NONE
 
     @cached_property
     def is_heard(self) -> bool:
         """Any sidecar has had contact with its process lately."""
-        return self._now - max(self._contact_at, self.evidence.reported_at) < self._limits.suspect_after
+        is_reported = self._now - self.evidence.reported_at < self._report_valid
+        return is_reported or self._now - self._contact_at < self._limits.suspect_after
+
+    @cached_property
+    def is_heard_by_others(self) -> bool:
+        """It has no port, other sidecars have contact with it, and none misses it."""
+        e = self.evidence
+        is_missed = self.is_missed or e.reported_missing
+        return e.portless and self.contact is Contact.OTHERS and not is_missed
 
     @cached_property
     def has_recovered(self) -> bool:
@@ -186,8 +219,13 @@ class Facts:
         If other sidecars get answers, the connection of this sidecar waits for a lost packet instead. A
         stalled member stays stalled until a probe is answered: a new connection may still wait for its first
         packet.
+
+        Without a port, it hangs if its process stays connected to its own sidecar, and no sidecar hears it.
         """
         e, t = self.evidence, self._limits
+        if e.portless:
+            is_connected = e.status_at > NEVER and self._contact_age_of_all >= self._report_valid
+            return not self.is_heard and (is_connected or e.reported_unanswered_at > NEVER)
         answered_at = max(e.main_loop_at, e.process_at, e.opaque_at, e.reported_main_loop_at)
         if self.previous.state is State.STALLED:
             return self._now - answered_at >= t.suspect_after
@@ -201,13 +239,16 @@ class Facts:
         """It hangs, and the unanswered probe asked its main loop. Or its telemetry shows it."""
         e = self.evidence
         answered_at = max(e.main_loop_at, e.reported_main_loop_at)
-        stopped = e.main_loop_stopped and NEVER < answered_at <= self._now - self._limits.suspect_after
+        # Without a port, no probe shows that it still hangs when its own sidecar is gone.
+        is_shown = e.main_loop_stopped or (e.portless and self.previous.reason is Reason.MAIN_LOOP_SILENT)
+        stopped = is_shown and NEVER < answered_at <= self._now - self._limits.suspect_after
         return stopped or (self.hangs and e.asks_main_loop)
 
     @cached_property
     def host_answers(self) -> bool:
-        """Any sidecar has had an answer of its host lately."""
-        return self._now - self._host_at < self._limits.host_fresh
+        """Any sidecar has had an answer of its host lately. Without a port, its own sidecar shows a hang."""
+        is_reported = self.evidence.portless and self.hangs
+        return is_reported or self._now - self._host_at < self._limits.host_fresh
 
     @cached_property
     def is_frozen_for_long(self) -> bool:
@@ -239,16 +280,26 @@ class Facts:
         return asked and self._contact_age_of_all >= (t.gone_after if confirmed else t.alone_after)
 
     @cached_property
+    def is_silent_for_leader(self) -> bool:
+        """It has no port, answers no heartbeats, and no sidecar has had contact for long enough.
+
+        One reporter is enough: only the leader asks it, and a leader that is cut off steps down.
+        """
+        e, limit = self.evidence, self._limits.gone_after
+        asked = NEVER < e.awaited_since <= self._now - limit or e.silent_reporters > 0
+        return e.portless and asked and self._contact_age_of_all >= limit
+
+    @cached_property
     def is_asked(self) -> bool:
         """There has been time for a contact, since this sidecar watches the member or the leader changed."""
-        since = max(self._contact_at, self.evidence.armed_at)
+        since = max(self._contact_at, self.evidence.armed_at, self.evidence.awaited_since)
         return self._now - since >= self._limits.suspect_after
 
     @cached_property
     def is_expected(self) -> bool:
-        """A source should have contact with it: a probe waits, or it sent heartbeats or a status before."""
+        """A source should have contact with it: a probe waits, a heartbeat is due, or it sent a status."""
         e = self.evidence
-        heartbeats = e.heartbeats_expected and e.heartbeat_at > NEVER
+        heartbeats = (e.heartbeats_expected and e.heartbeat_at > NEVER) or e.awaited_since > NEVER
         return bool(e.unanswered) or heartbeats or e.status_at > NEVER
 
     @cached_property
@@ -265,6 +316,14 @@ class Facts:
     def is_missed(self) -> bool:
         """This sidecar should have had contact with it, and has none."""
         return self.is_asked and (self.is_replaced or self.is_expected or bool(self.evidence.refusals))
+
+    @cached_property
+    def _report_valid(self) -> float:
+        """The seconds for which a reported contact is recent.
+
+        Without probes, each contact waits up to T in the observer before a sidecar can report it.
+        """
+        return self._limits.suspect_after + (self._limits.unit if self.evidence.portless else 0.0)
 
     @cached_property
     def _heard_at(self) -> float:

@@ -8,6 +8,7 @@ from typing import Final
 from msgspec import Struct, field
 from msgspec.structs import replace
 
+from raft_exporter.cluster.addresses import is_portless
 from raft_exporter.cluster.evidence import (
     HeartbeatsAnswered,
     NodeStatus,
@@ -51,11 +52,13 @@ class HeartbeatSource(Struct, frozen=True):
     """The source that reports the heartbeats of this node.
 
     Missing heartbeats count against a member only while the source is ``up``. ``lag`` is the time in seconds
-    since it last sent anything: heartbeats from that time may be missing.
+    since it last sent anything: heartbeats from that time may be missing. ``leads_since`` is since when the
+    node leads, if the source has reported answers to its heartbeats.
     """
 
     up: bool
     lag: float = 0.0
+    leads_since: float = NEVER
 
 
 class Transition(Struct, frozen=True):
@@ -139,7 +142,12 @@ class Member:
         self.certificate_lifetime: float | None = None
         self.certificate_end: float | None = None
         """When its certificate expires. None if it has none, or if it is unknown."""
-        self.evidence = MemberEvidence(armed_at=now, grace_until=self.grace_until, contact_at=contact_at)
+        self.evidence = MemberEvidence(
+            armed_at=now,
+            grace_until=self.grace_until,
+            contact_at=contact_at,
+            portless=is_portless(self.server.address),
+        )
         """What this sidecar knows by itself. :meth:`detect` adds the rest."""
         self.probe_sign: Sign | None = None
         """Why the last probe failed, if that is known."""
@@ -157,6 +165,8 @@ class Member:
         """The last answer to a probe of its Raft port."""
         self.sealed_at = NEVER
         """When its own sidecar last answered, without a report, that it is sealed."""
+        self.heartbeat_failed_at = NEVER
+        """The first heartbeat of this leader that failed after the last contact of any sidecar."""
         self._probe_failed = False
         self._connected_at = NEVER
         self._probed_log_at = self._refused_at = self._own_sidecar_contact_at = NEVER
@@ -262,6 +272,11 @@ class Member:
         self.evidence.heartbeat_at = max(self.evidence.heartbeat_at, at)
         self._add_process_contact(self.evidence.heartbeat_at, thresholds, forgeable=forgeable)
 
+    def add_failed_heartbeat(self, at: float) -> None:
+        """Record that a heartbeat of this node failed."""
+        if not self._heartbeats_fail:
+            self.heartbeat_failed_at = at
+
     def add_stranger(self) -> None:
         """Record that a different server has its address, and discard the heartbeats from that address."""
         self.evidence.path_proven = True
@@ -269,12 +284,17 @@ class Member:
 
     def add_status(self, status: NodeStatus, at: float, thresholds: Thresholds) -> None:
         """Use a status of this node as evidence."""
-        self.evidence.status_at = at
+        self.evidence.status_at, self.evidence.disconnected_at = at, NEVER
         self._add_process_contact(at, thresholds, forgeable=status.forgeable)
         if status.term is not None:
             self.term, self.term_at = status.term, at
         if status.log_index is not None:
             self.add_own_log(status.log_index, None, at)
+
+    def add_disconnect(self, at: float) -> None:
+        """Record that the process of this node has closed its connection. With a port, the probes decide."""
+        if self.evidence.portless and self.evidence.disconnected_at == NEVER:
+            self.evidence.disconnected_at = self._refused_at = at
 
     def add_main_loop(self, at: float) -> None:
         """Record that its main loop worked at the time ``at``, according to telemetry or a new commit."""
@@ -330,6 +350,7 @@ class Member:
             self.has_silent_sidecar = is_silent and self.sidecar_at > NEVER
             self.sealed_at = at if result.sealed else NEVER
             return
+        self.evidence.portless, self.evidence.disconnected_at = False, NEVER  # a static member has a port
         self.evidence.host_at = max(self.evidence.host_at, host_at)
         if result.outcome is not Outcome.REFUSED:
             self._connected_at = max(self._connected_at, host_at)
@@ -369,6 +390,8 @@ class Member:
             known.reported_since = reports.reported_at
         known.reported_at = max(known.reported_at, reports.reported_at)
         known.reported_main_loop_at = max(known.reported_main_loop_at, reports.reported_main_loop_at)
+        if known.portless and not self._awaits(heartbeats):
+            known.contact_at = max(known.contact_at, known.reported_at)  # it has no other contact
         evidence = replace(
             known,
             heartbeat_at=known.heartbeat_at + heartbeats.lag,
@@ -381,6 +404,8 @@ class Member:
             reported_closed_at=reports.reported_closed_at,
             reported_host_at=reports.reported_host_at,
             reporters_needed=reporters_needed,
+            awaited_since=self._awaited_since(heartbeats),
+            reported_missing=reports.reported_missing,
         )
         before, self.detected = self.detected, detect(evidence, thresholds, self.detected, now)
         if self.detected.state is before.state:
@@ -416,24 +441,29 @@ class Member:
         if known.main_loop_stopped:  # a hang can be older than this sidecar
             main_loop_at = known.main_loop_at
         other_process = known.bad_answers and known.path_proven
-        failed = known.unanswered or other_process or known.refusals or self._expects(heartbeats)
-        if not failed and now - max(heard_at, main_loop_at) >= thresholds.suspect_after:
+        failed = known.unanswered or other_process or known.refusals or self._awaits(heartbeats)
+        if (
+            not (failed or self._is_own_fault)
+            and now - max(heard_at, main_loop_at) >= thresholds.suspect_after
+        ):
             return None
         # The failure detector ignores the other refusals too: the probe may reach another process.
         reliable = known.is_own_port or now - heard_at >= thresholds.suspect_after
         return ReportedMember(
             peer=self.server.id,
-            silence=self.without_contact(now),
+            silence=min(self.without_contact(now), now - self._awaited_since(heartbeats)),
             heartbeat=age(heard_at, now),
             raft=age(main_loop_at, now),
             refusals=known.refusals if reliable else 0,
             refused_for=known.last_refusal_at - known.first_refusal_at if known.refusals else 0.0,
             host=age(host_at, now),
             unanswered=known.main_loop_stopped
+            or (self._is_own_fault and self.detected.reason is Reason.PROCESS_SILENT)
             or (known.asks_main_loop and probe_unanswered(known, thresholds)),
             unconnected=self.unconnected_for(thresholds, now),
             never_connected=self.never_connected,
             port_answered=self.port_answered,
+            gone=self._is_own_fault and self.detected.reason is Reason.PROCESS_GONE,
         )
 
     def unconnected_for(self, thresholds: Thresholds, now: float) -> float | None:
@@ -526,8 +556,31 @@ class Member:
     def _host_at(self) -> float:
         return max(self.evidence.host_at, self.evidence.sidecar_host_at)
 
+    @property
+    def _heartbeats_fail(self) -> bool:
+        known = self.evidence
+        return self.heartbeat_failed_at > max(known.contact_at, known.reported_at, known.armed_at)
+
+    @property
+    def _is_own_fault(self) -> bool:
+        """Whether it is this node, has no port, and is silent or gone. No other sidecar can see why."""
+        known = self.evidence
+        is_own = known.portless and max(known.status_at, known.disconnected_at) > NEVER
+        return is_own and self.detected.state in {State.SUSPECT, State.STALLED, State.OFFLINE}
+
     def _expects(self, heartbeats: HeartbeatSource) -> bool:
         return heartbeats.up and self.evidence.heartbeat_at > NEVER
+
+    def _awaited_since(self, heartbeats: HeartbeatSource) -> float:
+        """Return since when it must answer the heartbeats of this node, even if it has never done so."""
+        if not self.evidence.portless or self.evidence.status_at > NEVER:
+            return NEVER
+        if heartbeats.leads_since > NEVER:
+            return heartbeats.leads_since
+        return self.heartbeat_failed_at if self._heartbeats_fail else NEVER
+
+    def _awaits(self, heartbeats: HeartbeatSource) -> bool:
+        return self._expects(heartbeats) or self._awaited_since(heartbeats) > NEVER
 
     def _add_answer(self, result: ProbeResult, at: float, thresholds: Thresholds) -> None:
         known = self.evidence

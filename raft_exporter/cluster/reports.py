@@ -25,7 +25,7 @@ class ReportedContact(Struct, frozen=True):
     silent_since: float
     """The last contact, or when that sidecar started to watch the member."""
     refused: bool
-    """The member's Raft port is closed."""
+    """The member's Raft port is closed. Without a port: its process has ended."""
     host_at: float
     """The last answer of the member's host."""
     unanswered: bool
@@ -72,6 +72,7 @@ class ReportSummary(Struct, frozen=True):
     main_loop_stopped: bool = False
     reported_unanswered_at: float = NEVER
     reported_closed_at: float = NEVER
+    reported_missing: bool = False
 
 
 class Reports:
@@ -138,7 +139,7 @@ def summarize(peer: str, credible: dict[str, ReceivedReport], thresholds: Thresh
     The member's own sidecar runs on the same host, so it can't confirm that the host is down.
     """
     reported_at = reported_main_loop_at = reported_host_at = unanswered_at = closed_at = NEVER
-    silent = 0
+    silent, missing = 0, False
     # A report only confirms the silence until it was written: its sidecar may be unreachable since then.
     needed = thresholds.gone_after - thresholds.unit
     for reporter, received in credible.items():
@@ -153,6 +154,7 @@ def summarize(peer: str, credible: dict[str, ReceivedReport], thresholds: Thresh
             reported_host_at = contact.host_at
         if contact.unanswered and received.at > unanswered_at:
             unanswered_at = received.at
+        missing = missing or received.at - contact.contact_at >= thresholds.suspect_after
         if reporter != peer:
             silent += received.at - contact.silent_since >= needed
         elif contact.refused:
@@ -167,6 +169,7 @@ def summarize(peer: str, credible: dict[str, ReceivedReport], thresholds: Thresh
         main_loop_stopped=own is not None and peer in own.members and own.members[peer].unanswered,
         reported_unanswered_at=unanswered_at,
         reported_closed_at=closed_at,
+        reported_missing=missing,
     )
 
 
@@ -185,7 +188,7 @@ def _contact(row: ReportedMember, at: float, thresholds: Thresholds) -> Reported
         contact_at=contact_at,
         main_loop_at=main_loop_at,
         silent_since=max(at - row.silence, contact_at),
-        refused=row.refusals > 1 and row.refused_for >= thresholds.refusal_span,
+        refused=row.gone or (row.refusals > 1 and row.refused_for >= thresholds.refusal_span),
         host_at=NEVER if row.host is None else at - row.host,
         unanswered=row.unanswered,
         unconnected=0.0 if row.unconnected is None and row.refusals else row.unconnected,

@@ -41,6 +41,13 @@ RULES: Final = (
         "After our last contact, its own sidecar reported a closed Raft port, and our probes fail, too.",
     ),
     Rule(
+        State.OFFLINE,
+        Reason.PROCESS_GONE,
+        lambda f: f.is_gone,
+        "It has no port, its process has closed the connection to its own sidecar, and no sidecar has had "
+        "contact within 3 T.",
+    ),
+    Rule(
         None,
         None,
         lambda f: f.port is PortState.REFUSES and f.previous.state is State.OFFLINE,
@@ -53,6 +60,12 @@ RULES: Final = (
         "It was recovering, and refused one connection.",
     ),
     Rule(State.SUSPECT, Reason.REFUSED, lambda f: f.port is PortState.REFUSES, "It refused one connection."),
+    Rule(
+        State.SUSPECT,
+        Reason.SILENT,
+        lambda f: f.is_disconnected and not f.previous.down,
+        "It is our own node, has no port, and closed the connection to us after the last reported contact.",
+    ),
     Rule(
         State.RECOVERING,
         Reason.RECOVERING,
@@ -77,6 +90,12 @@ RULES: Final = (
         lambda f: f.contact is Contact.HERE or (f.contact is Contact.OTHERS and f.hangs),
         "It answered us within 2 T. Or its Raft port does not answer us, although other sidecars have "
         "contact with its process.",
+    ),
+    Rule(
+        State.ONLINE,
+        Reason.FRESH,
+        lambda f: f.is_heard_by_others,
+        "It has no port, a credible sidecar had contact within 3 T, and no sidecar misses it.",
     ),
     Rule(
         State.UNKNOWN,
@@ -128,6 +147,13 @@ RULES: Final = (
         "It does not answer us, and no credible sidecar has had contact for long enough (see below).",
     ),
     Rule(
+        State.OFFLINE,
+        Reason.SILENT_FOR_ALL,
+        lambda f: f.is_silent_for_leader,
+        "It has no port, does not answer the leader's heartbeats, and no credible sidecar has had contact "
+        "for 5.5 T.",
+    ),
+    Rule(
         None,
         None,
         lambda f: (
@@ -136,6 +162,12 @@ RULES: Final = (
             and not f.is_opaque
         ),
         "It was offline or recovering, and there is no new evidence.",
+    ),
+    Rule(
+        State.SUSPECT,
+        Reason.SILENT,
+        lambda f: f.evidence.portless and f.evidence.reported_missing,
+        "It has no port, and another sidecar misses it.",
     ),
     Rule(State.UNKNOWN, Reason.NO_EVIDENCE, lambda f: not f.is_asked, "We have asked it for less than 2 T."),
     Rule(

@@ -102,7 +102,7 @@ class ClusterState:
         self._takers: dict[type[Evidence], Callable[[Any, float], None]] = {
             ProbeResult: self._take_probe,
             HeartbeatsAnswered: self._take_heartbeats,
-            HeartbeatFailed: self._count_failed_heartbeat,
+            HeartbeatFailed: self._take_failed_heartbeat,
             LeaderHeard: self._take_leader_heartbeat,
             TelemetryHeard: self._take_telemetry,
             Timed: self.node.add_timer,
@@ -419,11 +419,16 @@ class ClusterState:
         """
         status = self.node.status
         if status is not None and status.heartbeats:
-            return HeartbeatSource(up=self.node_up(now))
+            return HeartbeatSource(up=self.node_up(now), leads_since=self._answered_leader_since(now))
         lag = now - self.node.telemetry_at
         if lag < max(self.thresholds.suspect_after, TELEMETRY_GAP):
             return HeartbeatSource(up=True, lag=lag)
         return HeartbeatSource(up=False)
+
+    def _answered_leader_since(self, now: float) -> float:
+        """Return since when this node leads, if any answer to its heartbeats has been reported."""
+        answers = (member.evidence.heartbeat_at > NEVER for member in self.members.values())
+        return self.node.leader_since if self.role(now) is Role.LEADER and any(answers) else NEVER
 
     def _update_isolation(self, now: float, heartbeats: HeartbeatSource) -> None:
         """Update whether this node reaches a majority of the voters, itself included.
@@ -571,11 +576,16 @@ class ClusterState:
         self.node.closed_since = (self.node.closed_since or now) if lost.refused else None
         if own := self.own:
             own.evidence.status_at = NEVER
+            if lost.observer or lost.refused:
+                own.add_disconnect(now)
         self._set_role(Role.UNKNOWN)
 
-    def _count_failed_heartbeat(self, failed: HeartbeatFailed, _: float) -> None:
+    def _take_failed_heartbeat(self, failed: HeartbeatFailed, now: float) -> None:
         if member := self.members.get(failed.peer):
             member.heartbeat_failures_total += 1
+            at = now - failed.age
+            if self.node.role is Role.LEADER and at >= self.node.leader_since:
+                member.add_failed_heartbeat(at)
 
     def _take_leader_heartbeat(self, heard: LeaderHeard, now: float) -> None:
         node, at = self.node, now - heard.age
@@ -649,7 +659,7 @@ class ClusterState:
     def _reset_heartbeats(self) -> None:
         """Remove the heartbeats as evidence: they are valid only while the leader stays the same."""
         for member in self.members.values():
-            member.evidence.heartbeat_at = NEVER
+            member.evidence.heartbeat_at = member.heartbeat_failed_at = NEVER
 
     def _take_identity(self, identity: NodeIdentity, now: float) -> None:
         node = self.node

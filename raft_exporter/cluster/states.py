@@ -55,7 +55,7 @@ REASONS: Final = {
     Reason.FRESH: "recent contact",
     Reason.INSTALLING_SNAPSHOT: "installing a snapshot",
     Reason.REFUSED: "the Raft port refuses connections",
-    Reason.PROCESS_GONE: "its own sidecar reports that the Raft port is closed",
+    Reason.PROCESS_GONE: "its own sidecar reports that it is down",
     Reason.RECOVERING: "responding again, but not yet for long enough",
     Reason.MAIN_LOOP_SILENT: "the process answers, but its Raft main loop does not",
     Reason.PROCESS_SILENT: "the host answers, but the process does not",

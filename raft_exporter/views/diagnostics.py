@@ -12,7 +12,7 @@ from raft_exporter.cluster.facts import probe_unanswered
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.member import Member, age
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import State
+from raft_exporter.cluster.states import REASONS, State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.config.programs import PROGRAMS
@@ -269,7 +269,7 @@ def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Itera
                     "if this persists, one of the two nodes no longer follows the leader",
                 )
         elif peer not in around.sidecars:
-            yield Check(f"sidecar of {name}", None, "unknown address", "add --sidecars 'http://{host}:19641'")
+            yield Check(f"sidecar of {name}", None, "unknown address", _how_to_find_sidecar(member))
         elif around.sidecars[peer]:
             hint = around.silent_sidecars.get(
                 peer, "check that it runs and that its port is reachable from here"
@@ -284,6 +284,12 @@ def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Itera
                 text,
                 "synchronize the clocks: the expiry of overrides depends on them",
             )
+
+
+def _how_to_find_sidecar(member: Member) -> str:
+    if member.evidence.portless:
+        return f"its Raft address has no host: add --sidecars {member.server.id}=http://HOST:19641"
+    return "add --sidecars 'http://{host}:19641'"
 
 
 def _different_members(state: ClusterState, reporter: str, now: float) -> set[str]:
@@ -303,6 +309,8 @@ def _raft_port(
     name = f"Raft port of {name}"
     if member.removed:
         return Check(name, None, "the cluster removed it while it was offline")
+    if member.evidence.portless:
+        return _without_port(name, member)
     if not around.probes:
         return Check(name, None, "is not probed", "remove probe.enabled: false")
     if not member.is_probed and "node" in around.sources and around.kind is None:
@@ -316,6 +324,14 @@ def _raft_port(
         text, hint = _PROBE_SIGNS[member.probe_sign]
         return Check(name, False, text.format(host=host_of(member.server.address)), hint)
     return _failed_port(name, member, around, thresholds)
+
+
+def _without_port(name: str, member: Member) -> Check:
+    text, detected = f"the address {member.server.address} has no port", member.detected
+    if detected.state in {State.OFFLINE, State.STALLED}:
+        hint = "check that the service runs, and read its log"
+        return Check(name, False, f"{text}; it is {detected.state}: {REASONS[detected.reason]}", hint)
+    return Check(name, None, f"{text}; heartbeats and reports show its state")
 
 
 def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds: Thresholds) -> Check:

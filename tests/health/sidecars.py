@@ -16,8 +16,10 @@ from tests.cluster.story import FIVE, Story, fetched, probe, refused, status, un
 class Sidecars:
     """n1 leads at first. ``sidecars["n2"]`` is the story of one sidecar."""
 
+    servers = FIVE
+
     def __init__(self, size=3, *, writes=False):
-        self.stories = {each.id: Story(*FIVE[:size], node=each) for each in FIVE[:size]}
+        self.stories = {each.id: Story(*self.servers[:size], node=each) for each in self.servers[:size]}
         self.now, self.leader, self.writes = 0.0, "n1", writes
         self.logs = dict.fromkeys(self.stories, 10)
         self.dead, self.frozen, self.stopped = set(), set(), set()
@@ -78,7 +80,8 @@ class Sidecars:
 
     def restart(self, node, *, store=False):
         """Replace a sidecar with a new process. With a ``store``, it keeps its members and overrides."""
-        old, new = self[node], Story(*FIVE[: len(self.stories)], node=FIVE[int(node[1:]) - 1], now=self.now)
+        servers = self.servers[: len(self.stories)]
+        old, new = self[node], Story(*servers, node=servers[int(node[1:]) - 1], now=self.now)
         new.sidecar, new.table.roster.configured = old.sidecar, old.table.roster.configured
         if store and (roster := old.table.roster.remember()):
             new.table.roster.restore(roster, self.now)

@@ -28,6 +28,7 @@ from raft_exporter.views.api_responses import Check, TroubledServer
 from raft_exporter.views.diagnostics import DiagnosticsInput, checkup
 from tests.cluster.story import examples
 from tests.health.sidecars import Sidecars
+from tests.health.test_without_ports import OnABus
 
 NOW = 10.0
 
@@ -356,3 +357,18 @@ def test_the_log_is_offered_where_it_can_explain_a_problem(fault, troubled):
         return checkup(story.table, facts, sidecars.now).troubled is server
 
     assert {node for node, story in sidecars.stories.items() if offers(story)} == troubled
+
+
+def test_an_address_without_a_port_fails_only_for_a_member_that_is_down():
+    cluster = OnABus().kill("n3").run(8)
+    found = {each.name: each for each in checkup(cluster["n2"].table, around(), cluster.now).checks}
+    ports = [found[f"Raft port of n{number}"] for number in (1, 2, 3)]
+    assert [each.ok for each in ports] == [None, None, False]
+    assert all("has no port" in each.text for each in ports)
+
+
+def test_an_address_without_a_port_needs_the_url_of_its_sidecar():
+    of = table()
+    of.take(NodeIdentity("n1", "bus.n1"), 0.0)
+    of.take(Configuration((Server("n1", "bus.n1"), Server("n2", "bus.n2"))), 0.0)
+    assert "--sidecars n2=http://HOST:19641" in checks(of)["sidecar of n2"].hint

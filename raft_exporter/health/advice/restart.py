@@ -51,7 +51,7 @@ class RestartAdvice(Struct, frozen=True):
     """Why they have not."""
     address: str = ""
     unchecked: str = ""
-    """What a yes assumes, because the sidecar can't see it while reports are turned off."""
+    """What a yes assumes, because the sidecar can't see it without reports, or without ports to probe."""
 
 
 def restart_advice(
@@ -87,7 +87,7 @@ class _Restart:
             reserved=not not_reserved if uses_reports else None,
             not_reserved=not_reserved,
             address=state.members[peer].server.address,
-            unchecked="" if uses_reports or reasons else self._unchecked_links(),
+            unchecked="" if reasons else self._unchecked_links(),
         )
 
     @property
@@ -281,8 +281,12 @@ class _Restart:
         return any(len(self.verdict.vote.known_to(voter).intersection(voters)) >= quorum for voter in voters)
 
     def _unchecked_links(self) -> str:
-        """Return what a yes assumes without reports. A follower that keeps up is connected to its leader."""
+        """Return what a yes assumes. A follower that keeps up is connected to its leader."""
         state, others = self.state, self._others
+        if any(state.members[other].evidence.portless for other in others):
+            return self._unprobed_links()
+        if self.health.sidecar.uses_reports:
+            return ""
         keep_up = all(
             participation.stores_entries(state.members[other], self.health.log, self.now) for other in others
         )
@@ -294,13 +298,23 @@ class _Restart:
             return ""
         return f"Reports are turned off, so this assumes that {state.names_of(others)} can reach each other."
 
+    def _unprobed_links(self) -> str:
+        """Return what a yes assumes without ports. Only the leader's heartbeats show that a link works."""
+        if self.peer != self.verdict.leader:
+            return ""
+        others = self.state.names_of(self._others)
+        return f"The Raft addresses have no port, so this assumes that {others} can reach each other."
+
     def _doubt(self, other: str) -> str:
         """Return why another voter can't replace this one now, or an empty text."""
-        voters, evidence = self.verdict.voters, self.state.members[other].evidence
+        voters, member = self.verdict.voters, self.state.members[other]
+        evidence = member.evidence
         if voters[other].standing is not Standing.COUNTS and voters[other] != UNKNOWN_LOG:
             return voters[other].why
         if evidence.unanswered or evidence.refusals:
             return "has not answered the last probe"
+        if evidence.portless and member.has_silent_sidecar:
+            return "has no port to probe, and its sidecar does not answer"
         cut_off = {voter for voter in self.verdict.vote.cannot_connect(other) if voters[voter].takes_part} - {
             self.peer
         }

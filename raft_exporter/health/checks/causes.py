@@ -233,6 +233,8 @@ def _by_probe(seen: CheckInput, peer: str) -> Cause | None:
         return MAY_LEAD
     if participation.runs_but_refuses(seen.known, member):
         return FIREWALL
+    if member.evidence.portless and member.detected.reason is Reason.SILENT_FOR_ALL:
+        return None  # heartbeats also stop if the host is up
     return _BY_REASON.get(member.detected.reason)
 
 

@@ -191,12 +191,12 @@ WHILE_API_IS_DOWN: Final = {need.name: FIX_API for need in (*_OF_API, COMMIT_TIM
 """The advice by the name of the need, while the API does not answer: no other setting helps then."""
 
 _ADD_SINK: Final = "give observer.Sink() to the go-metrics of hashicorp/raft (observer/README.md)"
-WITH_OBSERVER: Final = {MAIN_LOOPS.name: CHECK_OTHERS}
-WITHOUT_SINK: Final = {
+WITH_OBSERVER: Final = {need.name: CHECK_OTHERS for need in (MAIN_LOOPS, LOGS, TERMS)}
+WITHOUT_SINK: Final = WITH_OBSERVER | {
     MAIN_LOOPS.name: f"a hung disk is not detected: {_ADD_SINK}",
     COMMIT_TIMES.name: _ADD_SINK,
 }
-WITH_SEVERAL_GROUPS: Final = {
+WITH_SEVERAL_GROUPS: Final = WITH_OBSERVER | {
     MAIN_LOOPS.name: "a hung disk is not detected, because this process has several Raft groups: run one "
     "group in each process, or use plain TCP, or TLS with probe.tls",
     COMMIT_TIMES.name: "run one Raft group in each process: go-metrics does not name the group",

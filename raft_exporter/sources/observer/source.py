@@ -231,6 +231,7 @@ class ObserverSource:
             self._new.remove(connection)
             self._current = connection
             self._logged.clear()
+            self._refused_at = NEVER  # it may be the node that was refused
             event(_log, logging.INFO, "observer connected", node=identity.id, address=identity.address)
         connection.hello, connection.groups = hello, hello.groups
         self._take(identity)
@@ -239,12 +240,11 @@ class ObserverSource:
     def _refuse_another_node(
         self, hello: stream.Introduction, new: _Connection, current: _Connection
     ) -> None:
-        """Raise StreamError if a different node still sends. The groups of a process can have the same id."""
+        """Raise StreamError if a different node still sends. Two services or groups can have the same id."""
         own = current.hello
         if own is None or self._now() - current.heard_at >= _SENDING:
             return
-        is_other_group = (hello.groups or 1) > 1 and hello.address != own.address
-        if hello.node_id != own.node_id or is_other_group:
+        if (hello.node_id, hello.address) != (own.node_id, own.address):
             self._refusal = (
                 f"refused {hello.node_id} at {hello.address}, because {own.node_id} at {own.address} "
                 f"uses this sidecar: {_REMEDY}"
@@ -296,5 +296,5 @@ class ObserverSource:
     def _lost(self, connection: _Connection) -> None:
         if self._inputs.up.get(SOURCE):
             self._inputs.up[SOURCE] = False
-            self._take(StatusLost(main_loop=connection.has_main_loop))
+            self._take(StatusLost(main_loop=connection.has_main_loop, observer=True))
             event(_log, logging.WARNING, "observer disconnected")

@@ -123,6 +123,7 @@ class _Member(Struct, rename={"peer": "id", **_SECONDS}):
     unconnected: _Age | None = None
     never_connected: bool = False
     port_answered: bool = False
+    gone: bool = False
 
 
 class _Check(Struct, omit_defaults=True):

@@ -23,7 +23,8 @@ class Settings(Struct, frozen=True):
     With ``snapshot_threshold`` 0, hashicorp/raft uses its default. With ``telemetry``, the sidecars receive
     statsd packets from the nodes instead of the observer's events. ``alertmanager`` is the URL of an
     Alertmanager that the sidecars notify, and ``name`` the name of the cluster. ``transport`` is the
-    protocol of the Raft ports: plain, tls (mutual) or shared (with HTTP).
+    protocol of the Raft ports: plain, tls (mutual) or shared (with HTTP). With ``named``, the Raft
+    addresses have no port.
     """
 
     heartbeat_timeout: str = "1s"
@@ -38,6 +39,7 @@ class Settings(Struct, frozen=True):
     name: str = ""
     restart_time: str = ""
     transport: str = "plain"
+    named: bool = False
 
     def node_flags(self, data: Path) -> list[str]:
         """Return the flags of a raftnode. A store on disk is in ``data``."""
@@ -47,6 +49,7 @@ class Settings(Struct, frozen=True):
             *("-transport-timeout", self.transport_timeout, "-log-level", self.node_log_level),
             *("-store", self.store, "-snapshot-threshold", str(self.snapshot_threshold)),
             *(("-data", str(data)) if self.store == "bolt" else ()),
+            *(("-named",) if self.named else ()),
         ]
 
 

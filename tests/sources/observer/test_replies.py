@@ -119,6 +119,7 @@ async def test_an_observer_that_does_not_read_costs_no_memory_and_delays_no_stop
         "another id": (OTHER, 1),
         "an old observer": (HELLO | {"node_id": "n9", "address": "z:9"}, 0),
         "another group with the same id": (ASKS | {"address": "z:9", "groups": 2}, 1),
+        "another service with the same id": (ASKS | {"address": "z:9"}, 1),
     },
 )
 async def test_another_node_is_refused_while_the_first_one_sends(tmp_path, second, replies):
@@ -141,7 +142,7 @@ async def test_another_node_is_refused_while_the_first_one_sends(tmp_path, secon
     "second, silent_for",
     {
         "the same id": (ASKS, 0.0),
-        "the same id at a new address": (ASKS | {"address": "z:9"}, 0.0),
+        "a new address after the first one has stopped sending": (ASKS | {"address": "z:9"}, 5.0),
         "another id after the first one has stopped sending": (OTHER, 5.0),
     },
 )
@@ -153,7 +154,25 @@ async def test_a_connection_replaces_the_previous_one(tmp_path, second, silent_f
             assert await first.read() == b""
             assert [each.id for each in sidecar.taken] == ["n1", second["node_id"]]
             assert sidecar.up
-        await until(lambda: sidecar.taken[-1] == StatusLost())
+        await until(lambda: sidecar.taken[-1] == StatusLost(observer=True))
+
+
+async def test_a_node_with_a_new_address_is_logged_once_and_gets_in_when_the_old_one_is_gone(
+    tmp_path, caplog
+):
+    moved = ASKS | {"address": "z:9"}
+    async with listening(tmp_path / "s") as sidecar:
+        async with observer(tmp_path / "s", ASKS):
+            await until(lambda: sidecar.up)
+            for _ in range(3):
+                async with observer(tmp_path / "s", moved) as (reader, _):
+                    await reader.read()
+            (warning,) = [each for each in caplog.records if each.levelname == "WARNING"]
+            assert "refused n1 at z:9, because n1 at a:1" in str(warning.fields["error"])
+        await until(lambda: not sidecar.up)
+        async with observer(tmp_path / "s", moved):
+            await until(lambda: sidecar.up)
+            assert (sidecar.taken[-1], sidecar.source.trouble) == (NodeIdentity("n1", "z:9", 1.0), "")
 
 
 async def test_connections_without_a_hello_are_limited_and_replace_no_node(tmp_path):

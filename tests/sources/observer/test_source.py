@@ -102,7 +102,7 @@ async def test_the_end_of_the_connection_is_evidence(tmp_path):
         assert sidecar.inputs.observations == {ObservationKind.LEADER: 1}
         await hang_up(writer)
         await until(lambda: not sidecar.up)
-        assert sidecar.taken[-1] == StatusLost()
+        assert sidecar.taken[-1] == StatusLost(observer=True)
 
 
 async def test_every_kind_of_message_is_evidence_or_counted(tmp_path):
@@ -165,7 +165,10 @@ async def test_the_main_loop_is_evidence_or_a_blind_spot(tmp_path, messages, sig
         assert sidecar.statuses[-1].heartbeats == (messages[-1].get("groups") != 2)
         await hang_up(writer)
         await until(lambda: not sidecar.up)
-        assert (sidecar.taken[-1], sidecar.source.advice) == (StatusLost(main_loop=bool(signs)), {})
+        assert (sidecar.taken[-1], sidecar.source.advice) == (
+            StatusLost(main_loop=bool(signs), observer=True),
+            {},
+        )
 
 
 async def test_an_open_call_of_the_state_machine_is_a_pending_entry(tmp_path):
@@ -247,7 +250,7 @@ async def test_a_connection_reset_ends_the_connection(tmp_path):
         writer.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, b"\1\0\0\0\0\0\0\0")
         writer.close()
         await until(lambda: not sidecar.up)
-        assert sidecar.taken[-1] == StatusLost()
+        assert sidecar.taken[-1] == StatusLost(observer=True)
 
 
 async def test_a_stale_socket_file_is_replaced_and_removed_at_the_end(tmp_path):
