@@ -137,7 +137,7 @@ func newTestNode(t *testing.T, id string, timeout, lease time.Duration) *testNod
 		// Otherwise, the other nodes wait for the timeout of their requests when they stop.
 		go func() {
 			for rpc := range transport.Consumer() {
-				rpc.Respond(nil, raft.ErrRaftShutdown)
+				rpc.Respond(new(raft.AppendEntriesResponse), raft.ErrRaftShutdown) // a pipeline needs this type even with an error
 			}
 		}()
 	})
