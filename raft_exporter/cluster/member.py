@@ -386,6 +386,8 @@ class Member:
         known = self.evidence
         heard_after = reports.reported_at - known.reported_at
         answered_after = reports.reported_main_loop_at - known.reported_main_loop_at
+        if known.portless:
+            answered_after = 0.0  # without a probe that wakes it, an idle main loop has pauses
         if max(heard_after, answered_after) >= thresholds.suspect_after:
             known.reported_since = reports.reported_at
         known.reported_at = max(known.reported_at, reports.reported_at)

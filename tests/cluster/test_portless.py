@@ -6,7 +6,7 @@ from raft_exporter.cluster.addresses import is_portless
 from raft_exporter.cluster.evidence import HeartbeatFailed, Server, StatusLost
 from raft_exporter.config.addresses import parse_address
 from raft_exporter.runtime.errors import ConfigError
-from tests.cluster.story import Story, answered, examples, leading, probe, status
+from tests.cluster.story import Story, answered, examples, leading, probe, report, row, status
 
 N1, N2, N3 = (Server(f"n{number}", f"bus.n{number}") for number in (1, 2, 3))
 
@@ -65,3 +65,12 @@ def test_only_a_closed_connection_shows_that_the_process_has_ended(lost, expecte
     story.repeat(1, status())
     assert story.repeat(20, lost) == expected
     assert [row.gone for row in story.rows().values()] == [True] * (expected[-1][1] == "offline")
+
+
+def test_a_member_recovers_although_its_idle_main_loop_reports_rarely():
+    story = Story(N1, N2, N3, node=N1)
+    assert story.repeat(5, status(), report("n3", row("n3", gone=True)))[-1][1] == "offline"
+    for step in range(8):
+        own = row("n3", heartbeat=0.0, raft=step % 4 / 2)
+        story.detect(status(), report("n3", own), at=story.now + 0.5)
+    assert story.state("n3") == "online"

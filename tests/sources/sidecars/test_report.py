@@ -129,6 +129,7 @@ BODY = {
             "unconnected_seconds": None,
             "never_connected": False,
             "port_answered": False,
+            "gone": False,
         },
         {
             "id": "n2",
@@ -142,6 +143,7 @@ BODY = {
             "unconnected_seconds": 12.5,
             "never_connected": True,
             "port_answered": False,
+            "gone": False,
         },
     ],
     "configuration": {
