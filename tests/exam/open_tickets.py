@@ -3,9 +3,9 @@
 import time
 from contextlib import contextmanager
 
-from tests.exam import faults, unannounced
+from tests.exam import faults, judge, unannounced
 from tests.lab.timeline import Span
-from tests.lab.waiting import require
+from tests.lab.waiting import PATIENCE, require, within
 
 _WATCHED_FOR = 70.0
 """Seconds after the work. A ticket that loses its reason keeps firing for a minute."""
@@ -15,7 +15,15 @@ _WATCHED_FOR = 70.0
 def _with_ticket(exam, what, server):
     """Wait for the ticket about a fault that has just begun. The context does the work."""
     exam.say(what)
-    faults.await_notification(exam, Span(what, time.time()))
+    fault = Span(what, time.time())
+    faults.await_notification(exam, fault)
+    # Four voters page first, if the cleanup is slower than the restart time.
+    within(
+        PATIENCE,
+        lambda: any(
+            each.member == server.name for each in judge.new_notifications(exam.history, fault.began)
+        ),
+    )
     work = Span(server.name, time.time())
     exam.history.beside_tickets.append(work)
     try:
