@@ -8,7 +8,6 @@ import signal
 import subprocess
 import threading
 from contextlib import ExitStack, contextmanager, suppress
-from itertools import permutations
 
 SERVERS_GROUP = "64000"
 """A server on a host of its own runs in this group, so that a firewall can tell it from its sidecar."""
@@ -173,9 +172,13 @@ def hung_api(cluster, server):
 
 def raft_ports_cut(cluster, only=None):
     """The servers do not reach each other's Raft port, but the sidecars do. It can affect ``only`` one."""
-    rule = "OUTPUT -p tcp -d {0.host} --dport {0.raft_port} {1} -j DROP"
-    links = (link for link in permutations(cluster.servers, 2) if only in {None, *link})
-    return together(*(firewall(cluster, source, rule.format(to, FROM_SERVERS)) for source, to in links))
+
+    def rule(source):
+        """One rule for each host, so that all links of a large cluster break at almost the same time."""
+        hosts = ",".join(to.host for to in cluster.servers if to is not source and only in {None, source, to})
+        return f"OUTPUT -p tcp -d {hosts} --dport {source.raft_port} {FROM_SERVERS} -j DROP"
+
+    return together(*(firewall(cluster, source, rule(source)) for source in cluster.servers))
 
 
 @contextmanager
