@@ -449,7 +449,7 @@ class Seat(Struct, frozen=True):
     abandoned: bool = False
     """The cluster was recovered without it."""
     failed: bool = False
-    """It was down when the cluster removed it."""
+    """It was down when the cluster removed it, or when another voter joined."""
 
 
 class ReportedRoster(Struct, frozen=True):

@@ -170,7 +170,13 @@ class Members(dict[str, Member]):
     def seats(self) -> tuple[list[Seat], list[Seat]]:
         """Return the seats of the voters, and those of the removed members."""
         seats = {
-            member: Seat(peer, self.names[peer], member.server.address, member.abandoned, member.removed)
+            member: Seat(
+                peer,
+                self.names[peer],
+                member.server.address,
+                abandoned=member.abandoned,
+                failed=member.removed or member.is_replaced,
+            )
             for peer, member in self.items()
         }
         return [seats[each] for each in self.voters], [seat for each, seat in seats.items() if each.removed]

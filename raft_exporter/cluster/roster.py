@@ -81,7 +81,7 @@ class Roster:
         before, self._voters = self._voters, {seat.id: seat for seat in voters}
         self.vacancies |= {peer: before[peer] for peer in sorted(before.keys() - self._voters.keys())}
         self.vacancies |= {seat.id: seat for seat in removed if seat.id in self.vacancies}
-        self._resize(len(voters), now)
+        self._resize(sum(not seat.failed for seat in voters), now)
         self._fill([seat for seat in voters if seat.id not in before])
 
     def adopt(self, reported: Sequence[ReportedRoster]) -> None:

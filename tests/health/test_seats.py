@@ -54,6 +54,15 @@ def test_a_dead_voter_is_not_called_replaced_if_the_new_one_has_another_seat():
     assert run(story, 30, [1, 2, 3, 5, 6, 7], [5])["peer_offline", "n5"].cause.name == "replaced"
 
 
+def test_a_replaced_voter_that_is_removed_after_days_leaves_no_vacant_seat():
+    story = with_dead_voter(3)
+    run(story, 10, [1, 2, 3, 4], [3])
+    story.now += 2 * 86_400
+    assert run(story, 30, [1, 2, 3, 4], [3])["peer_offline", "n3"].cause.name == "replaced"
+    assert not run(story, 10, [1, 2, 4], [3])
+    assert story.table.roster.size == 3
+
+
 def test_sidecars_that_are_newer_than_the_removal_do_not_say_ok_and_take_over_the_ticket():
     sidecars = Sidecars(5).run(12)
     sidecars.dead, sidecars.stopped = {"n5"}, {"n5"}
