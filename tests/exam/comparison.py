@@ -17,7 +17,7 @@ LATE = 45.0
 """Seconds for which a number may be late. The sidecar sends its rarest request every 30 s."""
 _PAUSE = 3.0
 _CERTIFICATE = "raft_node_certificate_expiry_timestamp_seconds"
-_MAIN_LOOP = "raft_node_main_loop_silence_seconds"
+_OF_MAIN_LOOP = {"raft_node_main_loop_silence_seconds", "raft_node_thread_saturation"}
 
 
 class Comparison:
@@ -29,7 +29,7 @@ class Comparison:
         self._reported = set()
         self._with_value = set() if cluster.variant.tls else {_CERTIFICATE}
         """The metrics that have had a value, or need none."""
-        self._with_value |= set() if cluster.kind.samples_main_loop else {_MAIN_LOOP}
+        self._with_value |= set() if cluster.kind.samples_main_loop else _OF_MAIN_LOOP
 
     def compare(self, *, is_calm):
         """Record each number that is untrue in all looks within ``LATE`` seconds."""

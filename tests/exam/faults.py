@@ -42,7 +42,7 @@ ADVICE_WITHIN = 90.0
 
 _DEPOSED = "RaftLeaderDeposed"
 _START = r"\b(re)?start\b|\bbring\b"
-NETWORK = r"network|firewall|connection"
+NETWORK = r"network|firewall|connection|packets"
 
 
 def suffer(exam, what, fault, impaired, cure, *, visible=True, raises=()):
