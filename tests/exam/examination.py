@@ -111,16 +111,9 @@ class Examination:
             ):
                 self.complain(f"doctor fails on the healthy {server.name}")
 
-    @contextmanager
     def away(self, *servers):
-        """Record that the examination stops or impairs these servers."""
-        spans = [Span(each.name, time.time()) for each in servers]
-        self.history.absences += spans
-        try:
-            yield
-        finally:
-            for span in spans:
-                span.ended = time.time()
+        """Return a context which records that the examination stops or impairs these servers."""
+        return recorded(self.history.absences, servers)
 
     def expect_writes(self, rule, what, limit=None, meanwhile=lambda: None):
         """Wait until writes resume, by default for one election. Return whether they do."""
@@ -279,6 +272,18 @@ class Examination:
             self.say("wait for the end of the alerts")
             within(3 * judge.ENDED_WITHIN, over, interval=3)
         rest.ended = time.time()
+
+
+@contextmanager
+def recorded(record, servers):
+    """Add the time of the context to a list of the history, for each server."""
+    spans = [Span(each.name, time.time()) for each in servers]
+    record += spans
+    try:
+        yield
+    finally:
+        for span in spans:
+            span.ended = time.time()
 
 
 def names(servers):

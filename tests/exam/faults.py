@@ -9,7 +9,7 @@ from contextlib import ExitStack
 from raft_exporter.cluster.quorum import majority
 from tests.exam import judge
 from tests.exam.disturbances import disturb
-from tests.exam.examination import names
+from tests.exam.examination import names, recorded
 from tests.exam.history import Rule
 from tests.exam.routine import replace_hosts
 from tests.lab.faults import (
@@ -206,7 +206,8 @@ def cut_link(exam):
     link = Span(names(pair), time.time())
     exam.history.broken_links += [] if impaired else [link]
     try:
-        suffer(exam, f"cut the link between {link.name}", fault, impaired, NETWORK)
+        with recorded(exam.history.unreachable, pair):
+            suffer(exam, f"cut the link between {link.name}", fault, impaired, NETWORK)
     finally:
         link.ended = time.time()
 
@@ -217,7 +218,8 @@ def cut_one_way(exam):
     ports = f"-p tcp -m multiport --dports {target.raft_port},{SIDECAR_PORT}"
     fault = exam.cluster.network.cut([(source.number, target.number)], ports)
     impaired = [target] if source.leads() else [source] if target.leads() else []
-    suffer(exam, f"{source.name} can't connect to {target.name}", fault, impaired, NETWORK)
+    with recorded(exam.history.unreachable, [target]):
+        suffer(exam, f"{source.name} can't connect to {target.name}", fault, impaired, NETWORK)
 
 
 def lose_packets(exam, server):

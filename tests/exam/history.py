@@ -126,6 +126,8 @@ class History:
     """Each kill of a server that crashes several times in one absence."""
     broken_links: list[Span] = field(default_factory=list)
     """The times in which two followers could not reach each other, and so could not elect each other."""
+    unreachable: list[Span] = field(default_factory=list)
+    """The times in which one other server could not connect to a server. A ticket may name it."""
     maintenances: list[Span] = field(default_factory=list)
     """The times in which a server may be away without a page."""
     faults: list[Span] = field(default_factory=list)

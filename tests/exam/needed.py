@@ -31,9 +31,8 @@ def needless(history, away):
     sent = [each for each in history.alerts if each.notified < inf and each.name not in COUNTING]
     for alert in sent:
         step = history.step_at(alert.began)
-        faults = [
-            each for each in (*away, *history.broken_links) if each.overlaps(step.began, alert.notified)
-        ]
+        spans = (*away, *history.broken_links, *history.unreachable)
+        faults = [each for each in spans if each.overlaps(step.began, alert.notified)]
         late = max((each.ended for each in faults), default=inf) + LATE + history.longer_scrape
         if _is_of_routine_work(history, step, alert, faults):
             yield Rule.NEEDS_A_PERSON, alert, "this is routine work"

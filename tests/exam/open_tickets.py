@@ -4,6 +4,7 @@ import time
 from contextlib import contextmanager
 
 from tests.exam import faults, judge, unannounced
+from tests.exam.examination import recorded
 from tests.lab.timeline import Span
 from tests.lab.waiting import PATIENCE, require, within
 
@@ -24,14 +25,10 @@ def _with_ticket(exam, what, server):
             each.member == server.name for each in judge.new_notifications(exam.history, fault.began)
         ),
     )
-    work = Span(server.name, time.time())
-    exam.history.beside_tickets.append(work)
-    try:
+    with recorded(exam.history.beside_tickets, [server]):
         yield
         exam.until_healthy()
         time.sleep(_WATCHED_FOR + exam.alert_latency)
-    finally:
-        work.ended = time.time()
 
 
 @contextmanager

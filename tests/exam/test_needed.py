@@ -123,3 +123,10 @@ def test_the_failure_of_a_token_is_news_after_its_warning_but_not_the_reverse():
     for names, broken in ((("Expiring", "Refused"), []), (("Refused", "Expiring"), [Rule.ONLY_ONCE])):
         alerts = [ticket(f"RaftToken{name}", at) for name, at in zip(names, (70, 80), strict=True)]
         assert [each.rule for each in violations(history(alerts=alerts), 250)] == broken
+
+
+def test_a_ticket_may_name_the_server_that_another_one_cannot_reach():
+    alerts = [about("n2", "RaftPartialPartition", 100)]
+    for unreachable, broken in (([], [Rule.NEEDS_A_PERSON]), ([Span("n2", 60, 190)], [])):
+        found = history(absences=DOWN, unreachable=unreachable, alerts=alerts)
+        assert [each.rule for each in violations(found, 250)] == broken
