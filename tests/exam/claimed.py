@@ -40,9 +40,14 @@ IN_TABLE = {
 """The same for each health check. These steps fail if no sidecar reports it."""
 
 
+def adapter_of(system):
+    """Return the class with which the sidecar reads a system."""
+    return class_of(system.replace("openbao", "vault"))
+
+
 def condition(check, system):
     """Return the cell of the table."""
-    return condition_of(BY_NAME[check], class_of(system.replace("openbao", "vault")))
+    return condition_of(BY_NAME[check], adapter_of(system))
 
 
 def is_met(cell, variant):

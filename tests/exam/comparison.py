@@ -7,9 +7,8 @@ from concurrent.futures import ThreadPoolExecutor
 from prometheus_client.parser import text_string_to_metric_families
 
 from raft_exporter.sources.node_api.adapter import Condition
-from raft_exporter.sources.node_api.registry import class_of
 from tests.exam import answers
-from tests.exam.claimed import is_met
+from tests.exam.claimed import adapter_of, is_met
 from tests.exam.numbers import Look, Moment, Scrape, untrue
 from tests.lab.timeline import Span
 
@@ -62,7 +61,7 @@ class Comparison:
         """Return the metrics that contradict the column "systems" of docs/metrics.md."""
         variant, system = self._cluster.variant, self._cluster.kind.system
         found = {}
-        for name, condition in class_of(system.replace("openbao", "vault")).exports.items():
+        for name, condition in adapter_of(system).exports.items():
             series = f"{name}_count" if name.endswith("_duration_seconds") else name
             values = [value for each in now.scrapes.values() for _, value in each.of(series)]
             has_value = any(values) if series.endswith(("_total", "_count")) else bool(values)

@@ -18,13 +18,11 @@ def _with_ticket(exam, what, server):
     exam.say(what)
     fault = Span(what, time.time())
     faults.await_notification(exam, fault)
-    # Four voters page first, if the cleanup is slower than the restart time.
-    within(
-        PATIENCE,
-        lambda: any(
-            each.member == server.name for each in judge.new_notifications(exam.history, fault.began)
-        ),
-    )
+
+    def has_ticket():
+        return any(each.member == server.name for each in judge.new_notifications(exam.history, fault.began))
+
+    within(PATIENCE, has_ticket)  # four voters page first, if the cleanup is slower than the restart time
     with recorded(exam.history.beside_tickets, [server]):
         yield
         exam.until_healthy()

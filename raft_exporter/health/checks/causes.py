@@ -314,6 +314,5 @@ def _why_lost(seen: CheckInput, peer: str) -> Cause | None:
         return MAY_LEAD
     if peer in seen.faults.full_disk:
         return FULL_DISK
-    return (
-        NO_ENTRIES if peer in seen.faults.without_entries and member.detected.state is State.ONLINE else None
-    )
+    is_online = member.detected.state is State.ONLINE
+    return NO_ENTRIES if is_online and peer in seen.faults.without_entries else None
