@@ -47,9 +47,11 @@ class Absences:
         self._stopping_until: dict[str, float] = {}
         """Until when each missing voter may only be shutting down."""
         self._voters: set[str] = set()
+        """The voters of the Raft configuration."""
         self._remaining: set[str] = set()
+        """The voters that are not missing."""
         self._vacant: set[str] = set()
-        """The voters of the configuration, those of them that are not missing, and those that have left."""
+        """The voters that have left, and are not replaced."""
         self._unnamed_until = NEVER
         """When the wait of this node ends, if it is sealed or starting, and has not reported its id yet."""
         self._notifying: set[tuple[Key, frozenset[str]]] = set()
@@ -84,7 +86,7 @@ class Absences:
     def wait_of(self, problem: Problem, now: float) -> float:
         """Return the seconds until a problem notifies.
 
-        It waits while all its members do. The page for the failure tolerance also waits while enough do.
+        It waits while all its members wait. ``quorum_at_risk`` also waits while enough of them wait.
         """
         check = problem.check
         if not check.waits_for_restart or _identity(problem) in self._notifying:
@@ -104,7 +106,7 @@ class Absences:
         )
 
     def _enough_until(self, missing: Mapping[str, float]) -> float:
-        """Return until when the return of the voters that still wait would restore the failure tolerance."""
+        """Return the time until which enough missing voters wait to restore the failure tolerance."""
         ends = {**{peer: self._notify_at.get(peer, NEVER) for peer in self._vacant}, **missing}
         voters, working = set(self._voters), self._remaining - ends.keys()
         for peer in sorted(ends, key=ends.__getitem__, reverse=True):
