@@ -38,6 +38,8 @@ def test_the_remaining_node_keeps_all_writes(home, raftnodes):
         assert leader.put(f"key-{number}", str(number))
     survivor = cluster.followers()[0]
     sidecar = cluster.sidecars[survivor.id]
+    # For a second, the reports of the others can be older than the first election.
+    until("the sidecar has proof that writes work", lambda: sidecar.cluster().health.writes)
     assert "The cluster needs no recovery." in plan(sidecar)
     for node in cluster.nodes.values():
         if node is not survivor:
