@@ -48,6 +48,11 @@ class ReceivedReport(Struct, frozen=True):
         """The leader that this sidecar names, or an empty text."""
         return self.report.reporter if self.report.leads else self.assessment.leader
 
+    @property
+    def denies_leading(self) -> bool:
+        """Whether that node is known not to lead. Some servers report a missing leader, but no role."""
+        return self.report.follows or self.assessment.leaderless
+
     @classmethod
     def of(cls, report: Report, thresholds: Thresholds, now: float) -> ReceivedReport:
         """Convert a report that arrived at ``now``.

@@ -100,11 +100,14 @@ class Trends:
         node, leader = state.node, leadership(state, now)
         restarted = bool(leader.exists) and may_have_restarted(state, leader.id, now)
         self.elections.update(leader, node.leader_since, now, may_have_restarted=restarted)
-        named = (received.leader for received in state.reports.credible(state.thresholds, now).values())
+        reports = state.reports.credible(state.thresholds, now)
+        named = (received.leader for received in reports.values())
         self.rejoin.update(now, is_leaderless=leader.exists is False, others_have_leader=any(named))
+        # After a late heartbeat, a node names a former leader, whose last entries will never arrive.
+        has_stepped_down = leader.id in reports and reports[leader.id].denies_leading
         logs = LogPositions(
             members=state.members,
-            leader=leader.id,
+            leader=None if has_stepped_down else leader.id,
             status=state.recent_status(now),
             has_no_snapshot=node.status is not None and node.status.snapshot_index == 0,
             trailing_logs=node.opinion.trailing_logs or TRAILING_LOGS,

@@ -111,7 +111,7 @@ class Vote:
         support: dict[str, list[int]] = defaultdict(list)
         for received in self.credible.values():
             leader, log = received.leader, received.report.log
-            denies = leader in self.credible and self.credible[leader].report.follows
+            denies = leader in self.credible and self.credible[leader].denies_leading
             if leader in self._state.members and not denies:
                 support[leader].append((log and log.term) or 0)
         ranks = sorted(((len(terms), max(terms)), leader) for leader, terms in support.items())

@@ -189,10 +189,19 @@ def test_a_restarted_leader_that_its_followers_still_name_proves_no_writes():
         assert story.verdict().writes is writes
 
 
-def test_a_leader_whose_own_sidecar_denies_it_proves_no_writes():
+@pytest.mark.parametrize("role", [Role.FOLLOWER, Role.UNKNOWN])
+def test_a_leader_whose_own_sidecar_denies_it_proves_no_writes(role):
     sidecars = Sidecars()
-    sidecars.evidence["n1"] = [status(leader="", contact=None)]
+    sidecars.evidence["n1"] = [status(role, leader="", contact=None)]
     assert sidecars.run(2).answers() == {(None, None)}
+
+
+@pytest.mark.parametrize("size", [3, 5])
+def test_followers_that_name_a_former_leader_are_not_blamed_for_its_last_entries(size):
+    sidecars = Sidecars(size)
+    sidecars.logs["n1"] += 1
+    sidecars.evidence["n1"] = [status(Role.UNKNOWN, leader="", contact=None, last_log_index=11)]
+    assert sidecars.run(14).answers() == {(None, None)}
 
 
 def test_leaders_that_are_down_again_before_the_sidecar_learns_of_them_page():
