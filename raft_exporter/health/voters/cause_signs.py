@@ -8,6 +8,7 @@ from typing import TypeAlias
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.facts import probe_unanswered
 from raft_exporter.cluster.states import State
+from raft_exporter.health.history.log_lag import CAUGHT_UP
 from raft_exporter.health.history.trends import Trends
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.voters.voter_input import VoterInput
@@ -32,7 +33,7 @@ def own_signs(known: VoterInput, sidecar: SidecarStatus, trends: Trends) -> Iter
     of_node = (
         sidecar.api_sign,
         trends.certificate_change,
-        Sign.NO_NEW_CONNECTIONS if _ignores_probes(known) else None,
+        Sign.NO_NEW_CONNECTIONS if _ignores_probes(known) and not _lacks_entries(known, trends) else None,
         Sign.REQUESTS_FAIL if known.requests_fail else None,
     )
     yield from ((known.own_id or "", sign) for sign in of_node if sign)
@@ -54,3 +55,11 @@ def _ignores_probes(known: VoterInput) -> bool:
     evidence = own.evidence
     has_waited = known.now - evidence.asked_at >= limits.alone_after
     return has_waited and not evidence.asks_main_loop and probe_unanswered(evidence, limits)
+
+
+def _lacks_entries(known: VoterInput, trends: Trends) -> bool:
+    """Return whether the node is behind the leader, so that its old connections fail too.
+
+    Some servers do one TLS handshake at a time. If the leader's large packets are lost, all others wait.
+    """
+    return (trends.log.behind.get(known.own_id or "") or 0.0) > CAUGHT_UP

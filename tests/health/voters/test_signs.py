@@ -35,6 +35,7 @@ from tests.cluster.story import (
     leading,
     probe,
     refused,
+    status,
     unanswered,
     unreachable,
 )
@@ -147,6 +148,16 @@ def test_a_raft_port_that_ignores_its_own_host_accepts_no_new_connections():
         own = replace(unanswered("n1"), kind=ProbeKind.TLS, waiting=waiting)
         story.run(story.now + 1, leading(), own, probe("n2"), probe("n3"))
     assert causes(story) == {"peer_unreachable": "no_new_connections"}
+
+
+def test_a_raft_port_that_waits_for_a_lost_handshake_is_no_second_problem():
+    story = Story()
+    story.run(5, status(), probe("n1"), probe("n2"), probe("n3"))
+    for waiting in range(1, 55):
+        own = replace(unanswered("n1"), kind=ProbeKind.TLS, waiting=waiting)
+        others = (probe(peer, last_log_index=10 + waiting) for peer in ("n2", "n3"))
+        story.run(story.now + 1, status(), own, *others)
+    assert set(story.names()) == {"quorum_at_risk", "replication_stalled n1"}
 
 
 @pytest.mark.slow
