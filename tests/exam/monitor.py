@@ -49,6 +49,8 @@ class Monitor:
             subprocess.run(rules, check=True, stdout=subprocess.DEVNULL)
             self._programs = Alerting(home, {}, wrap=lambda command: [*ENDS_WITH_PARENT, *command])
             self._write_job(self._cluster.servers)
+            # Otherwise, Prometheus gets its targets only at the next refresh.
+            require("a sidecar knows the members", self._has_targets)
             stack.enter_context(self._programs)
             self._session = stack.enter_context(requests.Session())
             self._session.trust_env = False
@@ -127,6 +129,10 @@ class Monitor:
                 scraped = evaluated - (evaluated - _time(target["lastScrape"])) % interval
                 return time.time() + 1 + (scraped - time.time() - 1) % group["interval"]
         raise DemoError(f"Prometheus does not scrape the sidecar of {server.name}")
+
+    def _has_targets(self):
+        views = (self._cluster.sidecars[each.id].view() for each in self._seeds)
+        return any(view and view["node"]["id"] and len(view["members"]) >= len(self._seeds) for view in views)
 
     def _reload(self, seeds, targets=()):
         self._write_job(seeds, targets)
