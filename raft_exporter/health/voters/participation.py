@@ -24,6 +24,14 @@ def stores_entries(member: Member, log: LogHistory, now: float) -> bool:
     return member.log_grew_after > since and (log.behind.get(member.server.id) or 0.0) <= CAUGHT_UP
 
 
+def sends_entries(known: VoterInput, member: Member) -> bool:
+    """Return whether a leader's entries still reach this node, although its process answers no probe."""
+    own = known.own
+    is_silent_leader = member.server.id == known.leader.id and member.detected.reason is Reason.PROCESS_SILENT
+    since = max(member.answered_at + known.thresholds.suspect_after, known.now - _RECENT)
+    return is_silent_leader and own is not None and own.log_grew_after > since
+
+
 def any_log_changed(known: VoterInput, since: float) -> bool:
     """Return whether any leader has written since a time. Each new leader adds an entry."""
     return any(member.log_changed_at > since for member in known.members.values())

@@ -179,7 +179,7 @@ def _failure(known: VoterInput, member: Member, log: LogHistory, faults: MemberF
 
 def _unless_refuted(failure: Voter, known: VoterInput, member: Member, log: LogHistory) -> Voter:
     """Progress beats inference: a voter that takes part is not lost, whatever refusals or free space say."""
-    if participation.is_behind_firewall(known, member):
+    if participation.is_behind_firewall(known, member) or participation.sends_entries(known, member):
         return _UNREACHABLE
     if not participation.stores_entries(member, log, known.now):
         may_confirm = participation.may_take_part(known, member)

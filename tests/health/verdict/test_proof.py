@@ -489,3 +489,17 @@ def test_the_sidecar_of_a_dead_server_does_not_outvote_a_missing_leader():
     sidecars.dead, sidecars.leader, sidecars.stopped = {"n1"}, "", {"n3"}
     sidecars.blocked["n2", "n3"] = refused
     assert "no_leader" in firing(sidecars.run(20))
+
+
+@pytest.mark.parametrize("sends_entries", [True, False])
+def test_a_silent_leader_whose_entries_still_arrive_is_not_lost(sends_entries):
+    """A sidecar that pauses in the middle of a TLS probe blocks the next handshakes on that port."""
+    story, heard = Story(h=5.0), set()
+    story.run(10, status(contact=None), greeted("n1"), greeted("n2"), greeted("n3"))
+    for waiting in range(1, 30):
+        index = 10 + waiting * sends_entries
+        own = status(contact=None, last_log_index=index, commit_index=index)
+        blocked = greeted("n2", Outcome.TIMEOUT, waiting=waiting)
+        story.run(story.now + 1, own, greeted("n1"), blocked, refused("n3"))
+        heard |= {problem.check.name for problem in story.health.active}
+    assert heard.isdisjoint({"quorum_lost", "leader_stalled"}) is sends_entries
