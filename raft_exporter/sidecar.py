@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import os
 import socket
 import time
 from collections.abc import Callable, Sequence
@@ -34,6 +35,7 @@ from raft_exporter.runtime.observed_clock import ObservedClock
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.tasks import Tasks, start_once
 from raft_exporter.runtime.this_host import booted_at, pod_namespace, short_name_at
+from raft_exporter.runtime.units import PLAIN, own_instance
 from raft_exporter.sources.certificate_files import CertificateFiles
 from raft_exporter.sources.disk import DataDirectory
 from raft_exporter.sources.node_sources import NodeSources, check_tls
@@ -119,6 +121,7 @@ class Sidecar:
         self._environment_token = token
         self._server = self._make_server()
         self._namespace, self._host = pod_namespace(), socket.gethostname()
+        self._instance = (own_instance(os.environ) or PLAIN).instance
         self._alertmanager = Alertmanager(config.alertmanager, self._alerts)
         self._recent_errors = RecentErrors()
         self._data = DataDirectory(config.node.data_dir, lambda: self._node.data_dir)
@@ -356,6 +359,7 @@ class Sidecar:
             profile=self._node.profile,
             auto_unseal=self._node.auto_unseal,
             host=self._host,
+            instance=self._instance,
             introduction=PresumedMember() if self.state.node.id else self._introductions.current(self._now()),
             booted_at=self._booted_at,
             uses_reports=self._config.reports.enabled,

@@ -15,7 +15,7 @@ from raft_exporter.cli.sidecar_options import PASSWORD, USER
 from raft_exporter.runtime.unix_socket import LOCAL_URL, SOCKET
 
 _WIDTH: Final = 120
-_SHARED: Final = ("url", "ca_file", "cert_file", "key_file")
+_SHARED: Final = ("url", "system", "ca_file", "cert_file", "key_file")
 """The parameters that ``with_client`` adds to a command."""
 
 _INTRODUCTION: Final = """\
@@ -33,8 +33,7 @@ Each option has an environment variable `RAFT_EXPORTER_<COMMAND>_<OPTION>`, such
 _CONNECTION: Final = f"""\
 By default, they use the sidecar on this host: its Unix socket `{SOCKET}` if you can open it, else
 `{LOCAL_URL}`. If it requires authentication, set `{TOKEN}`, or `{USER}` and `{PASSWORD}`, in the environment.
-On a host with [several systems](installation.md#several-systems-on-one-host), they use the sidecar with
-the lowest port, and name the others on standard error.
+On a host with [several systems](installation.md#several-systems-on-one-host), `--system` selects one.
 """
 
 

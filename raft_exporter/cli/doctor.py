@@ -13,12 +13,12 @@ from rich.styled import Styled
 from rich.table import Table
 
 from raft_exporter.cli.health import problems_of
+from raft_exporter.cli.other_systems import other_systems
 from raft_exporter.cli.server_log import LINES, journal_log, pod_log
-from raft_exporter.cli.sidecar_options import with_client
+from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.runtime.this_host import is_local_url, pod_namespace
 from raft_exporter.views.api_responses import NOT_USED, Check, TroubledServer
-from raft_exporter.web.client import SidecarClient
 
 _RESULTS: Final[dict[bool | None, tuple[str, str]]] = {
     True: ("ok", "green"),
@@ -30,8 +30,8 @@ _RESULTS: Final[dict[bool | None, tuple[str, str]]] = {
 @click.command(epilog="Example: raft-exporter doctor")
 @click.option("--no-log", is_flag=True, help="Leave out the server log, as for a bug report.")
 @click.option("--unit", help="The server's systemd unit. Default: the one that starts a known program.")
-@with_client
-def doctor(client: SidecarClient, *, no_log: bool, unit: str | None) -> None:
+@with_choice
+def doctor(sidecars: SidecarChoice, *, no_log: bool, unit: str | None) -> None:
     """Diagnose a running sidecar.
 
     Shows first what to fix, then what you can add, then all other checks: the data sources, the token's
@@ -39,6 +39,7 @@ def doctor(client: SidecarClient, *, no_log: bool, unit: str | None) -> None:
     cluster follow. If the server on this host is in trouble, the end of its log comes last. That needs the
     right to read the journal. The exit code is 1 if a check fails.
     """
+    client = sidecars.one()
     checkup = client.checkup()
     checks = checkup.checks
     failed = [each for each in checks if each.ok is False]
@@ -59,6 +60,8 @@ def doctor(client: SidecarClient, *, no_log: bool, unit: str | None) -> None:
         terminal.show("", *found)
     if checkup.troubled and not no_log:
         terminal.show("", *_log(checkup.troubled, unit, is_local=is_local_url(client.url)))
+    if others := list(other_systems(sidecars, client, "doctor")):
+        terminal.show("", *others)
     if failed:
         sys.exit(1)
 

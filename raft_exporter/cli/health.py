@@ -11,12 +11,12 @@ from typing import Final
 import click
 
 from raft_exporter.cli.exit_codes import reported
+from raft_exporter.cli.other_systems import health_of, other_systems
 from raft_exporter.cli.output import show, show_json
-from raft_exporter.cli.sidecar_options import with_client
+from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.health.alerts.status import MUTED, OK, UNKNOWN, headline
 from raft_exporter.health.checks.check import Severity
-from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.cluster_view import HealthView
 from raft_exporter.views.terminal.problems import Paragraph, problems
 from raft_exporter.web.client import SidecarClient
@@ -28,21 +28,22 @@ _INTERVAL: Final = 0.25
 @click.command(epilog="Example: raft-exporter health")
 @click.option("--json", is_flag=True, help="Print one JSON object.")
 @partial(reported, failure=_EXIT_CODES[UNKNOWN])
-@with_client
-def health(client: SidecarClient, *, json: bool) -> None:
+@with_choice
+def health(sidecars: SidecarChoice, *, json: bool) -> None:
     """Show what is wrong with the cluster, and what to do.
 
     The exit code is 0 if nothing is wrong, 1 for a warning, 2 for a critical problem, and 3 if that is
     unknown: the sidecar can't tell, or does not answer. Nagios and similar systems use the same exit codes.
     In the first 10 seconds of a sidecar, the command waits until it can tell.
     """
+    client = sidecars.one()
     found = _settled(client)
     if json:
         show_json(found)
     else:
         word = headline(found.status, found.checks, found.confirming)
         show(OK if word == MUTED else word)  # scripts read this line, and know no such word
-        Terminal().show(*problems(found))
+        Terminal().show(*problems(found), *other_systems(sidecars, client, "health"))
     sys.exit(_EXIT_CODES[found.status])
 
 
@@ -58,8 +59,4 @@ def _settled(client: SidecarClient) -> HealthView:
 
 def problems_of(client: SidecarClient) -> Iterator[Paragraph]:
     """Yield the problems that the sidecar reports, or why it can't tell."""
-    try:
-        found = client.health()
-    except ClientError as error:
-        found = HealthView(UNKNOWN, (), str(error))
-    return problems(found)
+    return problems(health_of(client))

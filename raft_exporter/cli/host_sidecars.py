@@ -24,6 +24,11 @@ class HostSidecar(NamedTuple):
     url: str
     port: int | None
 
+    @property
+    def option(self) -> str:
+        """The option with which a command asks this sidecar."""
+        return f"--system {self.unit.instance}" if self.unit.instance else f"--url {self.url}"
+
     def is_at(self, url: str) -> bool:
         """Return whether a URL leads to this sidecar."""
         return url == self.url or (is_on_host(url) and (urlsplit(url).port or -1) == self.port)

@@ -93,7 +93,9 @@ def start(
     and caught up. The exit code is 1 if it was not safe and reserved in time. An override of the member that
     lasts longer stays as it is.
     """
-    clients = _clients(sidecars, member, whole_host=whole_host)
+    clients = _whole_host(sidecars, member) if whole_host else sidecars.meant_by(member)
+    # The maintenance of a server that is not restarted would not end by itself. So the others only agree.
+    agreeing = {} if whole_host else {system: clients.pop(system) for system in list(clients)[1:]}
     began = time.monotonic()
     turns: dict[str, _Turn] = {}
     with ExitStack() as undo:
@@ -101,7 +103,7 @@ def start(
         for system, client in clients.items():
             left = max(patience - (time.monotonic() - began), 0.0) if turns else patience
             turns[system] = _queue(client, member, patience + seconds, undo, author=author, reason=reason)
-            advice = _wait_for_turns(turns, left)
+            advice = _wait_for_turns(turns, agreeing, member, left)
             if not are_safe(advice.values()):
                 break
         else:
@@ -113,6 +115,10 @@ def start(
     for system, turn in turns.items():
         terminal.show(*described({system: advice[system]}), Paragraph(_muted(turn.override, own=turn.is_own)))
         _warn_if_local(turn.client, advice[system], turn.override)
+    for system in agreeing:
+        terminal.show(
+            Paragraph(f"{named(advice[system], system)} is not muted. For that, add --system {system}.")
+        )
 
 
 @maintenance.command(epilog="Example: raft-exporter maintenance end n2")
@@ -127,7 +133,8 @@ def end(sidecars: SidecarChoice, member: str, reason: str | None, author: str, *
     MEMBER is its id, name, address or host. Default: the server of this sidecar.
     """
     failures: list[ClientError] = []
-    for system, client in _clients(sidecars, member, whole_host=whole_host).items():
+    clients = _whole_host(sidecars, member) if whole_host else {"": sidecars.one(member)}
+    for system, client in clients.items():
         try:
             _end(client, system, member, reason, author)
         except ClientError as error:  # the other maintenances must still end
@@ -148,10 +155,10 @@ def _end(client: SidecarClient, system: str, member: str, reason: str | None, au
         show(f"the maintenance of {name} has ended")
 
 
-def _clients(sidecars: SidecarChoice, member: str, *, whole_host: bool) -> dict[str, SidecarClient]:
-    if whole_host and (member or sidecars.url):
-        raise click.UsageError("--whole-host is for this host: expected no MEMBER and no --url")
-    return sidecars.all(with_copies=True) if whole_host else {"": sidecars.one()}
+def _whole_host(sidecars: SidecarChoice, member: str) -> dict[str, SidecarClient]:
+    if member or sidecars.url or sidecars.system:
+        raise click.UsageError("--whole-host is for this host: expected no MEMBER, --url or --system")
+    return sidecars.all(with_copies=True)
 
 
 def _queue(
@@ -185,12 +192,18 @@ def _warn_if_local(client: SidecarClient, advice: RestartAdvice, override: Activ
             show(f"raft-exporter: warning: the other hosts can't end this maintenance. {where}", err=True)
 
 
-def _wait_for_turns(turns: Mapping[str, _Turn], patience: float) -> dict[str, RestartAdvice]:
+def _wait_for_turns(
+    turns: Mapping[str, _Turn], agreeing: Mapping[str, SidecarClient], member: str, patience: float
+) -> dict[str, RestartAdvice]:
     """Return the advice of each system. It is safe only if the other sidecars have reserved the restart."""
 
     def advice_of(turn: _Turn) -> RestartAdvice:
         advice = turn.client.restart_advice(turn.peer)
         return replace(advice, safe=False, reasons=(advice.not_reserved,)) if _is_pending(advice) else advice
+
+    def ask() -> dict[str, RestartAdvice]:
+        others = {system: client.restart_advice(member) for system, client in agreeing.items()}
+        return {system: advice_of(turn) for system, turn in turns.items()} | others
 
     *_, last = turns.values()
     began = time.monotonic()
@@ -200,7 +213,7 @@ def _wait_for_turns(turns: Mapping[str, _Turn], patience: float) -> dict[str, Re
         ):
             time.sleep(_INTERVAL)
     left = max(patience - (time.monotonic() - began), 0.0)
-    return wait_until_safe(lambda: {system: advice_of(turn) for system, turn in turns.items()}, left)
+    return wait_until_safe(ask, left)
 
 
 def _is_pending(advice: RestartAdvice) -> bool:

@@ -5,28 +5,30 @@ from __future__ import annotations
 import click
 from rich.table import Table
 
-from raft_exporter.cli.sidecar_options import with_client
+from raft_exporter.cli.other_systems import other_systems
+from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal, plain_table
 from raft_exporter.health.advice.recovery import is_stopped, runs
+from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.cluster_view import ClusterView, MemberView
 from raft_exporter.views.member_lookup import find_members, why_not_one
 from raft_exporter.views.recovery import Plan, advice, plan_of
 from raft_exporter.views.terminal.problems import Paragraph, problems
 from raft_exporter.views.wording import duration, index
-from raft_exporter.web.client import SidecarClient
 
 
 @click.command(epilog="Example: raft-exporter recovery-plan")
 @click.argument("lost", metavar="[LOST]...", nargs=-1)
-@with_client
-def recovery_plan(client: SidecarClient, lost: tuple[str, ...]) -> None:
+@with_choice
+def recovery_plan(sidecars: SidecarChoice, lost: tuple[str, ...]) -> None:
     """Show how to recover a cluster that has lost its quorum.
 
     LOST are the ids, names or addresses of the members that are destroyed. All others keep their data,
     even if they are stopped. Default: the stopped members, if all others run. The command changes nothing.
     Run it on the host of a remaining member.
     """
+    client = sidecars.one(*lost[:1])
     view = client.cluster()
     if view.node.removed:
         raise ClientError(f"{view.health.unknown} The cluster has a leader, and needs no recovery.")
@@ -41,6 +43,8 @@ def recovery_plan(client: SidecarClient, lost: tuple[str, ...]) -> None:
         raise ClientError(
             "this sidecar does not know the members; start and unseal its server, or ask another sidecar"
         )
+    if others := list(other_systems(sidecars, client, "recovery-plan")):
+        terminal.show(*others, "")
     terminal.print(_table(plan))
     if found:
         terminal.show("", *found)
@@ -48,7 +52,7 @@ def recovery_plan(client: SidecarClient, lost: tuple[str, ...]) -> None:
     terminal.show("", conclusion, *([""] if steps else []))
     for number, step in enumerate(steps, 1):
         text, _, file = step.partition("\n\n")
-        terminal.show(Paragraph(f"{number}. {text}"))
+        terminal.show(Paragraph(f"{number}. {for_system(text, client.system)}"))
         if file:
             click.echo(f"\n{file}")
 

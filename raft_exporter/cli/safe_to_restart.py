@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Final
 
 import click
@@ -60,20 +60,19 @@ def safe_to_restart(
     """
     if len(members) > 1 and not choose:
         raise click.UsageError("expected one MEMBER, or --next")
-    clients = {"": sidecars.one()} if members or choose else sidecars.all()
-    member = members[0] if members else THIS_NODE
+    asked = {member: sidecars.meant_by(member) for member in members} or {
+        THIS_NODE: {"": sidecars.one()} if choose else sidecars.all()
+    }
 
     def ask() -> dict[str, RestartAdvice]:
-        return {
-            system: next_advice(client, members) if choose else client.restart_advice(member)
-            for system, client in clients.items()
-        }
+        return next_advice(asked if members or not choose else _each_member(asked[THIS_NODE][""]))
 
-    advice = wait_until_safe(ask, max(patience, *(each.first_seconds_left() for each in clients.values())))
+    clients = {client for systems in asked.values() for client in systems.values()}
+    advice = wait_until_safe(ask, max(patience, *(each.first_seconds_left() for each in clients)))
     if choose and are_safe(advice.values()):
-        show(advice[""].id)
-        if advice[""].unchecked:
-            show(advice[""].unchecked, err=True)
+        show(_main(advice).id)
+        for unchecked in filter(None, (each.unchecked for each in advice.values())):
+            show(unchecked, err=True)
         return
     Terminal().show(*described(advice))
     if not are_safe(advice.values()):
@@ -112,17 +111,30 @@ def _lines(advice: RestartAdvice) -> list[str]:
     return lines
 
 
-def next_advice(client: SidecarClient, members: Sequence[str]) -> RestartAdvice:
-    """Return the advice for the one of these members to restart next, by default of all.
+def next_advice(members: Mapping[str, Mapping[str, SidecarClient]]) -> dict[str, RestartAdvice]:
+    """Return the advice of each system for the member to restart next. ``members`` has the sidecars of each.
 
     Its id is the name in ``members``, so that a script finds it in its list.
     """
-    known = members or [member.id for member in client.cluster().members if not member.removed]
-    if not known:
+    advice = [
+        {system: replace(client.restart_advice(name), id=name) for system, client in clients.items()}
+        for name, clients in members.items()
+    ]
+    urgent = [each for each in advice if _main(each).urgent]
+    first = urgent or [each for each in advice if not _main(each).leader] or advice
+    return next((each for each in first if are_safe(each.values())), first[0])
+
+
+def _main(advice: Mapping[str, RestartAdvice]) -> RestartAdvice:
+    """Return the advice of the first system, which decides the order."""
+    return next(iter(advice.values()))
+
+
+def _each_member(client: SidecarClient) -> dict[str, dict[str, SidecarClient]]:
+    members = {member.id: {"": client} for member in client.cluster().members if not member.removed}
+    if not members:
         raise ClientError(f"{client.label} does not know the members yet")
-    advice = [replace(client.restart_advice(each), id=each) for each in known]
-    first = [each for each in advice if each.urgent] or [each for each in advice if not each.leader] or advice
-    return next((each for each in first if each.safe), first[0])
+    return members
 
 
 def wait_until_safe(ask: Callable[[], dict[str, RestartAdvice]], patience: float) -> dict[str, RestartAdvice]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Final
 
@@ -16,7 +16,10 @@ from raft_exporter.cli.output import show
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.runtime.text import one_line, shown
 from raft_exporter.runtime.unix_socket import LOCAL_URL, local_url
+from raft_exporter.views.cluster_view import MemberView
+from raft_exporter.views.member_lookup import find_members
 from raft_exporter.web.client import Credentials, SidecarClient
 
 USER: Final = "RAFT_EXPORTER_USER"
@@ -26,50 +29,106 @@ _FILE: Final = click.Path(exists=True, dir_okay=False)
 
 
 def with_client(command: Callable[..., None]) -> Callable[..., None]:
-    """Add the options that select a sidecar, and pass its client to the command as first argument."""
+    """Add the options that select a sidecar, and pass its client to the command as first argument.
+
+    If the command has a parameter ``peer``, that name can select the system.
+    """
 
     @functools.wraps(command)
     def run(choice: SidecarChoice, **options: Any) -> None:
-        command(choice.one(), **options)
+        command(choice.one(options.get("peer") or ""), **options)
 
     return with_choice(run)
 
 
 class SidecarChoice:
-    """The sidecars that a command can ask. ``url`` is None without the option."""
+    """The sidecars that a command can ask. ``url`` and ``system`` are None without their options."""
 
-    def __init__(self, url: str | None, tls: TlsConfig) -> None:
-        self.url = url
+    def __init__(self, url: str | None, system: str | None, tls: TlsConfig) -> None:
+        self.url, self.system = url, system
         self._connect = functools.partial(SidecarClient, credentials=_credentials(), tls=tls)
         self._all = host_sidecars()
         self._on_host = self._all if any(each.unit.instance for each in self._all) else []
         """Without an instance of the template unit, commands use the default socket or port."""
 
-    def one(self) -> SidecarClient:
-        """Return the chosen sidecar, by default that with the lowest port. Name the others of this host."""
+    @functools.cached_property
+    def candidates(self) -> dict[str, SidecarClient]:
+        """The sidecars by system, if the host has several and no option selects one. Otherwise empty."""
+        return {} if self.url or self.system or len(self._on_host) < 2 else self._by_system()
+
+    def one(self, member: str = "") -> SidecarClient:
+        """Return the chosen sidecar, by default the first that ``member`` can mean. Name the others."""
+        if self.system:
+            return self._of_system(self.system)
         first = next((each for each in self._on_host if each.port is not None), None)
-        url = self.url or (first.url if first else local_url())
-        if len(self._on_host) > 1 and is_on_host(url):
-            asked = next((each.unit.name for each in self._on_host if each.is_at(url)), url)
-            others = (f"{each.unit.name} (--url {each.url})" for each in self._on_host if not each.is_at(url))
-            show(f"raft-exporter: this asks only {asked}. This host also has {', '.join(others)}", err=True)
-        return self._connect(url)
+        if first and self.candidates:
+            client, *_ = (_meant_by(member, self.candidates) or self.candidates).values()
+        else:
+            client = self._connect(self.url or (first.url if first else local_url()))
+        if len(self._on_host) > 1 and is_on_host(client.url):
+            self._name_the_others(client.url)
+        return client
+
+    def meant_by(self, member: str) -> dict[str, SidecarClient]:
+        """Return each sidecar whose server a name can mean, by system. The default one has an empty name."""
+        return _meant_by(member, self.candidates) or {"": self.one()}
 
     def all(self, *, with_copies: bool = False) -> dict[str, SidecarClient]:
         """Return all sidecars of this host, by the name of their system. A single one has an empty name.
 
         ``with_copies``: also on a host that has only copies of the unit, and no instance of the template.
         """
-        sidecars = self._all if with_copies else self._on_host
-        if self.url or len(sidecars) < 2:
-            return {"": self.one()}
+        if with_copies and len(self._all) > 1:
+            return self._by_system()
+        return self.candidates or {"": self.one()}
+
+    def _by_system(self) -> dict[str, SidecarClient]:
         clients: dict[str, SidecarClient] = {}
-        for each in sidecars:
+        for each in self._all:
             client = self._connect(each.url)
             client.label = f"the sidecar {each.unit.name}"
             name = each.unit.instance or _system_of(client) or each.unit.name
-            clients[each.unit.name if name in clients else name] = client
+            client.system = each.unit.name if name in clients else name
+            clients[client.system] = client
         return clients
+
+    def _of_system(self, system: str) -> SidecarClient:
+        """The option also works on a host with one sidecar, because an advice can come from another host."""
+        if self._on_host or len(self._all) > 1:
+            clients = self._by_system()
+        else:
+            only = self._connect(local_url())
+            clients = {only.cluster().node.system or "unknown": only}
+        if system not in clients:
+            known = one_line(", ".join(clients))
+            raise ClientError(f"--system: expected a system of this host ({known}), got {shown(system)}")
+        return clients[system]
+
+    def _name_the_others(self, url: str) -> None:
+        asked = next((each.unit.name for each in self._on_host if each.is_at(url)), url)
+        others = (f"{each.unit.name} ({each.option})" for each in self._on_host if not each.is_at(url))
+        show(f"raft-exporter: this asks only {asked}. This host also has {', '.join(others)}", err=True)
+
+
+def _meant_by(name: str, clients: Mapping[str, SidecarClient]) -> dict[str, SidecarClient]:
+    """Return the sidecars with a member that a name fits. One that can't list its members may have it.
+
+    A name that is exact only in a later system selects it. In the first system, it can be just a host's name.
+    """
+    if not name:
+        return {}
+    members = {system: _members_of(client) for system, client in clients.items()}
+    fitting = [system for system, known in members.items() if not known or find_members(known, name)]
+    exact = [system for system in fitting if any(name in {each.id, each.name} for each in members[system])]
+    is_clear = len(exact) == 1 and exact[0] != fitting[0] and all(members.values())
+    return {system: clients[system] for system in (exact if is_clear else fitting)}
+
+
+def _members_of(client: SidecarClient) -> Sequence[MemberView]:
+    with suppress(ClientError):  # the next request reports it
+        view = client.cluster()
+        return view.members if view.quorum.voters else ()
+    return ()
 
 
 def _system_of(client: SidecarClient) -> str | None:
@@ -86,16 +145,25 @@ def with_choice(command: Callable[..., None]) -> Callable[..., None]:
         callback=_base_url,
         help="URL of the sidecar, or unix:/path of its socket. Default: the sidecar on this host.",
     )
+    @click.option("--system", help="Ask this host's sidecar for this system, such as nomad.")
     @click.option("--ca-file", type=_FILE, help="CA certificates for https. Default: those of the system.")
     @click.option("--cert-file", type=_FILE, help="Client certificate for https.")
     @click.option("--key-file", type=_FILE, help="Key of the client certificate. Default: --cert-file.")
     @functools.wraps(command)
     def run(
-        *, url: str | None, ca_file: str | None, cert_file: str | None, key_file: str | None, **options: Any
+        *,
+        url: str | None,
+        system: str | None,
+        ca_file: str | None,
+        cert_file: str | None,
+        key_file: str | None,
+        **options: Any,
     ) -> None:
         if key_file and not cert_file:
             raise click.UsageError("--key-file requires --cert-file")
-        command(SidecarChoice(url, TlsConfig(ca_file, cert_file, key_file)), **options)
+        if url and system:
+            raise click.UsageError("expected --url or --system, not both")
+        command(SidecarChoice(url, system, TlsConfig(ca_file, cert_file, key_file)), **options)
 
     return run
 

@@ -126,6 +126,8 @@ class SidecarClient:
         self.url = url.rstrip("/")
         self.label = unix_socket.sidecar_at(self.url)
         """How an error names this sidecar."""
+        self.system = ""
+        """The value of ``--system`` for this sidecar, if a command has chosen it among those of its host."""
         self._session = requests.Session()
         self._session.trust_env = False  # ignore proxies and .netrc
         self._session.headers["User-Agent"] = f"raft-exporter/{__version__}"

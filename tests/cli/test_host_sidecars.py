@@ -1,6 +1,7 @@
 """Commands on a host with several sidecars."""
 
 import importlib
+import json
 import signal
 from contextlib import ExitStack
 from types import SimpleNamespace
@@ -14,7 +15,7 @@ from raft_exporter.runtime import units, unix_socket
 from raft_exporter.runtime.units import Unit
 from tests.cli.commands import failure, printed, run
 from tests.cli.conftest import Clock
-from tests.web.fake_sidecar import TOKEN, FakeSidecar
+from tests.web.fake_sidecar import TOKEN, FakeSidecar, cluster, member, offline_check
 
 CONSUL, NOMAD = "raft-exporter@consul", "raft-exporter@nomad"
 START = ("maintenance", "start", "--whole-host", "--author", "ann", "--wait", "1m")
@@ -67,8 +68,13 @@ def both(start):
     return start(CONSUL, 19641), start(NOMAD, 19642)
 
 
-def url(name):
-    return f"unix:{Unit(name).socket}"
+@pytest.fixture
+def named(both):
+    """Nomad's names end with its region, and only Consul runs on n4."""
+    consul, nomad = both
+    consul.view = cluster(*(member(f"n{number}") for number in (1, 2, 3, 4)))
+    nomad.view = cluster(*(member(f"n{number}.global") for number in (1, 2, 3, 5)))
+    return both
 
 
 def test_a_bare_safe_to_restart_names_each_system(both):
@@ -117,15 +123,99 @@ def test_the_plain_unit_and_a_configured_socket_count_beside_an_instance(start):
     ]
 
 
-@pytest.mark.parametrize(
-    "command", ["safe-to-restart n2", "safe-to-restart --next", "health", "maintenance start"]
-)
+@pytest.mark.parametrize("command", ["status", "safe-to-restart --next", "health", "maintenance start"])
 def test_other_commands_ask_the_lowest_port_and_name_the_others(start, command):
     start(CONSUL, 19642).reasons = ("n3 is offline.",)
     start(NOMAD, 19641)
     result = run(*command.split())
-    note = f"raft-exporter: this asks only {NOMAD}. This host also has {CONSUL} (--url {url(CONSUL)})"
+    note = f"raft-exporter: this asks only {NOMAD}. This host also has {CONSUL} (--system consul)"
     assert (result.exit_code, result.stderr.splitlines()[0]) == (0, note)
+
+
+@pytest.mark.parametrize(
+    "command", ["safe-to-restart", "safe-to-restart --next", "maintenance start --wait 1s"]
+)
+@pytest.mark.parametrize(
+    ("name", "codes"),
+    [
+        ("n2.global", [0, 1]),
+        ("n2", [1, 1]),
+        ("N2", [1, 1]),
+        ("n4", [1, 0]),
+        ("n5", [0, 1]),
+        ("n2 --system nomad", [0, 1]),
+        ("--system consul", [1, 0]),
+    ],
+)
+def test_a_restart_needs_the_yes_of_each_system_that_a_name_can_mean(named, command, name, codes):
+    for refusing, code in zip(named, codes, strict=True):
+        refusing.reasons = ("n3 is offline.",)
+        assert run(*command.split(), *name.split()).exit_code == code
+        refusing.reasons = ()
+
+
+def test_each_name_of_a_list_asks_its_own_systems(named):
+    named[1].reasons = ("n3.global is offline.",)
+    assert printed("safe-to-restart", "--next", "n1", "n4") == "n4\n"
+
+
+@pytest.mark.parametrize("stopped", [0, 1])
+def test_a_name_can_belong_to_a_sidecar_that_does_not_answer(named, stopped):
+    with named[stopped].restarted():
+        assert run("safe-to-restart", "n2.global").exit_code == 1
+        assert run("safe-to-restart", "n2.global", "--system", "nomad").exit_code == stopped
+
+
+@pytest.mark.parametrize(("name", "muted"), [("n2", [["n2"], []]), ("n2.global", [[], ["n2.global"]])])
+@pytest.mark.parametrize(
+    "commands",
+    [
+        ("maintenance start {}", "maintenance end {}"),
+        ("override set {} ignore --reason x", "override clear {}"),
+    ],
+)
+def test_a_name_mutes_and_unmutes_one_server(named, name, muted, commands):
+    for command, expected in zip(commands, (muted, [[], []]), strict=True):
+        assert run(*command.format(name).split()).exit_code == 0
+        assert [each.muted() for each in named] == expected
+
+
+def test_a_maintenance_names_the_server_that_it_does_not_mute(named):
+    assert "n2.global (nomad) is not muted" in run("maintenance", "start", "n2").stdout
+
+
+@pytest.mark.parametrize("command", ["health", "doctor", "recovery-plan"])
+def test_a_bare_command_adds_each_other_system_that_is_not_ok(named, command):
+    nomad, well = named[1], run(command).stdout
+    assert ("This answer is about consul." in well, "nomad" in well) == (True, False)
+    health = replace(nomad.view.health, status="warning", checks=(offline_check("n3.global"),))
+    nomad.view = replace(nomad.view, health=health)
+    result = run(command)
+    assert result.exit_code == 0
+    assert "nomad also runs on this host. warning: n3.global is offline." in result.stdout
+    assert f"Run raft-exporter {command} --system nomad" in result.stdout
+    assert "nomad" not in printed(command, "--system", "consul")
+
+
+def test_the_first_line_and_the_json_of_health_are_about_the_first_system(both):
+    with both[1].restarted():
+        first, _, other, _ = run("health").stdout.splitlines()
+        assert (first, json.loads(run("health", "--json").stdout)["status"]) == ("ok", "ok")
+    assert f"unknown: can't query the sidecar {NOMAD}" in other
+
+
+def test_an_unknown_system_is_one_line(both):
+    assert "(consul, nomad), got 'vault'" in failure("status", "--system", "vault")
+    assert run("health", "--system", "vault").exit_code == 3
+    assert run("status", "--system", "nomad", "--url", both[1].url).exit_code == 2
+
+
+def test_the_only_sidecar_of_a_host_answers_only_for_its_own_system(start, monkeypatch):
+    plain = start("raft-exporter", 1)
+    plain.view = replace(plain.view, node=replace(plain.view.node, system="nomad"))
+    monkeypatch.setattr(unix_socket, "SOCKET", str(units.PLAIN.socket))
+    assert printed("health", "--system", "nomad") == "ok\n"
+    assert "(nomad), got 'consul'" in failure("safe-to-restart", "--system", "consul")
 
 
 def test_a_url_selects_one_sidecar(start):
@@ -184,7 +274,7 @@ def test_a_sidecar_that_is_down_does_not_keep_the_other_maintenance(both):
     assert both[1].muted() == []
 
 
-@pytest.mark.parametrize("more", [["n2"], ["--url", "http://127.0.0.1:1"]])
+@pytest.mark.parametrize("more", [["n2"], ["--system", "nomad"], ["--url", "http://127.0.0.1:1"]])
 def test_the_whole_host_is_this_host(both, more):
     assert run(*START, *more).exit_code == 2
 

@@ -19,7 +19,7 @@ pytestmark = pytest.mark.slow
 
 
 def advice_of(client, members):
-    return {"": next_advice(client, members)}
+    return next_advice({member: {"": client} for member in members})
 
 
 @pytest.fixture(scope="module")

@@ -122,7 +122,7 @@ def test_the_page_delivers_test_alerts_from_consul_and_nomad_on_the_same_hosts(n
     systems = "consul", "nomad"
     with booted(3, tmp_path, *systems) as machines, clusters_on(machines, tmp_path, *systems):
         first, second, third = machines
-        nomad = " --url unix:/run/raft-exporter@nomad/sidecar.sock"
+        nomad = " --system nomad"
         with monitoring(first, scrape_job(set_up(*machines))) as receiver:
             for url in ("", nomad):
                 require(
@@ -141,6 +141,14 @@ def test_the_page_delivers_test_alerts_from_consul_and_nomad_on_the_same_hosts(n
         third.run("systemctl kill --signal KILL nomad")
         refused = first.sh("raft-exporter safe-to-restart")
         assert (refused.returncode, "(nomad) can't be restarted" in refused.stdout) == (1, True)
+        for command in ("safe-to-restart n1.global", "safe-to-restart --next n1 n2"):
+            assert "(nomad) can't be restarted" in first.sh(f"raft-exporter {command}").stdout
+        require(
+            "the first step selects Nomad",
+            lambda: f"doctor{nomad}" in first.sh(f"raft-exporter health{nomad}").stdout,
+        )
+        assert "n3.global is down" in third.run("raft-exporter health")
+        assert "nomad.service" in third.sh(f"raft-exporter doctor{nomad}").stdout
         first.run("systemctl stop raft-exporter@nomad")
         assert (
             "can't query the sidecar raft-exporter@nomad" in first.sh("raft-exporter safe-to-restart").stderr

@@ -15,6 +15,7 @@ from raft_exporter.cli.host_setup.sidecar_config import yaml_text
 from raft_exporter.cli.host_sidecars import sidecar_of
 from raft_exporter.cli.output import show
 from raft_exporter.cli.terminal import Terminal
+from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.views.api_responses import Check
 from raft_exporter.web.client import SidecarClient
@@ -34,7 +35,7 @@ def run_doctor(plan: SidecarPlan) -> bool:
     # With TLS, only a member's own sidecar can confirm its Raft port.
     expected = {f"{check}{member}" for member in absent for check in (_SIDECAR_OF, _RAFT_PORT_OF)}
     own = [each for each in failed if each.name not in expected]
-    doctor = "raft-exporter doctor" + (f" --url {client.url}" if plan.unit.instance else "")
+    doctor = for_system("raft-exporter doctor", plan.unit.instance)
     if own:
         show(f"{plan.unit.name} runs, but fix this. Then run {doctor}:")
         Terminal().print(checks_table(own))

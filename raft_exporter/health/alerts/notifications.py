@@ -21,7 +21,7 @@ from raft_exporter.health.checks.members import PEER_OFFLINE, VOTERS_MISSING
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.inputs.templates import TemplateContext
+from raft_exporter.health.inputs.templates import TemplateContext, for_system
 from raft_exporter.health.maintenance import all_overrides, muted_members
 from raft_exporter.health.problems.inhibition import inhibited_by
 from raft_exporter.health.problems.problem import Phase, Problem, WhyCantTell
@@ -129,7 +129,7 @@ def worded(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> Pro
         summary=f"{what} {detail}".strip(),
         text=detail,
         effect=effect,
-        step=step,
+        step=for_system(step, sidecar.instance),
         part_of=None,
     )
 

@@ -54,6 +54,8 @@ class SidecarStatus(Struct, frozen=True):
     """Whether the server unseals itself when it starts. None if that is unknown."""
     host: str = ""
     """The name of this host."""
+    instance: str = ""
+    """The name by which ``--system`` selects this sidecar, if it is an instance of the template unit."""
     introduction: PresumedMember = PresumedMember()
     """Who the node is, while it does not report its id. Otherwise, it is empty."""
     api_may_wait: bool = False

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Callable, Collection, Mapping, Sequence
 from itertools import islice
@@ -23,6 +24,7 @@ _ANY_OTHER: Final = "any other voter"
 _ANY_SERVER: Final = Server("ID", "")
 _MOST_OTHERS: Final = 2
 """More other voters than these are not listed."""
+_COMMAND: Final = re.compile(r"raft-exporter (doctor|health|status|safe-to-restart|recovery-plan)")
 
 
 class TemplateContext(Struct, frozen=True):
@@ -90,6 +92,11 @@ class TemplateContext(Struct, frozen=True):
             id=shlex.quote(self.server.id),
             **grammar,
         )
+
+
+def for_system(text: str, system: str) -> str:
+    """Return a text whose commands select a system, unless that is empty."""
+    return _COMMAND.sub(lambda found: f"{found[0]} --system {shlex.quote(system)}", text) if system else text
 
 
 def _located(members: Mapping[str, Member], peer: str, name: str, hosts: Sequence[str]) -> str:

@@ -123,5 +123,13 @@ def test_a_page_without_a_known_cause_names_the_step_that_shows_the_log():
             assert re.search(r"raft-exporter doctor on (n\d|each voter)", step), step
 
 
+def test_each_command_in_the_steps_of_an_instance_selects_its_system():
+    table, sidecar = Sidecars()["n1"].table, SidecarStatus(profile=PROFILES["nomad"], instance="nomad")
+    steps = [worded(alert, table, sidecar).step for _, alert in of_all_causes()]
+    options = re.findall(r"raft-exporter (?!check-config|test-alert)[a-z-]+(.{,15})", " ".join(steps))
+    assert set(options) == {" --system nomad"}
+    assert max(map(len, steps)) <= 2 * LENGTH - 70
+
+
 if __name__ == "__main__":
     FILE.write_text(written())

@@ -1,0 +1,36 @@
+"""What a command adds about the other systems on its host."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from raft_exporter.cli.sidecar_options import SidecarChoice
+from raft_exporter.health.alerts.status import MUTED, OK, UNKNOWN, headline
+from raft_exporter.health.inputs.templates import for_system
+from raft_exporter.runtime.errors import ClientError
+from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.views.problems import problem_texts
+from raft_exporter.views.terminal.problems import Paragraph
+from raft_exporter.web.client import SidecarClient
+
+
+def health_of(client: SidecarClient) -> HealthView:
+    """Return the health that a sidecar reports. It is unknown if the sidecar does not answer."""
+    try:
+        return client.health()
+    except ClientError as error:
+        return HealthView(UNKNOWN, (), str(error))
+
+
+def other_systems(sidecars: SidecarChoice, asked: SidecarClient, command: str) -> Iterator[Paragraph]:
+    """Yield which system has answered, and the first problem of each other one, with the command for it."""
+    if asked.system not in sidecars.candidates:
+        return
+    yield Paragraph(f"This answer is about {asked.system}.")
+    others = {system: health_of(each) for system, each in sidecars.candidates.items() if each is not asked}
+    for system, found in others.items():
+        word = headline(found.status, found.checks, found.confirming)
+        if word not in {OK, MUTED}:
+            first = next((each.text for each in problem_texts(found) if each.stage == word), found.unknown)
+            yield Paragraph(f"{system} also runs on this host. {word}: {first}", "bold")
+            yield Paragraph(for_system(f"Run raft-exporter {command}", system), indented=True)
