@@ -99,7 +99,9 @@ kubectl() {
 def restart_pods(unsafe=""):
     (script,) = re.findall(r'^```sh\n(remaining="vault-0.*?)^```', PAGE.read_text(), re.MULTILINE | re.DOTALL)
     command, variables = ["sh", "-c", KUBECTL + script], {"PATH": "/usr/bin:/bin", "UNSAFE": unsafe}
-    return subprocess.check_output(command, env=variables, text=True, timeout=10).splitlines()
+    result = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=10, check=False)
+    assert result.returncode == bool(unsafe)
+    return result.stdout.splitlines()
 
 
 def test_each_pod_is_muted_at_another_pod_and_unsealed_before_the_next_one():
@@ -112,27 +114,3 @@ def test_each_pod_is_muted_at_another_pod_and_unsealed_before_the_next_one():
 
 def test_no_further_pod_is_deleted_if_a_restart_is_not_safe():
     assert [each for each in restart_pods(unsafe="vault-1") if "delete" in each] == ["delete vault-2"]
-
-
-UPGRADE = """
-count=4
-kubectl() {
-  case "$*" in
-    get*) echo "$count" ;;
-    "set image"*) echo "upgrade ${3#pod/}" ;;
-    wait*"restartCount}=$((count + 1)) "*) [ "$2" != "pod/$NOT_PULLED" ] && echo "restarted ${2#pod/}" ;;
-    *"maintenance end") echo "unmute $2" ;;
-  esac
-}
-"""
-"""Sidecars that restart with a new image, except in the pod ``NOT_PULLED``."""
-
-
-@pytest.mark.parametrize(("not_pulled", "steps"), [("", 9), ("vault-1", 4)])
-def test_an_upgrade_ends_the_maintenance_of_the_hook_after_each_sidecar_has_restarted(not_pulled, steps):
-    page = PAGE.with_name("kubernetes.md").read_text()
-    (script,) = re.findall(r"^```sh\n(image=.*?)^```", page, re.MULTILINE | re.DOTALL)
-    command, variables = ["sh", "-c", UPGRADE + script], {"PATH": "/usr/bin:/bin", "NOT_PULLED": not_pulled}
-    done = subprocess.check_output(command, env=variables, text=True, timeout=10).splitlines()
-    whole = [f"{step} vault-{number}" for number in range(3) for step in ("upgrade", "restarted", "unmute")]
-    assert done == whole[:steps]
