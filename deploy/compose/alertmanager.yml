@@ -92,6 +92,9 @@ inhibit_rules:
   - source_matchers: [alertname = RaftDiskFull]
     target_matchers: [alertname =~ "RaftDiskFullSoon"]
     equal: [cluster, namespace, external_cluster, peer]
+  - source_matchers: [alertname = RaftDiskFull]
+    target_matchers: [alertname =~ "RaftPeerOffline|RaftPeerFlapping|RaftReplicationStalled|RaftFollowerLagging"]
+    equal: [cluster, namespace, external_cluster, peer]
   # End of the generated rules.
   # The same for the alerts that only Prometheus raises, and for the tickets during a lost quorum that do not name its cause.
   - source_matchers: [alertname = RaftQuorumLost]

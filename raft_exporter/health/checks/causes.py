@@ -118,7 +118,9 @@ RETURNING: Final = Cause(
     "{member} {is} recovering.",
     is_recovery=True,
 )
-FULL_DISK: Final = Cause("full_disk", "Free up disk space on {member}.", "{member} {has} a full disk.")
+FULL_DISK: Final = Cause(
+    "full_disk", "Free up disk space on {member}, and start {it} if necessary.", "{member} {has} a full disk."
+)
 NO_ENTRIES: Final = Cause(
     "no_entries",
     "On {member}, run df to rule out a full disk, and ping -M do -s 1472 to the leader to rule out "
@@ -309,7 +311,8 @@ def _why_lost(seen: CheckInput, peer: str) -> Cause | None:
     if absence is Absence.CATCHING_UP:
         return None if member.removed else why_behind(seen, peer)
     if member.detected.state in {State.OFFLINE, State.RECOVERING}:
-        return why_offline(seen, peer)
+        cause = why_offline(seen, peer)
+        return FULL_DISK if cause is REFUSED and peer in seen.faults.full_disk else cause
     if may_lead(seen, peer):
         return MAY_LEAD
     if peer in seen.faults.full_disk:

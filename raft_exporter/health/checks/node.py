@@ -171,13 +171,15 @@ DISK_FULL: Final = HealthCheck(
     raise_after=seconds(5),
     summary="{member}'s disk is full.",
     solved="{member}'s disk was full.",
-    step="Free up disk space on {member}, then check in its log that it stores entries again.",
+    step="Free up disk space on {member}, and start the server if it has stopped. Then check in its log "
+    "that it stores entries again.",
     condition=lambda seen: [Finding()] if seen.disk_is_full else [],
     subject=Subject.NODE,
     show_pending=True,
     needs=(DISK,),
     can_tell=has_disk,
     inhibits=("disk_full_soon",),
+    covers_of_member=("peer_offline", "peer_flapping", "replication_stalled", "follower_lagging"),
     lowers_tolerance=True,
 )
 DISK_FULL_SOON: Final = HealthCheck(

@@ -141,6 +141,22 @@ def test_new_connections_that_fail_are_reported_while_the_old_ones_work(node, si
     assert False not in {verdict.writes for verdict in sidecars.verdicts()}
 
 
+def test_the_page_for_a_server_that_has_exited_names_its_full_disk():
+    sidecars = Sidecars()
+    sidecars["n3"].sidecar, sidecars.dead = SidecarStatus(free_disk=0), {"n3"}
+    assert agreed(sidecars.run(20))["quorum_at_risk"] == "full_disk"
+
+
+@pytest.mark.parametrize("effect", ["dead", "without_entries"])
+def test_a_full_disk_of_one_of_five_voters_is_one_ticket(effect):
+    sidecars = Sidecars(5, writes=True)
+    sidecars["n3"].sidecar = SidecarStatus(free_disk=0)
+    setattr(sidecars, effect, {"n3"})
+    series = sidecars.run(50)["n1"].health.published.series
+    assert len(series) == 2
+    assert [key for key, each in series.items() if each.has_notified] == [("disk_full", "n3")]
+
+
 def test_a_raft_port_that_ignores_its_own_host_accepts_no_new_connections():
     story = Story()
     story.run(5, leading(), probe("n1"), probe("n2"), probe("n3"))
