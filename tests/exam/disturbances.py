@@ -4,6 +4,7 @@ import time
 from contextlib import contextmanager
 
 from tests.exam import emergencies
+from tests.exam.examination import recorded
 from tests.lab.waiting import require
 
 _WATCHED_FOR = 70.0
@@ -18,7 +19,8 @@ def sidecar_dies(exam, server):
     exam.say(f"kill the sidecar of {server.name}")
     sidecar.kill()
     try:
-        yield
+        with recorded(exam.history.stopped_sidecars, [server]):
+            yield
     finally:
         exam.say(f"start the sidecar of {server.name}")
         _start(exam, server)

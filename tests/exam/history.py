@@ -128,6 +128,8 @@ class History:
     """The times in which two followers could not reach each other, and so could not elect each other."""
     unreachable: list[Span] = field(default_factory=list)
     """The times in which one other server could not connect to a server. A ticket may name it."""
+    stopped_sidecars: list[Span] = field(default_factory=list)
+    """The times in which a sidecar was stopped as a further fault."""
     maintenances: list[Span] = field(default_factory=list)
     """The times in which a server may be away without a page."""
     faults: list[Span] = field(default_factory=list)

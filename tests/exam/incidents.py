@@ -5,7 +5,7 @@ from contextlib import contextmanager
 
 from tests.exam import disturbances, judge
 from tests.exam.emergencies import AT_RISK, DELIVERY, ongoing
-from tests.exam.examination import names
+from tests.exam.examination import names, recorded
 from tests.lab.faults import closed_ports
 from tests.lab.waiting import require
 
@@ -97,8 +97,9 @@ def only_witness_stops(exam, leader):
     with incident(exam, f"the audit log of {leader.name} is full", leader), leader.audit_disk.full():
         await_page(exam)
         exam.say(f"stop the sidecar of {leader.name}")
-        exam.cluster.sidecars[leader.id].stop()
-        time.sleep(_FORGOTTEN_WITHIN)
+        with recorded(exam.history.stopped_sidecars, [leader]):
+            exam.cluster.sidecars[leader.id].stop()
+            time.sleep(_FORGOTTEN_WITHIN)
 
 
 def hung_leader_sidecars_restart(exam, leader):

@@ -73,11 +73,16 @@ def _effect(alert):
     return (alert.severity == "critical") + (alert.name in _OUTAGES) + (alert.name == "RaftQuorumLost")
 
 
+def _is_of_stopped_sidecar(history, first, second):
+    stopped = {each.name for each in history.stopped_sidecars if first.began < each.began < second.began}
+    return second.name == "RaftExporterDown" and second.member in stopped
+
+
 def _repeats(history, first, second):
     """Return whether the second alert notified beside the first, with no new fault or worse effect."""
     if not first.notified <= second.notified < first.ended or _effect(second) > _effect(first):
         return False
-    if (first.name, second.name) == _TOKEN_EXPIRES:
+    if (first.name, second.name) == _TOKEN_EXPIRES or _is_of_stopped_sidecar(history, first, second):
         return False
     if first.notified == second.notified and (_effect(first), first.name) <= (_effect(second), second.name):
         return False

@@ -130,3 +130,17 @@ def test_a_ticket_may_name_the_server_that_another_one_cannot_reach():
     for unreachable, broken in (([], [Rule.NEEDS_A_PERSON]), ([Span("n2", 60, 190)], [])):
         found = history(absences=DOWN, unreachable=unreachable, alerts=alerts)
         assert [each.rule for each in violations(found, 250)] == broken
+
+
+@examples(
+    "stopped, broken",
+    {
+        "a further fault": ([Span("n1", 90, 190)], []),
+        "another sidecar": ([Span("n2", 90, 190)], [Rule.ONLY_ONCE]),
+        "it died with its host": ([], [Rule.ONLY_ONCE]),
+    },
+)
+def test_a_sidecar_that_stops_during_an_incident_may_have_its_own_ticket(stopped, broken):
+    alerts = [about("n1", OFFLINE, 80), about("n1", "RaftExporterDown", 160)]
+    record = history(routine=False, absences=DOWN, alerts=alerts, stopped_sidecars=stopped)
+    assert [each.rule for each in violations(record, 200)] == broken
