@@ -5,6 +5,7 @@ import re
 import sys
 import time
 from contextlib import contextmanager
+from datetime import timedelta
 from math import inf
 
 import yaml
@@ -141,8 +142,12 @@ def proxy_answers(exam):
 
 
 def certificate_expires(exam):
-    """A server restarts after its certificate has expired. Until then, its connections have worked."""
+    """The ticket about a certificate is ignored, and its server restarts after the expiry."""
     certificates, server = exam.cluster.certificates, exam.follower()
+    with outage(exam, f"the certificate of {server.name} has a day left", "due for renewal") as named:
+        certificates.expire(server.host, timedelta(days=1))
+        server.reload()
+        named()
     what = f"restart {server.name} with an expired certificate"
     with outage(exam, what, "expired certificate", server) as named:
         server.stop(patience=30)
