@@ -47,7 +47,8 @@ class VerdictMetrics:
         ]
         leads = own and state.role(now) is Role.LEADER
         terms = [((own, short(state.name_of(own))), term)] if leads and term else []
-        if witness <= Witness.ALONE:  # a 0 would say that the problem is solved
+        # A 0 would say that the problem is solved. But a node of another cluster must withdraw its claims.
+        if witness <= Witness.ALONE and not state.identities.is_outsider:
             self._ended_alerts.keep(lambda labels: BY_NAME[labels[0]].subject is Subject.NODE)
         for metric, samples in (
             (metrics.ALERT, self._ended_alerts.added_to(self._alerts(verdict, witness, now), now)),

@@ -2,6 +2,7 @@
 
 import pytest
 
+from raft_exporter.cluster.evidence import ServerOpinion
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.inputs.templates import TemplateContext
@@ -90,6 +91,19 @@ def test_a_sidecar_that_becomes_alone_calls_no_problem_solved_and_names_the_unre
     assert weights(scrape) == {("node_isolated", "n3"): 4.3, ("quorum_lost", ""): 1.3}
     (lost,) = (labels for labels in scrape(metrics.ALERT) if labels[0] == "quorum_lost")
     assert "(10.0.0." in " ".join(lost)
+
+
+def test_a_node_of_another_cluster_withdraws_its_tickets_about_the_members():
+    sidecars = Sidecars()
+    scrape = scraper(sidecars, "n3")
+    sidecars.blocked = {("n3", "n2"): unreachable}
+    sidecars.run(30)
+    assert weights(scrape)["peer_unreachable", "n2"] >= 2
+    for node, cluster_id in (("n1", "old"), ("n2", "old"), ("n3", "new")):
+        sidecars.evidence[node] = [ServerOpinion(cluster_id=cluster_id)]
+    sidecars.run(25)
+    assert weights(scrape)["two_clusters", "n3"] >= 2
+    assert weights(scrape)["peer_unreachable", "n2"] == 0
 
 
 def test_a_sidecar_that_is_alone_keeps_its_own_view_for_the_released_rules():
