@@ -11,6 +11,10 @@ _SLOW_COMMIT: Final = 0.1
 _ALWAYS_SLOW: Final = 0.5
 """Seconds. A healthy cluster commits faster, also across continents."""
 
+_SLOWER: Final = 10
+_STILL_SLOWER: Final = 5
+"""Multiples of the usual time. With one limit, times that vary around it would never last for a ticket."""
+
 _MIN_COMMITS: Final = 5
 _COMMIT_SPAN: Final = 15.0
 """A mean time covers at least this many commits and seconds, and at most a minute."""
@@ -48,7 +52,8 @@ class CommitTimes:
         is_known = len(self._means) >= _USUAL_SPANS
         usual = self.usual if is_known else before
         took = f"A commit takes {latest * 1000:.0f} ms"
-        if usual is not None and latest >= max(_SLOW_COMMIT, 10 * usual):
+        factor = _STILL_SLOWER if self._problem else _SLOWER
+        if usual is not None and latest >= max(_SLOW_COMMIT, factor * usual):
             return f"{took}, {'usually' if is_known else 'with an earlier leader'} {usual * 1000:.0f} ms."
         if latest >= _ALWAYS_SLOW:
             return f"{took}."
