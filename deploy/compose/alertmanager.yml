@@ -54,7 +54,7 @@ inhibit_rules:
     target_matchers: [alertname =~ "RaftQuorumAtRisk"]
     equal: [cluster, namespace, external_cluster]
   - source_matchers: [alertname = RaftLeaderUnresponsive]
-    target_matchers: [alertname =~ "RaftSourceDown"]
+    target_matchers: [alertname =~ "RaftSourceDown|RaftCertificateExpiring"]
     equal: [cluster, namespace, external_cluster, peer]
   - source_matchers: [alertname = RaftTwoClusters]
     target_matchers: [alertname =~ "RaftPeerOffline|RaftPartialPartition|RaftReplicationStalled|RaftFollowerLagging|RaftTokenRefused"]

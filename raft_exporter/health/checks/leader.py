@@ -288,7 +288,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     is_warm=_serves_or_follows,
     inhibits=("commit_stalled", "peer_unreachable"),
     covers=("quorum_at_risk",),  # a leader that gossip can't reach removes its followers
-    covers_of_member=("source_down",),
+    covers_of_member=("source_down", "certificate_expiring"),
     caused_by_restart=True,
 )
 

@@ -157,6 +157,16 @@ def test_a_full_disk_of_one_of_five_voters_is_one_ticket(effect):
     assert [key for key, each in series.items() if each.has_notified] == [("disk_full", "n3")]
 
 
+def test_an_expired_certificate_of_the_leader_is_one_page():
+    sidecars = Sidecars()
+    sidecars["n1"].sidecar = SidecarStatus(profile=VAULT, api_sign=Sign.EXPIRED)
+    series = sidecars.run(65)["n1"].health.published.series
+    assert {check: each.has_notified for (check, _), each in series.items()} == {
+        "leader_unresponsive": True,
+        "certificate_expiring": False,
+    }
+
+
 def test_a_raft_port_that_ignores_its_own_host_accepts_no_new_connections():
     story = Story()
     story.run(5, leading(), probe("n1"), probe("n2"), probe("n3"))
