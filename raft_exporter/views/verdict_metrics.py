@@ -11,7 +11,7 @@ from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.alerts.prometheus_series import Witness
 from raft_exporter.health.checks import BY_NAME
-from raft_exporter.health.checks.check import HealthCheck, Subject
+from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.inhibition import main_problem
 from raft_exporter.health.problems.problem import Phase
@@ -47,9 +47,8 @@ class VerdictMetrics:
         ]
         leads = own and state.role(now) is Role.LEADER
         terms = [((own, short(state.name_of(own))), term)] if leads and term else []
-        # A 0 would say that the problem is solved. But a node of another cluster must withdraw its claims.
-        if witness <= Witness.ALONE and not state.identities.is_outsider:
-            self._ended_alerts.keep(lambda labels: BY_NAME[labels[0]].subject is Subject.NODE)
+        if witness <= Witness.ALONE:  # a 0 would say that the problem is solved
+            self._ended_alerts.keep(lambda labels: self._may_end_alone(BY_NAME[labels[0]]))
         for metric, samples in (
             (metrics.ALERT, self._ended_alerts.added_to(self._alerts(verdict, witness, now), now)),
             (metrics.WITNESS, [(node, int(witness))]),
@@ -64,6 +63,11 @@ class VerdictMetrics:
         yield metrics.VETO, [((), int(witness))]
         yield metrics.SHARE, [((), 1 / len(members) if present and state.knows_members else 0)]
         yield metrics.ALONE, self._alone(now)
+
+    def _may_end_alone(self, check: HealthCheck) -> bool:
+        """A node of another cluster withdraws its tickets. Its pages bridge the wait for the next one."""
+        is_withdrawn = self._state.identities.is_outsider and check.severity is Severity.WARNING
+        return check.subject is Subject.NODE or is_withdrawn
 
     def _alone(self, now: float) -> list[Sample]:
         """A server that was initialized by itself rejects the cluster's token, so its members are unknown."""

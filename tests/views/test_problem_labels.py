@@ -93,17 +93,19 @@ def test_a_sidecar_that_becomes_alone_calls_no_problem_solved_and_names_the_unre
     assert "(10.0.0." in " ".join(lost)
 
 
-def test_a_node_of_another_cluster_withdraws_its_tickets_about_the_members():
+def test_a_node_of_another_cluster_withdraws_its_tickets_but_not_its_pages():
     sidecars = Sidecars()
     scrape = scraper(sidecars, "n3")
-    sidecars.blocked = {("n3", "n2"): unreachable}
-    sidecars.run(30)
+    sidecars.blocked = {("n3", "n2"): unreachable, ("n2", "n3"): unreachable}
+    sidecars.run(45)
+    assert weights(scrape)["quorum_at_risk", ""] >= 2
     assert weights(scrape)["peer_unreachable", "n2"] >= 2
     for node, cluster_id in (("n1", "old"), ("n2", "old"), ("n3", "new")):
         sidecars.evidence[node] = [ServerOpinion(cluster_id=cluster_id)]
     sidecars.run(25)
     assert weights(scrape)["two_clusters", "n3"] >= 2
     assert weights(scrape)["peer_unreachable", "n2"] == 0
+    assert ("quorum_at_risk", "") not in weights(scrape)
 
 
 def test_a_sidecar_that_is_alone_keeps_its_own_view_for_the_released_rules():
