@@ -169,7 +169,7 @@ def old_servers_return(exam):
             for server in old:
                 server.stop(patience=30)
             exam.start(recovered)
-            require("it leads", recovered.leads)
+            require("it is active", lambda: recovered.put("kept", "1"))
         if recovered.read("recovered") != "1":
             exam.complain("the write after the recovery is lost")
         for server in old:
