@@ -12,13 +12,13 @@ from rich.console import RenderableType
 from rich.styled import Styled
 from rich.table import Table
 
-from raft_exporter.cli.health import problems_of
-from raft_exporter.cli.other_systems import other_systems
+from raft_exporter.cli.other_systems import health_of, other_systems
 from raft_exporter.cli.server_log import LINES, journal_log, pod_log
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.runtime.this_host import is_local_url, pod_namespace
 from raft_exporter.views.api_responses import NOT_USED, Check, TroubledServer
+from raft_exporter.views.terminal.problems import problems
 
 _RESULTS: Final[dict[bool | None, tuple[str, str]]] = {
     True: ("ok", "green"),
@@ -56,7 +56,7 @@ def doctor(sidecars: SidecarChoice, *, no_log: bool, unit: str | None) -> None:
         if section:
             terminal.show("", Styled(title, "bold"))
             terminal.print(checks_table(section))
-    if found := list(problems_of(client)):
+    if found := list(problems(health_of(client))):
         terminal.show("", *found)
     if checkup.troubled and not no_log:
         terminal.show("", *_log(checkup.troubled, unit, is_local=is_local_url(client.url)))

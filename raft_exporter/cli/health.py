@@ -4,21 +4,20 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Iterator
 from functools import partial
 from typing import Final
 
 import click
 
 from raft_exporter.cli.exit_codes import reported
-from raft_exporter.cli.other_systems import health_of, other_systems
+from raft_exporter.cli.other_systems import other_systems
 from raft_exporter.cli.output import show, show_json
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.health.alerts.status import MUTED, OK, UNKNOWN, headline
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.views.cluster_view import HealthView
-from raft_exporter.views.terminal.problems import Paragraph, problems
+from raft_exporter.views.terminal.problems import problems
 from raft_exporter.web.client import SidecarClient
 
 _EXIT_CODES: Final = {OK: 0, Severity.WARNING: 1, Severity.CRITICAL: 2, UNKNOWN: 3}
@@ -55,8 +54,3 @@ def _settled(client: SidecarClient) -> HealthView:
         time.sleep(_INTERVAL)
         found = client.health()
     return found
-
-
-def problems_of(client: SidecarClient) -> Iterator[Paragraph]:
-    """Yield the problems that the sidecar reports, or why it can't tell."""
-    return problems(health_of(client))

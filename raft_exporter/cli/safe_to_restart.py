@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from functools import partial
 from typing import Final
 
 import click
@@ -60,17 +61,16 @@ def safe_to_restart(
     """
     if len(members) > 1 and not choose:
         raise click.UsageError("expected one MEMBER, or --next")
-    asked = {member: sidecars.meant_by(member) for member in members} or {
-        THIS_NODE: {"": sidecars.one()} if choose else sidecars.all()
-    }
-
-    def ask() -> dict[str, RestartAdvice]:
-        return next_advice(asked if members or not choose else _each_member(asked[THIS_NODE][""]))
-
-    clients = {client for systems in asked.values() for client in systems.values()}
+    if choose and not members:
+        client = sidecars.one()
+        ask, clients = partial(_next_of_all, client), {client}
+    else:
+        asked = {member: sidecars.meant_by(member) for member in members} or {THIS_NODE: sidecars.all()}
+        ask = partial(next_advice, asked)
+        clients = {client for systems in asked.values() for client in systems.values()}
     advice = wait_until_safe(ask, max(patience, *(each.first_seconds_left() for each in clients)))
     if choose and are_safe(advice.values()):
-        show(_main(advice).id)
+        show(_of_first_system(advice).id)
         for unchecked in filter(None, (each.unchecked for each in advice.values())):
             show(unchecked, err=True)
         return
@@ -120,21 +120,21 @@ def next_advice(members: Mapping[str, Mapping[str, SidecarClient]]) -> dict[str,
         {system: replace(client.restart_advice(name), id=name) for system, client in clients.items()}
         for name, clients in members.items()
     ]
-    urgent = [each for each in advice if _main(each).urgent]
-    first = urgent or [each for each in advice if not _main(each).leader] or advice
+    urgent = [each for each in advice if _of_first_system(each).urgent]
+    first = urgent or [each for each in advice if not _of_first_system(each).leader] or advice
     return next((each for each in first if are_safe(each.values())), first[0])
 
 
-def _main(advice: Mapping[str, RestartAdvice]) -> RestartAdvice:
+def _of_first_system(advice: Mapping[str, RestartAdvice]) -> RestartAdvice:
     """Return the advice of the first system, which decides the order."""
     return next(iter(advice.values()))
 
 
-def _each_member(client: SidecarClient) -> dict[str, dict[str, SidecarClient]]:
+def _next_of_all(client: SidecarClient) -> dict[str, RestartAdvice]:
     members = {member.id: {"": client} for member in client.cluster().members if not member.removed}
     if not members:
         raise ClientError(f"{client.label} does not know the members yet")
-    return members
+    return next_advice(members)
 
 
 def wait_until_safe(ask: Callable[[], dict[str, RestartAdvice]], patience: float) -> dict[str, RestartAdvice]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 import os
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Any, Final
 
@@ -62,7 +62,7 @@ class SidecarChoice:
             return self._of_system(self.system)
         first = next((each for each in self._on_host if each.port is not None), None)
         if first and self.candidates:
-            client, *_ = (_meant_by(member, self.candidates) or self.candidates).values()
+            client, *_ = (self._matching(member) or self.candidates).values()
         else:
             client = self._connect(self.url or (first.url if first else local_url()))
         if len(self._on_host) > 1 and is_on_host(client.url):
@@ -71,7 +71,7 @@ class SidecarChoice:
 
     def meant_by(self, member: str) -> dict[str, SidecarClient]:
         """Return each sidecar whose server a name can mean, by system. The default one has an empty name."""
-        return _meant_by(member, self.candidates) or {"": self.one()}
+        return self._matching(member) or {"": self._default}
 
     def all(self, *, with_copies: bool = False) -> dict[str, SidecarClient]:
         """Return all sidecars of this host, by the name of their system. A single one has an empty name.
@@ -109,19 +109,28 @@ class SidecarChoice:
         others = (f"{each.unit.name} ({each.option})" for each in self._on_host if not each.is_at(url))
         show(f"raft-exporter: this asks only {asked}. This host also has {', '.join(others)}", err=True)
 
+    @functools.cached_property
+    def _default(self) -> SidecarClient:
+        return self.one()
 
-def _meant_by(name: str, clients: Mapping[str, SidecarClient]) -> dict[str, SidecarClient]:
-    """Return the sidecars with a member that a name fits. One that can't list its members may have it.
+    @functools.cached_property
+    def _members(self) -> dict[str, Sequence[MemberView]]:
+        return {system: _members_of(client) for system, client in self.candidates.items()}
 
-    A name that is exact only in a later system selects it. In the first system, it can be just a host's name.
-    """
-    if not name:
-        return {}
-    members = {system: _members_of(client) for system, client in clients.items()}
-    fitting = [system for system, known in members.items() if not known or find_members(known, name)]
-    exact = [system for system in fitting if any(name in {each.id, each.name} for each in members[system])]
-    is_clear = len(exact) == 1 and exact[0] != fitting[0] and all(members.values())
-    return {system: clients[system] for system in (exact if is_clear else fitting)}
+    def _matching(self, name: str) -> dict[str, SidecarClient]:
+        """Return the candidates that have a member with this name, or that can't list their members.
+
+        A single exact match selects its system, unless that is the first match: the name can be a host name.
+        """
+        if not name:
+            return {}
+        members = self._members
+        fitting = [system for system, known in members.items() if not known or find_members(known, name)]
+        exact = [
+            system for system in fitting if any(name in {each.id, each.name} for each in members[system])
+        ]
+        is_clear = len(exact) == 1 and exact[0] != fitting[0] and all(members.values())
+        return {system: self.candidates[system] for system in (exact if is_clear else fitting)}
 
 
 def _members_of(client: SidecarClient) -> Sequence[MemberView]:
@@ -145,7 +154,7 @@ def with_choice(command: Callable[..., None]) -> Callable[..., None]:
         callback=_base_url,
         help="URL of the sidecar, or unix:/path of its socket. Default: the sidecar on this host.",
     )
-    @click.option("--system", help="Ask this host's sidecar for this system, such as nomad.")
+    @click.option("--system", help="System to query on a host with several sidecars, such as nomad.")
     @click.option("--ca-file", type=_FILE, help="CA certificates for https. Default: those of the system.")
     @click.option("--cert-file", type=_FILE, help="Client certificate for https.")
     @click.option("--key-file", type=_FILE, help="Key of the client certificate. Default: --cert-file.")
