@@ -117,7 +117,7 @@ def start(
         _warn_if_local(turn.client, advice[system], turn.override)
     for system in agreeing:
         terminal.show(
-            Paragraph(f"{named(advice[system], system)} is not muted. For that, add --system {system}.")
+            Paragraph(f"{named(advice[system], system)} is not muted. To mute it, add --system {system}.")
         )
 
 

@@ -65,7 +65,7 @@ class VerdictMetrics:
         yield metrics.ALONE, self._alone(now)
 
     def _may_end_alone(self, check: HealthCheck) -> bool:
-        """A node of another cluster withdraws its tickets. Its pages bridge the wait for the next one."""
+        """A node of another cluster withdraws its tickets. Ending its pages would leave a gap."""
         is_withdrawn = self._state.identities.is_outsider and check.severity is Severity.WARNING
         return check.subject is Subject.NODE or is_withdrawn
 

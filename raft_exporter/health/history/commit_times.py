@@ -13,7 +13,7 @@ _ALWAYS_SLOW: Final = 0.5
 
 _SLOWER: Final = 10
 _STILL_SLOWER: Final = 5
-"""Multiples of the usual time. With one limit, times that vary around it would never last for a ticket."""
+"""Multiples of the usual time at which the problem begins and ends. With one limit, it would flap."""
 
 _MIN_COMMITS: Final = 5
 _COMMIT_SPAN: Final = 15.0
