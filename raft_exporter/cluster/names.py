@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Final
 
 from raft_exporter.cluster.addresses import host_of, ip_of
@@ -16,17 +16,21 @@ _UUID: Final = re.compile(r"\w{8}(-\w{4}){3}-\w{12}")
 
 
 def short_names(
-    servers: Sequence[Server], removed: Iterable[Server], host_names: Mapping[str, str]
+    servers: Sequence[Server], removed: Sequence[Server], host_names: Mapping[str, str]
 ) -> dict[str, str]:
     """Return the name of each member, by id: the first of its :func:`spellings` that fits no other member.
 
-    A ``removed`` member never takes the name from its replacement.
+    A ``removed`` member never takes the name from its replacement. Its host still counts, so that a removal
+    does not rename the others: a new name would send their alerts again.
     """
-    hosts = Counter(host_of(server.address) for server in servers)
+    members_at = Counter(host_of(server.address) for server in servers)
+    named_hosts = {(host_names.get(server.id), host_of(server.address)) for server in (*servers, *removed)}
+    hosts_named = Counter(name for name, _ in named_hosts)
 
     def choices(server: Server) -> list[str]:
-        has_own_host = hosts[host_of(server.address)] <= 1
-        return spellings(server, host_names.get(server.id, "") if has_own_host else "")
+        host_name = host_names.get(server.id, "")
+        is_unique = members_at[host_of(server.address)] <= 1 and hosts_named[host_name] <= 1
+        return spellings(server, host_name if is_unique else "")
 
     uses = Counter(choice for server in servers for choice in choices(server))
     names = {

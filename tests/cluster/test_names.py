@@ -44,6 +44,11 @@ def test_a_removed_member_keeps_its_name_until_a_replacement_has_it():
     ]
 
 
+def test_cloned_hosts_have_the_same_names_on_both_sides_of_a_recovery():
+    hosts = {each.id: "debian" for each in (A, B, C)}
+    assert short_names([A], [B, C], hosts) == short_names([A, B, C], [], hosts)
+
+
 def sidecar(node, host):
     story = Story(A, B, C, node=node)
     story.table.set_host_name(host)
