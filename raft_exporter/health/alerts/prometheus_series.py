@@ -31,7 +31,7 @@ OUTAGE_HELD = 20.0
 MUTED_HELD = 35.0
 """The same after an override, if it covers other alerts. Alertmanager would send those that outlast it."""
 SHORTEST = 60.0
-"""Seconds for which Prometheus gets an outage at least, so that a slow scrape does not miss it."""
+"""Seconds in which the slowest scrape reaches each sidecar. Prometheus gets an outage at least that long."""
 GROUP_WAIT = 30.0
 """Seconds after which Alertmanager sends a ticket. If it becomes a part later, its alert stays."""
 _UNMUTED: Final = 10.0
@@ -103,6 +103,8 @@ class Published:
         self.fires_until: dict[Key, float] = {}
         """When the alert of each series ends in Prometheus, unless its problem goes on."""
         self._muted_at: dict[Key, float] = {}
+        self._relayed_since: dict[Key, float] = {}
+        """The tickets that another sidecar can export with their details."""
         self._outage_at = NEVER
         """When an outage last had a series."""
         self._observing_since = NEVER
@@ -114,6 +116,8 @@ class Published:
         """Take the present problems. ``lost`` is the lost quorum that an isolated node suspects."""
         self._observing_since = now if witness is Witness.STARTING else max(self._observing_since, woke_at)
         self._muted_at = {key: at for key, at in self._muted_at.items() if now - at < _UNMUTED}
+        relayed = (problem.key for problem in notices.problems if _awaits_details(problem))
+        self._relayed_since = {key: self._relayed_since.get(key, now) for key in relayed}
         kept = self._held(notices, witness, now)
         for problem, level in _levels(notices, witness, lost):
             if problem.muted:
@@ -154,7 +158,8 @@ class Published:
             return None
         if known and set(problem.missing_ids) <= set(known.problem.missing_ids):
             return known._replace(problem=_with_labels_of(known.problem, problem), weight=weight, at=now)
-        if problem.notifies and problem.key not in self._muted_at:
+        is_due = now - self._relayed_since.get(problem.key, NEVER) >= SHORTEST
+        if problem.notifies and is_due and problem.key not in self._muted_at:
             return AlertSeries(problem, weight, now, now, self._is_inherited(problem, now))
         return None
 
@@ -177,6 +182,16 @@ class Published:
         wait = 0.0 if series.problem.pages and not (series.is_inherited or follows_outage) else GROUP_WAIT
         is_sent = now - max(series.since, series.covered_at) >= wait
         return series._replace(has_notified=True) if is_sent else series
+
+
+def _awaits_details(problem: Problem) -> bool:
+    """Return whether Prometheus should first get a ticket from the only sidecar that knows its details.
+
+    Alertmanager sends the first text. A page can't wait, and neither can a ticket that inhibits another one.
+    """
+    check = problem.check
+    is_relayed = check.needs_one_sidecar and not problem.own and problem.phase is Phase.FIRING
+    return is_relayed and problem.notifies and not (problem.pages or check.covers or check.covers_of_member)
 
 
 def _with_labels_of(first: Problem, problem: Problem) -> Problem:

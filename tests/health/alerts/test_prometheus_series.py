@@ -48,6 +48,20 @@ def test_a_ticket_stays_only_if_alertmanager_has_sent_it(seconds, held):
     assert firing(sidecars.run(3)) == held
 
 
+def test_a_ticket_comes_first_from_the_sidecar_that_knows_its_details():
+    sidecars = Sidecars()
+    sidecars.run(6)["n1"].sidecar = SidecarStatus(reload_failed=True)
+    assert firing(sidecars.run(1), ["n1"]) == {"reload_failed n1"}
+    assert firing(sidecars.run(58), ["n2", "n3"]) == set()
+    assert firing(sidecars.run(3), ["n2"]) == {"reload_failed n1"}
+
+
+def test_a_page_and_a_ticket_that_inhibits_another_one_come_from_each_sidecar_at_once():
+    sidecars = Sidecars(5)
+    sidecars.run(6)["n1"].sidecar = SidecarStatus(test_alert=True, free_disk=0)
+    assert firing(sidecars.run(8), ["n2"]) == {"test_alert n1", "disk_full n1"}
+
+
 def test_the_page_about_the_next_voter_has_another_label():
     sidecars = Sidecars()
     sidecars.dead = {"n2"}
