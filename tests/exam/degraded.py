@@ -3,6 +3,7 @@
 import time
 
 from tests.exam import faults
+from tests.exam.outages import outage
 from tests.exam.recovery import UnrecoveredError
 from tests.lab.faults import failing_snapshots, raft_ports_cut, slow_entries
 from tests.lab.timeline import Span
@@ -51,15 +52,18 @@ def term_runs_away(exam):
 
 
 def commits_slow_down(exam):
-    """The commits take much longer than usual, but less than the limit for a new leader."""
+    """The ticket compares the commits with their usual time. On a busy machine, that is up to 70 ms."""
     cluster = exam.cluster
     with importing(cluster.leader(), clients=1, size=50_000, pause=0.25):
         time.sleep(_USUAL_COMMITS)
         with (
-            exam.away(*cluster.servers),
-            slow_entries(cluster, *cluster.followers(), kilobits_per_second=800),
+            outage(
+                exam, "the commits become slow", r"takes \d+ ms, usually \d+ ms", *cluster.servers
+            ) as named,
+            slow_entries(cluster, *cluster.followers(), kilobits_per_second=400),
         ):
-            _raises(exam, "the commits become slow", "commit_slow", None, 380)
+            exam.expect_check(["commit_slow"], None, 380)
+            named()
 
 
 def log_grows(exam):

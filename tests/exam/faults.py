@@ -40,7 +40,7 @@ _SHORTEST = 25.0
 ADVICE_WITHIN = 90.0
 """Seconds for a server to start, and for an election."""
 
-_DEPOSED = "RaftLeaderDeposed"
+DEPOSED = "RaftLeaderDeposed"
 _START = r"\b(re)?start\b|\bbring\b"
 NETWORK = r"network|firewall|connection|packets"
 
@@ -253,7 +253,7 @@ def keep_leader_active(exam):
                 "another leader", lambda: any(each.leads() for each in cluster.servers if each is not server)
             )
         span = Span(f"{server.name} stays active", time.time())
-        within(_NOTIFIED_WITHIN, lambda: any(each.name == _DEPOSED for each in exam.monitor.active()))
+        within(_NOTIFIED_WITHIN, lambda: any(each.name == DEPOSED for each in exam.monitor.active()))
         await_notification(exam, span)
         exam.stop(server, allowed=exam.is_safe(server, exam.longest_wait))
         exam.start(server)

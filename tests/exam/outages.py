@@ -437,6 +437,22 @@ def lose_large_packets(exam):
         named()
 
 
+def _restart_if_deposed(exam, server):
+    """An OpenBao server can stay active after it has lost its leadership. Follow the page about that."""
+    since = time.time()
+
+    def is_paged():
+        return any(each.name == faults.DEPOSED and each.notified < inf for each in exam.monitor.active())
+
+    def works():
+        return any(each.acknowledged for each in exam.history.writes_since(since) if each.name == server.name)
+
+    require(f"writes through {server.name}, or a page", lambda: works() or is_paged(), interval=0.5)
+    if not works():
+        exam.stop(server, allowed=exam.is_safe(server, exam.longest_wait))
+        exam.start(server)
+
+
 def leaders_starve(exam):
     """Each leader gets no CPU time until another one leads."""
     cluster, began = exam.cluster, time.time()
@@ -450,6 +466,7 @@ def leaders_starve(exam):
             leader.freeze()
             require("another leader", lambda others=others: any(each.leads() for each in others))
             leader.thaw()
+            _restart_if_deposed(exam, leader)
             exam.until_healthy()
         time.sleep(5)
     # It counts the elections of 15 minutes, so it can have begun in an earlier step.
