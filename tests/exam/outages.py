@@ -442,15 +442,17 @@ def _restart_if_deposed(exam, server):
     since = time.time()
 
     def is_paged():
-        return any(each.name == faults.DEPOSED and each.notified < inf for each in exam.monitor.active())
+        pages = (each for each in judge.new_notifications(exam.history, since) if each.name == faults.DEPOSED)
+        return any(each.member == server.name for each in pages)
 
     def works():
         return any(each.acknowledged for each in exam.history.writes_since(since) if each.name == server.name)
 
-    require(f"writes through {server.name}, or a page", lambda: works() or is_paged(), interval=0.5)
-    if not works():
-        exam.stop(server, allowed=exam.is_safe(server, exam.longest_wait))
-        exam.start(server)
+    with exam.away(server):  # this is a new fault
+        require(f"writes through {server.name}, or a page", lambda: works() or is_paged(), interval=0.5)
+        if not works():
+            exam.stop(server, allowed=exam.is_safe(server, exam.longest_wait))
+            exam.start(server)
 
 
 def leaders_starve(exam):
