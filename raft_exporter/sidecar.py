@@ -20,6 +20,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config import Config, web_file
+from raft_exporter.config.named_files import unreadable_files
 from raft_exporter.config.protection import check_kept
 from raft_exporter.config.reloader import Reloader
 from raft_exporter.config.schema import TlsConfig
@@ -225,6 +226,7 @@ class Sidecar:
             store_errors=self.health.recent_store_errors,
             lag=self._lag,
             certificate_files=self._certificates.files,
+            unreadable_files=dict(unreadable_files(config)),
             unix_time=self._wall(),
             server=server if self._node.is_on_this_host else None,
             problems=[*self.health.ledger.fired.values(), *self.health.active],

@@ -4,20 +4,24 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
+from itertools import compress
 from pathlib import Path
 
 import click
 
-from raft_exporter.cli.host_setup.changes import changes_for
+from raft_exporter.cli.host_setup.changes import changes_for, delete_old_versions
+from raft_exporter.cli.host_setup.contents import KINDS
 from raft_exporter.cli.host_setup.files import read_secret
 from raft_exporter.cli.host_setup.join_file import DEFAULT_JOIN_FILE, read_join_file
-from raft_exporter.cli.host_setup.next_steps import other_hosts, run_doctor, scrape_job
-from raft_exporter.cli.host_setup.plan import SetupOptions, SidecarPlan, plan_host
+from raft_exporter.cli.host_setup.next_steps import old_token, other_hosts, run_doctor, scrape_job, warn
+from raft_exporter.cli.host_setup.plan import plan_host, units_without_server
 from raft_exporter.cli.host_setup.processes import LocalServer, local_servers
+from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions, SidecarPlan
 from raft_exporter.cli.host_setup.systems import POLICY, SERVER_SYSTEMS
 from raft_exporter.cli.output import show
 from raft_exporter.runtime.errors import SetupError
+from raft_exporter.runtime.units import Unit
 
 _FILE = click.Path(path_type=Path, dir_okay=False)
 
@@ -34,7 +38,7 @@ _FILE = click.Path(path_type=Path, dir_okay=False)
 @click.option(
     "--export",
     type=_FILE,
-    help=f"Write the join file there. Default: {DEFAULT_JOIN_FILE}, and only in the first run.",
+    help=f"Write the join file there. Default: {DEFAULT_JOIN_FILE}, in the first run and after --replace.",
 )
 @click.option(
     "--system",
@@ -45,6 +49,13 @@ _FILE = click.Path(path_type=Path, dir_okay=False)
 @click.option(
     "--token-file", type=_FILE, help="A ready token for the sidecar. The cluster is then not changed."
 )
+@click.option(
+    "--replace",
+    type=click.Choice(list(KINDS)),
+    multiple=True,
+    help="Replace the token with a new one, or the TLS files with your shell's. With --join, take these, or "
+    "the secrets, from that file. Repeatable.",
+)
 @click.option("--yes", is_flag=True, help="Create the policy and the token without asking.")
 @click.option("--dry-run", is_flag=True, help="Show the changes, and make none.")
 def setup(
@@ -54,6 +65,7 @@ def setup(
     export: Path | None,
     system: str | None,
     token_file: Path | None,
+    replace: tuple[str, ...],
     yes: bool,
     dry_run: bool,
 ) -> None:
@@ -61,22 +73,27 @@ def setup(
 
     Run it as root. On the first host, use a shell in which the system's own command works with an
     administrator's token. It creates a read-only policy and a token after asking, writes the secrets and the
-    configuration, starts the unit, and runs doctor. It keeps each existing file, so you can run it again.
+    configuration, starts the unit, and runs doctor. You can run it again: it writes what is missing, and
+    keeps each existing file unless you add --replace.
     """
     if join and cluster:
         raise click.UsageError("expected --cluster or --join: the join file has the name")
+    if "secrets" in replace and not join:
+        raise click.UsageError(
+            "--replace secrets needs --join, with the file of a host that has the right ones"
+        )
     if os.geteuid() != 0:
         raise SetupError("setup needs root: use sudo -E, which keeps your variables")
-    options = SetupOptions(
-        cluster, read_secret(token_file) if token_file else None, read_join_file(join) if join else {}
-    )
+    token = read_secret(token_file) if token_file else None
+    options = SetupOptions(cluster, token, read_join_file(join) if join else {}, replace)
     servers = local_servers()
     plans = plan_host(servers, _chosen(servers, system, options, is_joining=bool(join)), options)
-    if not (export or join) and any(plan.config_text for plan in plans):
+    replaced = {*replace, *(kind for plan in plans for kind in plan.replaced_kinds)}
+    if not (export or join) and (replaced or any(plan.config_text for plan in plans)):
         export = DEFAULT_JOIN_FILE
     changes = changes_for(plans, export)
     show(*(f"Found {plan.system.title} at {plan.api.url}, for the cluster {plan.cluster}." for plan in plans))
-    _warn(*(text for plan in plans for text in _kept(plan)))
+    warn(*(text for plan in plans for text in _warnings(plan)))
     show("Changes:" if changes else "Nothing to change.")
     for change in changes:
         show(f"- {change.text}", *(f"    {line}" for line in change.details))
@@ -87,7 +104,7 @@ def setup(
         _confirm()
     for change in changes:
         change.make()
-    _finish(plans, join, export)
+    _finish(plans, join, export, replaced)
 
 
 def _chosen(
@@ -103,21 +120,26 @@ def _chosen(
         raise SetupError(f"the join file is not for {' or '.join(running)}, which this host runs")
     if options.token and len(chosen) > 1:
         raise SetupError(f"--token-file is for one system: add --system {' or '.join(chosen)}")
-    _warn(*(f"{name} gets no sidecar: it is not in the join file" for name in running if name not in chosen))
+    warn(*(f"{name} gets no sidecar: it is not in the join file" for name in running if name not in chosen))
     if system is None:
-        _warn(
+        warn(
+            *(
+                f"{unit.name} stays as it is: its server does not run here"
+                for unit in units_without_server(servers)
+            )
+        )
+        warn(
             *(
                 f"{name} gets no sidecar: it does not run here"
                 for name in options.joined
-                if name not in running
+                if name not in running and not Unit.of_template(name).config.exists()
             )
         )
     return chosen
 
 
-def _kept(plan: SidecarPlan) -> Iterator[str]:
-    for path in plan.differing:
-        yield f"{path} stays, although it differs from what you gave. To replace it, delete it first"
+def _warnings(plan: SidecarPlan) -> Iterator[str]:
+    yield from plan.warnings
     if plan.administrator and plan.administrator.policy is not None and plan.config_text:
         yield (
             f"{plan.system.title} already has the policy {POLICY}. If another host has a sidecar, use its "
@@ -125,10 +147,6 @@ def _kept(plan: SidecarPlan) -> Iterator[str]:
         )
     if plan.administrator and plan.administrator.keeps_other_policy:
         yield f"the policy {POLICY} in {plan.system.title} stays, although it differs from ours"
-
-
-def _warn(*texts: str) -> None:
-    show(*(f"raft-exporter: warning: {text}" for text in texts), err=True)
 
 
 def _confirm() -> None:
@@ -141,20 +159,25 @@ def _confirm() -> None:
         raise SetupError("nothing has changed. In a script, add --yes")
 
 
-def _finish(plans: Sequence[SidecarPlan], join: Path | None, export: Path | None) -> None:
+def _finish(
+    plans: Sequence[SidecarPlan], join: Path | None, export: Path | None, replaced: Collection[str]
+) -> None:
     show("")
     works = [run_doctor(plan) for plan in plans]
     for plan in plans:
         if sum(plan.members.values()) == 1:
-            _warn(
+            warn(
                 f"{plan.cluster} has only one voter, so any failure stops it. If it should have more, "
                 "check that the other servers have joined it"
             )
     if export:
-        show("", *other_hosts(plans, export))
-    if join is None:
+        show("", *other_hosts(plans, export, replaced))
+    for plan in compress(plans, works):
+        show(*old_token(plan))
+        delete_old_versions(plan)
+    if join is None and not replaced:
         show("", *scrape_job(plans))
-    elif join.is_file():
+    elif join and join.is_file():
         show(f"{join} is a secret. Delete it now.")
     if not all(works):
         sys.exit(1)

@@ -106,6 +106,14 @@ class SetupError(RaftExporterError):
         super().__init__(message)
 
 
+class TlsFilesError(SetupError):
+    """A CA or a client certificate is missing, or does not work. ``file`` is the name of its copy."""
+
+    def __init__(self, message: str, file: str) -> None:
+        self.file = file
+        super().__init__(message)
+
+
 class DemoError(RaftExporterError):
     """The demo could not build, start or reach its cluster."""
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import base64
 import ipaddress
+import math
 import re
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
@@ -63,10 +64,21 @@ def read(key: str, path: str) -> CertificateFile | None:
     Each certificate of a client's chain must be valid. Of the CAs, one is enough, as during a rotation.
     """
     with suppress(OSError, ValueError, IndexError), Path(path).open("rb") as file:
-        found = [_validity(base64.b64decode(text)) for text in _PEM.findall(file.read(_MAX_BYTES))]
+        found = _certificates(file.read(_MAX_BYTES))
         limiting = max if key.endswith(".ca_file") else min
         return CertificateFile(key, path, limiting(found, key=lambda certificate: certificate.unix_end))
     return None
+
+
+def chain_end(pem: str) -> float:
+    """Return the Unix time at which the first certificate of a chain expires. Infinity if it is damaged."""
+    with suppress(ValueError, IndexError):
+        return min(certificate.unix_end for certificate in _certificates(pem.encode()))
+    return math.inf
+
+
+def _certificates(pem: bytes) -> list[Certificate]:
+    return [_validity(base64.b64decode(text)) for text in _PEM.findall(pem)]
 
 
 def names_in(der: bytes) -> list[str]:

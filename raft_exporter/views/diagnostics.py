@@ -78,6 +78,8 @@ class DiagnosticsInput(Struct, frozen=True):
     advice: Mapping[str, str] = {}
     """How to meet a need on this system, by its name, if that is not the usual way."""
     certificate_files: Sequence[CertificateFile] = ()
+    unreadable_files: Mapping[str, str] = {}
+    """The path and the error of each configured file that the sidecar can't open, by its key."""
     unix_time: float = 0.0
     is_in_pod: bool = False
     server: TroubledServer | None = None
@@ -97,6 +99,10 @@ _SILENT = {
     "observer": "check that the service runs, and that its observer uses the address in observer.listen",
     "telemetry": "check the server's telemetry settings, and that it was restarted after they changed",
 }
+_RESTORE_FILE = (
+    "the sidecar needs this file at its next start: restore it, and let the sidecar's user read it. "
+    "raft-exporter setup does that for the files that it has written"
+)
 _UNTIL_FIXED = "unknown until the checks of the API pass"
 
 
@@ -109,6 +115,7 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
             *_node(state, around, api_fails=api_fails),
             _source("observer", state, around),
             *api,
+            *(Check(key, False, why, _RESTORE_FILE) for key, why in around.unreadable_files.items()),
             *_certificates(around),
             _source("telemetry", state, around),
             *_members(state, around, now),
@@ -195,6 +202,9 @@ def _api(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
     if around.backing_off:
         hint = "the sidecar sends fewer requests until this ends, so it may report a fault later"
         yield Check("load", None, around.backing_off, hint)
+    metrics = class_of(around.kind).metrics_path
+    if isinstance(hints.get(metrics), OptionalHint) and "telemetry" not in around.sources:
+        del hints[metrics]  # the check of the telemetry has the step
     for endpoint, hint in sorted(hints.items()):
         result = None if isinstance(hint, OptionalHint) else False
         yield Check(endpoint, result, "not available", str(hint))  # the API encodes no subclass of str

@@ -2,8 +2,10 @@
 
 Each has the /usr of this machine below an overlay, and its own /etc, /opt, /run and /var. They get the
 .deb in the variable PACKAGE. By default, they get one with the same scripts that runs this checkout.
+RELEASED_PACKAGE does the same for the last release.
 """
 
+import compileall
 import itertools
 import os
 import re
@@ -20,7 +22,6 @@ from pathlib import Path
 import yaml
 from msgspec.structs import replace
 
-from raft_exporter import __version__
 from raft_exporter.demo.cluster import Process, until
 from tests.lab.network import Network, inside
 from tests.lab.programs import ENDS_WITH_PARENT, find
@@ -28,15 +29,18 @@ from tests.lab.servers.cluster import Cluster
 from tests.lab.servers.systems import SYSTEMS
 from tests.lab.servers.variants import VARIANTS
 from tests.lab.waiting import PATIENCE, require
+from tests.upgrade.releases import extract
 
 ROOT = Path(__file__).parents[2]
+LAST_RELEASE = "c761314f"
 _PATH = "/usr/local/bin:/usr/bin:/usr/sbin"
 _PYTHON = {sys.base_prefix: "/srv/python", site.getsitepackages()[0]: "/srv/libraries", ROOT: "/srv/checkout"}
 """The unit hides /root, /home and /tmp, so the checkout and its Python get other paths."""
-_PROGRAM = f"""#!/bin/sh
-export LD_LIBRARY_PATH=/srv/python/lib PYTHONPATH=/srv/checkout:/srv/libraries
-exec /srv/python/bin/python3.{sys.version_info.minor} -m raft_exporter "$@"
-"""
+PYTHON = (
+    "env LD_LIBRARY_PATH=/srv/python/lib PYTHONPATH=/srv/checkout:/srv/libraries "
+    f"/srv/python/bin/python3.{sys.version_info.minor}"
+)
+"""Runs Python with this checkout on a machine."""
 _AS_UNIT = """printf '[Service]\\nExecStart=%s\\n' "$*" > "/etc/systemd/system/$0.service"
 systemctl daemon-reload && systemctl restart "$0" && exec sleep infinity"""
 
@@ -76,7 +80,7 @@ class Machine(Process):
         super().__init__(
             f"n{number}", [*ENDS_WITH_PARENT, *enter, "sh", "-c", script], home / f"n{number}.machine.log"
         )
-        self.init, self.variables = 0, {}
+        self._init, self.variables = home / f"n{number}.pid", {}
 
     def start(self):
         for name in (
@@ -98,11 +102,21 @@ class Machine(Process):
         super().start()
 
     def until_booted(self):
-        self.init = until(f"{self.name} has systemd; see {self.log}", self._systemd, PATIENCE)
+        self._init.write_text(str(until(f"{self.name} has systemd; see {self.log}", self._systemd, PATIENCE)))
         require(
             f"{self.name} boots", lambda: self.sh("systemctl is-active basic.target").returncode == 0, 0.2
         )
-        # The package manager must know what /usr has.
+
+    def boot_again(self):
+        """Wait until ``systemctl reboot`` has ended the container. Then start it, with its enabled units."""
+        require(f"{self.name} shuts down", lambda: not self.running, 0.2)
+        self.stop()
+        super().start()
+        self.until_booted()
+        self.run("systemctl start --no-block multi-user.target")
+
+    def prepare_apt(self):
+        """The package manager must know what /usr has."""
         provided = ("libc6", "libgcc-s1", "libstdc++6", "systemd", "procps")
         (self.root / "var/lib/dpkg/status").write_bytes(
             subprocess.check_output(["dpkg", "--status", *provided])
@@ -137,7 +151,12 @@ class Machine(Process):
     @property
     def enter(self):
         """The start of a command line that runs a program on this host."""
-        return [find("nsenter"), f"--target={self.init}", "--all"]
+        return [
+            "/bin/sh",
+            "-c",
+            f'read -r pid < "$0"; exec {find("nsenter")} --target="$pid" --all "$@"',
+            str(self._init),
+        ]
 
     def sh(self, text, answer="", **variables):
         """Run commands in a shell of root. A variable that is None is not set."""
@@ -159,6 +178,30 @@ class Machine(Process):
         return result.stdout
 
 
+def on_workstation(text, machines):
+    """Run commands on a host from which ssh reaches the machines, as n1 or as 10.0.0.1. Return the output."""
+    shell = f"env -i PATH={_PATH} HOME=/root LANG=C.UTF-8"
+    cases = (
+        f"{each.name} | 10.0.0.{each.name[1:]}) set -- {shell} {shlex.join(each.enter)} ;;"
+        for each in machines
+    )
+    ssh = f"""ssh() {{
+        local command="${{*:2}}"
+        case $1 in {" ".join(cases)} *) return 255 ;; esac
+        "$@" bash -c "cd; ${{command#sudo }}"
+    }}"""
+    result = subprocess.run(
+        ["bash", "-euo", "pipefail", "-c", f"{ssh}\n{text}"],
+        input="",
+        capture_output=True,
+        text=True,
+        check=False,
+        timeout=len(machines) * PATIENCE,
+    )
+    assert result.returncode == 0, f"{text}\n{result.stdout}{result.stderr}"
+    return result.stdout + result.stderr
+
+
 class _Hosts:
     """The machines as the network of one cluster. Another cluster can have the same ones."""
 
@@ -174,14 +217,40 @@ class UnitCluster(Cluster):
 
     def __init__(self, system, machines, home, prepare=None, **variant):
         self._system, self._machines = system, {int(each.name[1:]): each for each in machines}
+        self._prepare = prepare
         home.mkdir()
         chosen = replace(VARIANTS["getting-started"], voters=len(machines), token=False, **variant)
         super().__init__(system, chosen, home, network=_Hosts(min(self._machines)))
-        for machine, server in zip(machines, self.servers, strict=True):
-            machine.run(f"mkdir -p {self._data}")
-            server.changed = {"data_dir": self._data}
-            if prepare:
-                prepare(server)
+
+    def new_server(self):
+        server = super().new_server()
+        self._machines[server.number].run(f"mkdir -p {self._data}")
+        server.changed = {"data_dir": self._data}
+        if self._prepare:
+            self._prepare(server)
+        return server
+
+    def add_on(self, machine):
+        """Start a server on the machine with the next number, and wait until it is a voter."""
+        self._machines[int(machine.name[1:])] = machine
+        server = self.add()
+        require(f"{server.name} votes", lambda: self.leader().members().get(server.host))
+        return server
+
+    def remove_from(self, machine):
+        """Let the server on a machine leave in order."""
+        server = self.nodes[machine.name]
+        if server.has_seal:
+            self.leader().forget(server)
+        elif self._system == "consul":
+            server.call("PUT", "/v1/agent/leave")
+        machine.sh(f"systemctl kill --signal INT {self._system}")
+        self.drop(server)
+        require(f"{server.name} has left", self._healthy)
+
+    def reload_on(self, machine):
+        """Let a server read its certificates again."""
+        machine.run(f"systemctl kill --signal HUP {self._system}")
 
     @property
     def _data(self):
@@ -215,7 +284,7 @@ def booted(count, home, *systems):
     Meanwhile, the calling thread is in their network, at the address of ``Network.outside``.
     """
     programs = [Path(find(SYSTEMS[system].program)) for system in systems]
-    package = os.environ.get("PACKAGE") or _package_of_checkout(home)
+    package = os.environ.get("PACKAGE") or _package(ROOT, home, "/srv/checkout")
     with Network(count) as network, inside(network.outside), ExitStack() as stack:
         machines = [Machine(network, number, home, programs) for number in range(1, count + 1)]
         for machine in machines:
@@ -223,30 +292,43 @@ def booted(count, home, *systems):
             machine.start()
         for machine in machines:
             machine.until_booted()
+            machine.prepare_apt()
             shutil.copy(package, machine.root / "root")
         yield machines
 
 
-def _package_of_checkout(home):
+def released_package(home):
+    """Return the .deb of the last release. It has that release's source."""
+    if path := os.environ.get("RELEASED_PACKAGE"):
+        return Path(path)
+    home = home / "released"
+    source = extract(LAST_RELEASE, home / "package/opt/released")
+    compileall.compile_dir(source / "raft_exporter", quiet=1)
+    return _package(source, home, "/opt/released")
+
+
+def _package(source, home, path_on_machine):
     """Build a .deb from the file list and the scripts in deploy/packages."""
-    settings, tree = yaml.safe_load((ROOT / "deploy/packages/nfpm.yaml").read_text()), home / "package"
+    settings, tree = yaml.safe_load((source / "deploy/packages/nfpm.yaml").read_text()), home / "package"
+    (version,) = re.findall(r'__version__ = "(.+)"', (source / "raft_exporter/__init__.py").read_text())
+    program = f'#!/bin/sh\nexec {PYTHON.replace("/srv/checkout", path_on_machine)} -m raft_exporter "$@"\n'
     content = home / settings["contents"][0]["src"]
     (content / "bin").mkdir(parents=True)
-    (content / "bin/raft-exporter").write_text(_PROGRAM)
+    (content / "bin/raft-exporter").write_text(program)
     (content / "bin/raft-exporter").chmod(0o755)
-    (files,) = re.findall(r'\ncp -r (.+) "\$content"\n', (ROOT / "scripts/archive").read_text())
-    subprocess.run(["cp", "-r", *files.split(), content], cwd=ROOT, check=True)
+    (files,) = re.findall(r'\ncp -r (.+) "\$content"\n', (source / "scripts/archive").read_text())
+    subprocess.run(["cp", "-r", *files.split(), content], cwd=source, check=True)
     for each in settings["contents"]:
         target = tree / each["dst"][1:]
         target.parent.mkdir(parents=True, exist_ok=True)
         copy = ["ln", "-s"] if each.get("type") == "symlink" else ["cp", "-r"]
         subprocess.run([*copy, each["src"], target], cwd=home, check=True)
     (tree / "DEBIAN").mkdir()
-    control = {"Package": "raft-exporter", "Version": __version__, "Architecture": "all"}
+    control = {"Package": "raft-exporter", "Version": version, "Architecture": "all"}
     control |= {"Maintainer": settings["maintainer"], "Description": settings["description"]}
     (tree / "DEBIAN/control").write_text("".join(f"{key}: {value}\n" for key, value in control.items()))
     for name, script in {"postinst": "postinstall", "prerm": "preremove", "postrm": "postremove"}.items():
-        Path(shutil.copy(ROOT / settings["scripts"][script], tree / "DEBIAN" / name)).chmod(0o755)
-    package = home / f"raft-exporter_{__version__}_all.deb"
+        Path(shutil.copy(source / settings["scripts"][script], tree / "DEBIAN" / name)).chmod(0o755)
+    package = home / f"raft-exporter_{version}_all.deb"
     subprocess.run([find("dpkg-deb"), "--build", tree, package], check=True, capture_output=True)
     return package

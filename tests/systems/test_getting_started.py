@@ -1,7 +1,6 @@
 """The commands of docs/getting-started.md deliver a test alert, on three hosts with a real systemd."""
 
 import re
-import shutil
 import socket
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
@@ -10,7 +9,7 @@ import pytest
 import yaml
 
 from raft_exporter.demo.receiver import Receiver
-from tests.lab.machines import UnitCluster, booted
+from tests.lab.machines import UnitCluster, booted, on_workstation
 from tests.lab.network import inside
 from tests.lab.programs import find
 from tests.lab.waiting import require
@@ -38,15 +37,19 @@ def set_up(first, *others):
     for machine in (first, *others):
         machine.run(INSTALL)
     output = first.run(SETUP, "y\n")
-    for machine in others:
-        shutil.copy(first.root / JOIN_FILE, machine.root / JOIN_FILE)
-        machine.run(JOIN)
-    (first.root / JOIN_FILE).unlink()
+    addresses = " ".join(f"10.0.0.{each.name[1:]}" for each in others)
+    commands = JOIN.replace("10.0.0.2 10.0.0.3", "OTHERS").replace("10.0.0.1", first.name)
+    on_workstation(commands.replace("OTHERS", addresses), [first, *others])
     return output
 
 
 def scrape_job(output):
     return output.partition("in prometheus.yml:\n")[2]
+
+
+def write_job(machine, job):
+    head = PROMETHEUS.partition("  - job_name")[0].replace("10.0.0.9", machine.address)
+    (machine.root / "etc/prometheus/prometheus.yml").write_text(head + job)
 
 
 @contextmanager
@@ -63,8 +66,7 @@ def monitoring(machine, job):
     for port in (9090, 9093):
         ready = f"curl --fail --silent http://127.0.0.1:{port}/-/ready"
         require(f"port {port} is ready", lambda ready=ready: machine.sh(ready).returncode == 0, 0.3)
-    head = PROMETHEUS.partition("  - job_name")[0].replace("10.0.0.9", machine.address)
-    (machine.root / "etc/prometheus/prometheus.yml").write_text(head + job)
+    write_job(machine, job)
     with inside(machine.namespace):
         receiver = Receiver(lambda: socket.create_server(("127.0.0.1", 9099)))
     with receiver:

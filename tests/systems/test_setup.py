@@ -14,7 +14,6 @@ from tests.lab.waiting import require
 from tests.systems.test_getting_started import (
     DOCTOR,
     INSTALL,
-    JOIN,
     JOIN_FILE,
     SETUP,
     clusters_on,
@@ -29,6 +28,7 @@ from tests.systems.test_setup_by_hand import BY_HAND, blocks
 pytestmark = [pytest.mark.part("other"), pytest.mark.usefixtures("namespaces")]
 
 YES = "raft-exporter setup --cluster prod --yes"
+JOIN = "raft-exporter setup --join raft-exporter.join"
 CONFIG = "etc/raft-exporter/raft-exporter.yml"
 _STATE = """find /etc/raft-exporter /etc/systemd/system /root -type f,l -printf '%p %m %g %T@ %s\\n' | sort
     systemctl show --property MainPID raft-exporter"""
@@ -62,7 +62,11 @@ def test_a_mistake_changes_nothing_and_neither_does_a_second_run(system, tmp_pat
         host.run(INSTALL)
         assert "needs root" in refusal(host, f"cd /; setpriv --reuid raft-exporter {YES}")
         assert "expected --cluster NAME" in refusal(host, "raft-exporter setup")
-        assert f"set {address} and {token}" in refusal(host, **{address: None})
+        assert f"set {token}" in refusal(host, **{token: None})
+        if server.has_seal:  # Consul and Nomad have no TLS at their default address
+            assert "at https://127.0.0.1:8200, create" in host.run(f"{YES} --dry-run", **{address: None})
+        else:
+            assert f"set {address}" in refusal(host, **{address: None})
         wrong = "00000000-0000-0000-0000-000000000002"
         assert f"rejects the token in {token}" in refusal(host, **{token: wrong})
         assert f"set {prefix}_CACERT" in refusal(host, **{f"{prefix}_CACERT": None})
@@ -103,7 +107,7 @@ def test_a_mistake_changes_nothing_and_neither_does_a_second_run(system, tmp_pat
         assert (host.run(_STATE), tokens(server)) == (before, count + 1)
 
         server.revoke_token(host.run("cat /etc/raft-exporter/node.token").strip())
-        assert "node.token: delete that file" in refusal(host)
+        assert "node.token: add --replace token" in refusal(host)
         replaced = host.sh(f"rm /etc/raft-exporter/node.token; {YES}")
         assert (replaced.returncode, "differs" in replaced.stderr) == (0, False)
         assert "a token with the existing policy" in replaced.stdout

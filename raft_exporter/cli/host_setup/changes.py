@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import grp
 import os
+import pwd
 import re
+import stat
 import subprocess
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -13,16 +15,31 @@ from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from raft_exporter.cli.host_setup.files import NODE_TOKEN, TLS_FILES, Content, write_file
+from raft_exporter.cli.host_setup.contents import SidecarFiles
+from raft_exporter.cli.host_setup.files import (
+    CERT,
+    FILE_NAMES,
+    KEY,
+    NODE_TOKEN,
+    TLS_FILES,
+    Content,
+    allow_group,
+    delete_file,
+    new_version,
+    old_version,
+    replace_together,
+    write_file,
+)
 from raft_exporter.cli.host_setup.join_file import join_text, read_join_file
-from raft_exporter.cli.host_setup.plan import SidecarPlan
 from raft_exporter.cli.host_setup.shell import Administrator
+from raft_exporter.cli.host_setup.sidecar_plan import SidecarPlan, own_paths
 from raft_exporter.cli.host_setup.systems import POLICY
 from raft_exporter.runtime.errors import SetupError, system_reason
 from raft_exporter.runtime.units import PLAIN, Unit
 
 _REPLICATED_WITHIN: Final = 15.0
 """Seconds until each server knows a new token."""
+_PAIR: Final = CERT, KEY
 _INSTALL: Final = "install the package, or follow the page Installation of the docs"
 
 
@@ -34,37 +51,88 @@ class SetupChange(NamedTuple):
     details: Sequence[str] = ()
 
 
+class _User(NamedTuple):
+    """The user of the sidecars."""
+
+    id: int
+    group: int
+
+    def is_locked_out_of(self, path: Path) -> bool:
+        """Return whether a regular file exists, and its mode does not let this user read it."""
+        if path.is_symlink() or not path.exists():
+            return False
+        found = path.stat()
+        if found.st_uid == self.id:
+            return not found.st_mode & stat.S_IRUSR
+        return not found.st_mode & (stat.S_IRGRP if found.st_gid == self.group else stat.S_IROTH)
+
+
 def changes_for(plans: Sequence[SidecarPlan], join_file: Path | None) -> list[SetupChange]:
     """Return the changes. The configuration comes late, because it marks a sidecar as set up."""
-    group = _group()
-    changes = [change for plan in plans for change in _files_and_token(plan, group)]
+    user = _user()
+    changes = [change for plan in plans for change in _files(plan, user)]
     if join_file is not None:
         changes += _join_file(plans, join_file)
     for plan in plans:
         if plan.config_text:
-            write = partial(write_file, plan.unit.config, plan.config_text, group)
+            write = partial(write_file, plan.unit.config, plan.config_text, user.group)
             changes.append(SetupChange(f"write {plan.unit.config}", write, plan.config_text.splitlines()[1:]))
     return changes + [change for plan in plans for change in _service(plan)]
 
 
-def _files_and_token(plan: SidecarPlan, group: int) -> Iterator[SetupChange]:
-    for name in plan.missing:
-        path = plan.paths[name]
-        if plan.administrator and name == NODE_TOKEN:
-            yield _token(plan, plan.administrator, group)
-        else:
-            content = plan.files[name]
-            copy = f", from {content.origin}" if name in TLS_FILES else ""
-            yield SetupChange(f"write {path}{copy}", partial(write_file, path, content.text, group))
+def delete_old_versions(plan: SidecarPlan) -> None:
+    """Finish a replacement, after the sidecar has worked with the new files."""
+    for name in plan.files.replaced:
+        delete_file(old_version(plan.files.paths[name]))
+
+
+def _files(plan: SidecarPlan, user: _User) -> Iterator[SetupChange]:
+    files = plan.files
+    changing = {*files.missing, *files.replaced}
+    if plan.administrator:
+        changing.add(NODE_TOKEN)
+        yield _token(plan, plan.administrator, user.group)
+    if not changing.isdisjoint(_PAIR) and files.existing.keys() >= set(_PAIR):
+        text = f"replace {files.paths[CERT]} and its key, from {files.wanted[CERT].origin}"
+        yield SetupChange(text, partial(_replace_pair, files, user.group))
+        changing -= set(_PAIR)
+    for name in (name for name in FILE_NAMES if name in files.paths):
+        path = files.paths[name]
+        if name in changing:
+            verb = "replace" if name in files.existing else "write"
+            copy = f", from {files.wanted[name].origin}" if name in TLS_FILES else ""
+            yield SetupChange(f"{verb} {path}{copy}", partial(_write, files, name, user.group))
+        elif path == own_paths(plan.unit)[name] and user.is_locked_out_of(path):
+            yield SetupChange(f"let the sidecar read {path}", partial(allow_group, path, user.group))
+
+
+def _write(files: SidecarFiles, name: str, group: int) -> None:
+    _keep_old_version(files, name, group)
+    write_file(files.paths[name], files.wanted[name].text, group)
+    delete_file(new_version(files.paths[name]))
+
+
+def _replace_pair(files: SidecarFiles, group: int) -> None:
+    for name in _PAIR:
+        _keep_old_version(files, name, group)
+    old, new = (
+        {files.paths[name]: each[name].text for name in _PAIR} for each in (files.existing, files.wanted)
+    )
+    replace_together(old, new, group)
+
+
+def _keep_old_version(files: SidecarFiles, name: str, group: int) -> None:
+    if old := files.replaced.get(name):
+        write_file(old_version(files.paths[name]), old.text, group)
 
 
 def _token(plan: SidecarPlan, administrator: Administrator, group: int) -> SetupChange:
-    system, path = plan.system, plan.paths[NODE_TOKEN]
+    system, path = plan.system, new_version(plan.files.paths[NODE_TOKEN])
 
     def create() -> None:
-        plan.files[NODE_TOKEN] = Content(f"{administrator.create_token()}\n", str(path))
-        write_file(path, plan.files[NODE_TOKEN].text, group)
-        plan.members = _members_with_new_token(plan)
+        token = plan.files.wanted[NODE_TOKEN] = Content(f"{administrator.create_token()}\n", str(path))
+        write_file(path, token.text, group)
+        _await_token(plan)
 
     is_new = administrator.policy is None
     what = (
@@ -75,23 +143,23 @@ def _token(plan: SidecarPlan, administrator: Administrator, group: int) -> Setup
         for line in (administrator.policy or system.policy).splitlines()
         if not re.match(r"\s*(#|$)", line)
     ]
-    return SetupChange(
-        f"in {system.title} at {administrator.api.url}, create {what}; write it to {path}", create, rules
-    )
+    return SetupChange(f"in {system.title} at {administrator.api.url}, create {what}", create, rules)
 
 
-def _members_with_new_token(plan: SidecarPlan) -> dict[str, bool]:
+def _await_token(plan: SidecarPlan) -> None:
     deadline = time.monotonic() + _REPLICATED_WITHIN
     while True:
         try:
-            return plan.system.members(plan.with_token)
+            plan.system.members(plan.with_token)
         except SetupError as error:
             if time.monotonic() > deadline:
                 hint = f"Check the policy {POLICY}" if error.is_refusal else "Fix that"
                 raise SetupError(
                     f"the new token does not work: {error}. {hint}, and run setup again"
                 ) from error
-        time.sleep(0.5)
+            time.sleep(0.5)
+        else:
+            return
 
 
 def _join_file(plans: Sequence[SidecarPlan], path: Path) -> Iterator[SetupChange]:
@@ -99,7 +167,8 @@ def _join_file(plans: Sequence[SidecarPlan], path: Path) -> Iterator[SetupChange
         return join_text({plan.system.name: plan.shared() for plan in plans})
 
     wanted = text()  # it fails before any change if the other hosts can't join
-    if not os.path.lexists(path) or _existing_join_text(path) != wanted:
+    is_current = os.path.lexists(path) and _existing_join_text(path) == wanted
+    if not is_current or any(plan.administrator for plan in plans):
         yield SetupChange(f"write {path}, for the other hosts", lambda: write_file(path, text()))
 
 
@@ -118,7 +187,7 @@ def _service(plan: SidecarPlan) -> Iterator[SetupChange]:
         yield SetupChange(f"enable the unit {unit.name}", partial(_require, "enable", unit))
     if not _systemctl("is-active", unit):
         yield SetupChange(f"start the unit {unit.name}", partial(_require, "start", unit))
-    elif plan.config_text or plan.missing:
+    elif plan.config_text or plan.files.missing or plan.replaced_kinds or plan.administrator:
         yield SetupChange(f"restart the unit {unit.name}", partial(_require, "restart", unit))
 
 
@@ -135,8 +204,8 @@ def _systemctl(verb: str, unit: Unit) -> bool:
         raise SetupError(f"setup needs systemd: systemctl: {system_reason(error)}") from error
 
 
-def _group() -> int:
+def _user() -> _User:
     try:
-        return grp.getgrnam(PLAIN.name).gr_gid
+        return _User(pwd.getpwnam(PLAIN.name).pw_uid, grp.getgrnam(PLAIN.name).gr_gid)
     except KeyError:
-        raise SetupError(f"the group {PLAIN.name} is missing: {_INSTALL}") from None
+        raise SetupError(f"the user or the group {PLAIN.name} is missing: {_INSTALL}") from None

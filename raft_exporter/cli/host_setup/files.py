@@ -5,6 +5,8 @@ from __future__ import annotations
 import os
 import re
 import tempfile
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
@@ -42,6 +44,16 @@ class Content:
         return Secret(self.text.strip())
 
 
+def old_version(path: Path) -> Path:
+    """Return where a replaced file stays until the sidecar works with the new one."""
+    return path.with_name(f"{path.name}.setup-old")
+
+
+def new_version(path: Path) -> Path:
+    """Return where a new token waits until the server accepts it."""
+    return path.with_name(f"{path.name}.setup-new")
+
+
 def read_file(name: str, path: Path) -> Content:
     """Read one of the :data:`FILE_NAMES`."""
     return read_pem(name, path) if name in TLS_FILES else read_secret(path)
@@ -77,20 +89,61 @@ def read_text(path: Path) -> str:
 
 def write_file(path: Path, text: str, group: int | None = None) -> None:
     """Write a file completely or not at all. Only its owner and ``group`` can read it."""
-    try:
+    with _replacing(path, group) as new:
+        with new.open("w", encoding="utf-8") as file:
+            file.write(text)
+            file.flush()
+            os.fsync(file.fileno())
+        os.chown(new, -1, -1 if group is None else group)
+        new.chmod(0o600 if group is None else 0o640)
+
+
+def replace_together(old: Mapping[Path, str], new: Mapping[Path, str], group: int) -> None:
+    """Replace a certificate and its key, so that they match at each moment. The mappings have their texts.
+
+    Meanwhile, both are links to one file, in which OpenSSL finds the part that it needs.
+    """
+    both = next(iter(new)).with_name("client.setup-both")
+    write_file(both, "".join(old.values()), group)
+    for path in new:
+        with _replacing(path, group) as link:
+            link.symlink_to(both.name)
+    write_file(both, "".join(new.values()), group)
+    for path, text in new.items():
+        write_file(path, text, group)
+    delete_file(both)
+
+
+def delete_file(path: Path) -> None:
+    """Delete a file, if it exists."""
+    with _changing(path):
+        path.unlink(missing_ok=True)
+
+
+def allow_group(path: Path, group: int) -> None:
+    """Let a group read a file."""
+    with _changing(path):
+        os.chown(path, -1, group)
+        path.chmod(0o640)
+
+
+@contextmanager
+def _replacing(path: Path, group: int | None) -> Iterator[Path]:
+    """Yield the path for a file that takes the place of ``path`` in one step."""
+    with _changing(path):
         if group is not None and not path.parent.exists():
             path.parent.mkdir()
             os.chown(path.parent, -1, group)
             path.parent.chmod(0o750)
         with tempfile.TemporaryDirectory(prefix=".setup-", dir=path.parent) as folder:
-            new = Path(folder, path.name)
-            with new.open("w", encoding="utf-8") as file:
-                file.write(text)
-                file.flush()
-                os.fsync(file.fileno())
-            os.chown(new, -1, -1 if group is None else group)
-            new.chmod(0o600 if group is None else 0o640)
-            new.replace(path)
+            yield Path(folder, path.name)
+            Path(folder, path.name).replace(path)
+
+
+@contextmanager
+def _changing(path: Path) -> Iterator[None]:
+    try:
+        yield
     except OSError as error:
         raise SetupError(
             f"can't write {path}: {system_reason(error)}. Fix that, and run setup again"

@@ -12,13 +12,14 @@ from typing import Final, NamedTuple
 from urllib.parse import urlsplit
 
 from raft_exporter.cli.host_setup.connection import ServerConnection
-from raft_exporter.cli.host_setup.files import CA, CERT, KEY, Content
+from raft_exporter.cli.host_setup.files import CA, CERT, KEY, TLS_FILES, Content
 from raft_exporter.cli.host_setup.processes import LocalServer
 from raft_exporter.cli.host_setup.systems import ServerSystem
+from raft_exporter.cluster.evidence import Sign
 from raft_exporter.config.schema import TlsConfig
-from raft_exporter.runtime.errors import NodeError, SetupError
+from raft_exporter.runtime.errors import NodeError, SetupError, TlsFilesError
 from raft_exporter.sources.certificate_files import names_in
-from raft_exporter.sources.tls import tls_context
+from raft_exporter.sources.tls import sign_of, tls_context
 from raft_exporter.web.client import cause_of
 
 _LOCAL_NAMES: Final = {"localhost", "127.0.0.1", "::1"}
@@ -77,40 +78,62 @@ def _is_of_server(client: Content, name: str) -> SetupError:
 
 
 def _listener(system: ServerSystem, address: str, files: Mapping[str, Content]) -> Listener:
-    certificate = _certificate_at(system, f"https://{address}", files)
+    certificate = _certificate_at(f"https://{address}", files)
     if certificate is None:
         api = ServerConnection(f"http://{address}")
         system.identity(api)
         return Listener(api, {})
     names = names_in(certificate)
+    if not names:
+        raise SetupError(
+            f"the certificate of https://{address} has no name (SAN), so no client can verify it: give the "
+            "server a certificate with its host name or address, and run setup again"
+        )
     api = ServerConnection(f"https://{address}", server_name=_server_name(names, f"https://{address}"))
+    authorities = {CA: files[CA]} if CA in files else {}
     try:
-        return _tried(system, api, {CA: files[CA]} if CA in files else {})
-    except SetupError as error:
-        cause = error.__cause__
-        if isinstance(cause, ssl.SSLCertVerificationError):
-            trusted = files[CA].origin if CA in files else "this system"
-            raise SetupError(
-                f"{trusted} does not verify the certificate of {api.url} ({cause.verify_message}): set "
-                f"{system.variables[0].prefix}CACERT to the CA that issued it"
-            ) from error
-        if not isinstance(cause, ssl.SSLError | ConnectionError):
+        return Listener(with_tls(system, api, authorities), authorities)
+    except TlsFilesError as error:
+        if error.file == CA or CERT not in files or KEY not in files:
             raise
-    if CERT not in files or KEY not in files:
-        raise _needs_certificate(system, api.url)
     if _first_certificate(files[CERT]) == certificate:
         raise _is_of_server(files[CERT], api.url)
     refuse_certificate_of_server(files[CERT], names)
-    return _tried(system, api, files)
+    return Listener(with_tls(system, api, files), files)
 
 
-def _tried(system: ServerSystem, api: ServerConnection, files: Mapping[str, Content]) -> Listener:
-    api = api._replace(context=_context(files))
-    system.identity(api)
-    return Listener(api, files)
+def with_tls(
+    system: ServerSystem, api: ServerConnection, files: Mapping[str, Content], *, verify: bool = True
+) -> ServerConnection:
+    """Return a connection with these TLS files, after a test. TlsFilesError if another file can help."""
+    api = api._replace(
+        context=_context({name: files[name] for name in TLS_FILES if name in files}, verify=verify)
+    )
+    try:
+        system.identity(api)
+    except SetupError as error:
+        cause = error.__cause__
+        if isinstance(cause, ssl.SSLCertVerificationError):
+            raise _untrusted(api.url, files.get(CA), cause) from error
+        if isinstance(cause, ssl.SSLError | ConnectionError) and not isinstance(
+            cause, ConnectionRefusedError
+        ):
+            raise _needs_certificate(api.url, files.get(CERT)) from error
+        raise
+    return api
 
 
-def _certificate_at(system: ServerSystem, url: str, files: Mapping[str, Content]) -> bytes | None:
+def _untrusted(url: str, authorities: Content | None, cause: ssl.SSLCertVerificationError) -> SetupError:
+    trusted = authorities.origin if authorities else "this system"
+    what = f"{trusted} does not verify the certificate of {url} ({cause.verify_message})"
+    if sign_of(cause) is Sign.CERTIFICATE_LACKS_NAME:
+        return SetupError(f"{what}: set node.api.tls.server_name to a name in that certificate")
+    if sign_of(cause) is Sign.EXPIRED:
+        return SetupError(f"{what}: renew the server's certificate, or its CA, and run setup again")
+    return TlsFilesError(what, CA)
+
+
+def _certificate_at(url: str, files: Mapping[str, Content]) -> bytes | None:
     """Return the certificate of a listener without verifying it, or None if the listener has no TLS."""
     try:
         with ServerConnection(url, _context(files, verify=False)).open() as sock:
@@ -119,19 +142,19 @@ def _certificate_at(system: ServerSystem, url: str, files: Mapping[str, Content]
         reason = str(getattr(error, "reason", ""))
         if reason in _NO_TLS:
             return None
-        if "ALERT" in reason and CERT not in files:  # before TLS 1.3, the handshake itself fails
-            raise _needs_certificate(system, url) from error
+        if "ALERT" in reason:  # before TLS 1.3, the handshake itself fails
+            raise _needs_certificate(url, files.get(CERT)) from error
         raise SetupError(f"can't query {url}: {cause_of(error)}") from error
 
 
-def _needs_certificate(system: ServerSystem, url: str) -> SetupError:
-    prefix = system.variables[0].prefix
-    return SetupError(f"{url} requires a client certificate: set {prefix}CLIENT_CERT and {prefix}CLIENT_KEY")
+def _needs_certificate(url: str, client: Content | None) -> SetupError:
+    what = f"rejects the client certificate in {client.origin}" if client else "requires a client certificate"
+    return TlsFilesError(f"{url} {what}", CERT)
 
 
 def _server_name(names: list[str], url: str) -> str | None:
     """Return a name that the certificate has. None if it has the host of the URL."""
-    if urlsplit(url).hostname in names or not names:
+    if urlsplit(url).hostname in names:
         return None
     return next((name for name in names if name not in _LOCAL_NAMES), names[0]).replace("*", "any")
 

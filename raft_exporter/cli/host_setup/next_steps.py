@@ -2,63 +2,108 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
 from raft_exporter.cli.doctor import checks_table
+from raft_exporter.cli.host_setup.files import NODE_TOKEN
 from raft_exporter.cli.host_setup.listener import join_address
-from raft_exporter.cli.host_setup.plan import SidecarPlan
 from raft_exporter.cli.host_setup.sidecar_config import yaml_text
+from raft_exporter.cli.host_setup.sidecar_plan import SidecarPlan
 from raft_exporter.cli.host_sidecars import sidecar_of
 from raft_exporter.cli.output import show
 from raft_exporter.cli.terminal import Terminal
+from raft_exporter.health.checks.needs import DISK
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.this_host import is_this_host
+from raft_exporter.sources.sidecars.refusals import HINTS
 from raft_exporter.views.api_responses import Check
 from raft_exporter.web.client import SidecarClient
 
 _INTERVAL: Final = 0.5
-_SIDECAR_OF: Final = "sidecar of "
-_RAFT_PORT_OF: Final = "Raft port of "
+_OF_MEMBER: Final = re.compile(r"(sidecar of|Raft port of|members for|clock of) (.+)")
+_OTHER_SECRET: Final = {HINTS[reason] for reason in ("unauthorized", "unproved", "wrong_proof")}
 
 
 def run_doctor(plan: SidecarPlan) -> bool:
-    """Show what ``doctor`` finds. Return whether only members without a sidecar fail. It reads no log."""
+    """Show what ``doctor`` finds, and return whether the sidecar on this host works. It reads no log."""
     client = SidecarClient(sidecar_of(plan.unit).url)
-    deadline = time.monotonic() + client.first_seconds_left()
-    while (failed := _failed(client)) and time.monotonic() < deadline:
-        time.sleep(_INTERVAL)
-    absent = [each.name.removeprefix(_SIDECAR_OF) for each in failed if each.name.startswith(_SIDECAR_OF)]
-    # With TLS, only a member's own sidecar can confirm its Raft port.
-    expected = {f"{check}{member}" for member in absent for check in (_SIDECAR_OF, _RAFT_PORT_OF)}
-    own = [each for each in failed if each.name not in expected]
+    checks = _settled_checks(client)
+    name, own_name = plan.unit.name, client.name_of(client.cluster().node.id or "")
     doctor = for_system("raft-exporter doctor", plan.unit.instance)
+    failed = [each for each in checks if each.ok is False]
+    own = [each for each in failed if _member_of(each) in {"", own_name}]
+    sidecars = {_member_of(each): each for each in checks if each.name.startswith("sidecar of ")}
+    rejecting = [member for member, each in sidecars.items() if each.hint in _OTHER_SECRET]
+    absent = [member for member, each in sidecars.items() if each.ok is False and member not in rejecting]
     if own:
-        show(f"{plan.unit.name} runs, but fix this. Then run {doctor}:")
+        show(f"{name} runs, but fix this. Then run {doctor}:")
         Terminal().print(checks_table(own))
-    elif absent:
+        return False
+    if rejecting and not any(each.ok for each in sidecars.values()):
         show(
-            f"{plan.unit.name} runs, but has no report from {', '.join(absent)} yet. "
+            f"{name} runs, but its secret differs from that on {', '.join(rejecting)}. Run raft-exporter "
+            "setup --export raft-exporter.join on a host that works. Use that file with --join and --replace "
+            "secrets on the others."
+        )
+        return False
+    # With TLS, only a member's own sidecar can confirm its Raft port.
+    others = [each for each in failed if _member_of(each) not in absent]
+    warn(*(f"{each.name}: {each.text}: {each.hint}" for each in others))
+    warn(
+        *(f"{name} can't see {each.text}: {each.hint}" for each in checks if each.text.startswith(DISK.text))
+    )
+    if absent:
+        show(
+            f"{name} runs, but has no report from {', '.join(absent)} yet. "
             f"When all hosts are set up, run {doctor}"
         )
     else:
-        show(f"{plan.unit.name} runs. No check of doctor fails.")
-    return not own
+        show(f"{name} runs. No check of {'this host' if others else 'doctor'} fails.")
+    return True
 
 
-def _failed(client: SidecarClient) -> list[Check]:
-    return [each for each in client.checkup().checks if each.ok is False]
+def _settled_checks(client: SidecarClient) -> Sequence[Check]:
+    """Return the checks as soon as none fails, or when a new sidecar has had time for them."""
+    deadline = time.monotonic() + client.first_seconds_left()
+    while True:
+        checks = client.checkup().checks
+        if time.monotonic() >= deadline or all(each.ok is not False for each in checks):
+            return checks
+        time.sleep(_INTERVAL)
 
 
-def other_hosts(plans: Sequence[SidecarPlan], join_file: Path) -> Iterator[str]:
-    """Yield the lines about the join file."""
+def _member_of(check: Check) -> str:
+    found = _OF_MEMBER.fullmatch(check.name)
+    return found[2] if found else ""
+
+
+def warn(*texts: str) -> None:
+    """Print warnings to standard error."""
+    show(*(f"raft-exporter: warning: {text}" for text in texts), err=True)
+
+
+def old_token(plan: SidecarPlan) -> Iterator[str]:
+    """Yield the lines about a replaced token that still works."""
+    old = plan.files.replaced.get(NODE_TOKEN)
+    if old is None or old.text == plan.files.wanted[NODE_TOKEN].text:
+        return
+    if accessor := plan.system.accessor(plan.connection_with(old)):
+        yield f"When all hosts have the new token for {plan.system.title}, revoke the old one:"
+        yield f"  {plan.system.revoke} {shlex.quote(accessor)}"
+
+
+def other_hosts(plans: Sequence[SidecarPlan], join_file: Path, replace: Collection[str]) -> Iterator[str]:
+    """Yield the lines about the join file. ``replace`` has the kinds of files that have changed."""
     hosts = sorted({host for plan in plans for host in plan.hosts if not is_this_host(host)})
     named = f" ({', '.join(hosts)})" if hosts else ""
-    yield f"Copy {join_file} to the other servers{named}, and run there:"
-    yield f"  raft-exporter setup --join {shlex.quote(join_file.name)}"
+    options = "".join(f" --replace {kind}" for kind in sorted(replace))
+    yield f"Copy {join_file.absolute()} to the other servers{named}, and run there:"
+    yield f"  raft-exporter setup --join {shlex.quote(join_file.name)}{options}"
     yield "That file is a secret. Afterwards, delete it on all hosts."
 
 

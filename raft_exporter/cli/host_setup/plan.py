@@ -2,98 +2,42 @@
 
 from __future__ import annotations
 
-import secrets
 import socket
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
 from pathlib import Path
-from typing import NamedTuple
+from typing import Final
 from urllib.parse import urlsplit
 
 from raft_exporter import config as configuration
 from raft_exporter.cli.host_setup import shell
+from raft_exporter.cli.host_setup.access import check_access, how_to_name_token
 from raft_exporter.cli.host_setup.connection import ServerConnection
+from raft_exporter.cli.host_setup.contents import KINDS, SidecarFiles, choose, kind_of
 from raft_exporter.cli.host_setup.files import (
     CA,
     CERT,
-    FILE_NAMES,
     KEY,
     NODE_TOKEN,
-    OWN_SECRETS,
     SECRET,
     TLS_FILES,
     WEB_TOKEN,
     Content,
-    read_file,
 )
 from raft_exporter.cli.host_setup.join_file import SharedSettings
-from raft_exporter.cli.host_setup.listener import find_listener, refuse_certificate_of_server
+from raft_exporter.cli.host_setup.listener import find_listener, with_tls
+from raft_exporter.cli.host_setup.other_hosts import refuse_second_secret
 from raft_exporter.cli.host_setup.processes import LocalServer
 from raft_exporter.cli.host_setup.sidecar_config import FIRST_PORT, configuration_text
+from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions, SidecarPlan, own_paths
 from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS, ServerSystem
 from raft_exporter.cli.host_sidecars import port_of
 from raft_exporter.config import Config
-from raft_exporter.config.addresses import parse_address
-from raft_exporter.runtime.errors import SetupError
+from raft_exporter.runtime.errors import SetupError, TlsFilesError
 from raft_exporter.runtime.units import PLAIN, Unit, units
-from raft_exporter.sources.tls import tls_context
 
-_JOIN_FILE = "the join file"
-
-
-class SetupOptions(NamedTuple):
-    """What the user gives. ``joined`` is the join file, by system."""
-
-    cluster: str | None
-    token: Content | None
-    joined: Mapping[str, SharedSettings]
-
-
-@dataclass
-class SidecarPlan:
-    """The sidecar of one server. ``files`` has its token, secrets and TLS files, by name."""
-
-    system: ServerSystem
-    unit: Unit
-    cluster: str
-    port: int
-    api: ServerConnection
-    paths: Mapping[str, Path]
-    files: dict[str, Content]
-    config_text: str = ""
-    """Empty if the configuration exists."""
-    identity: list[str] = field(default_factory=list)
-    members: Mapping[str, bool] = field(default_factory=dict)
-    """Whether each Raft address votes. Empty until the sidecar has a token."""
-    administrator: shell.Administrator | None = None
-    """Set if the token must be created."""
-    differing: Sequence[Path] = ()
-    """Existing files that stay, although the user has given others."""
-
-    @property
-    def missing(self) -> list[str]:
-        """The names of the files to write."""
-        wanted = {*self.files, *([NODE_TOKEN] if self.administrator else [])}
-        return [name for name in FILE_NAMES if name in wanted and not self.paths[name].exists()]
-
-    @property
-    def hosts(self) -> list[str]:
-        """The hosts of the members."""
-        return sorted({parse_address(address)[0] for address in self.members})
-
-    @property
-    def with_token(self) -> ServerConnection:
-        """The connection that the sidecar will have."""
-        token = self.files[NODE_TOKEN].token if NODE_TOKEN in self.files else None
-        return self.api._replace(token_header=self.system.token_header, token=token)
-
-    def shared(self) -> SharedSettings:
-        """Return what the other hosts need."""
-        if not self.files.keys() >= set(OWN_SECRETS):
-            raise SetupError(f"{self.unit.config}: a join file needs reports.token_file and web.token_file")
-        files = {name: self.files[name].text for name in FILE_NAMES if name in self.files}
-        return SharedSettings(self.cluster, self.port, self.identity, sorted(self.members), files)
+_JOIN_FILE: Final = "the join file"
+_TLS_KEYS: Final = {CA: "ca_file", CERT: "cert_file", KEY: "key_file"}
 
 
 def plan_host(
@@ -107,10 +51,17 @@ def plan_host(
         if server.system.name not in chosen:
             continue
         unit = unit_for(server, len(servers), configs)
-        if unit in configs:
-            plan = _existing(server, unit, configs[unit], options)
-        else:
-            plan = _new(server, unit, taken, options)
+        try:
+            if unit in configs:
+                plan = _existing(server.system, unit, configs[unit], options)
+            else:
+                plan = _new(server, unit, taken, options)
+        except TlsFilesError as error:
+            advice = _how_to_get(error.file, server.system, unit, configs.get(unit), options)
+            raise SetupError(f"{error}: {advice}") from error
+        if plan.files.has_new_secrets:
+            refuse_second_secret(plan)
+        plan.warnings += _differences(plan.files)
         taken.add(plan.port)
         plans.append(plan)
     return plans
@@ -128,6 +79,13 @@ def unit_for(server: LocalServer, running: int, configs: Mapping[Unit, Config]) 
     return next((unit for unit, config in configs.items() if _watches(unit, config, server)), new)
 
 
+def units_without_server(servers: Sequence[LocalServer]) -> list[Unit]:
+    """Return the sidecars of this host that watch none of these servers."""
+    configs = existing_configs(servers)
+    watching = {unit_for(server, len(servers), configs) for server in servers}
+    return [unit for unit in configs if unit not in watching]
+
+
 def _watches(unit: Unit, config: Config, server: LocalServer) -> bool:
     """Return whether an existing configuration is for this server. One that names no server may be."""
     url = urlsplit(config.node.api.url or "")
@@ -140,61 +98,133 @@ def _watches(unit: Unit, config: Config, server: LocalServer) -> bool:
     return (url.port or (443 if url.scheme == "https" else 80)) in {port for _, port in server.listeners}
 
 
-def _existing(server: LocalServer, unit: Unit, config: Config, options: SetupOptions) -> SidecarPlan:
-    """Return the plan for a sidecar that has a configuration. It can only lack a token or a secret."""
-    api, tls = config.node.api, config.node.api.tls
+def _existing(system: ServerSystem, unit: Unit, config: Config, options: SetupOptions) -> SidecarPlan:
+    """Return the plan for a sidecar that has a configuration. Only its files can change."""
+    api, paths = config.node.api, _configured_paths(unit, config)
     if api.url is None:
         raise SetupError(f"{unit.config} has no node.api.url, and setup does not change it: add that key")
-    named = {SECRET: config.reports.token_file, WEB_TOKEN: config.web.token_file, NODE_TOKEN: api.token_file}
-    named |= {CA: tls.ca_file, CERT: tls.cert_file, KEY: tls.key_file or tls.cert_file}
-    paths = {name: unit.config.parent / path for name, path in named.items() if path}
     # A file with another name has another source, such as an agent, or is a secret in the place of its file.
-    if any(path != _paths(unit)[name] and not path.exists() for name, path in paths.items()):
+    foreign = {name for name, path in paths.items() if path != own_paths(unit)[name]}
+    if any(not paths[name].exists() for name in foreign):
         raise SetupError(f"{unit.config} names a file that is missing: see raft-exporter check-config")
-    context = tls_context(tls) if api.url.startswith("https:") else None
-    files, differing = _files(paths, _given(server.system, options))
-    connection = ServerConnection(api.url, context, tls.server_name)
-    cluster = config.cluster.name or options.cluster or server.system.name
-    plan = SidecarPlan(
-        server.system, unit, cluster, port_of(config), connection, paths, files, differing=differing
-    )
-    _check_cluster(plan, options.joined.get(server.system.name))
+    if name := next((name for kind in options.replace for name in KINDS[kind] if name in foreign), None):
+        raise SetupError(f"setup has not written {paths[name]}, so it does not replace it: change that file")
+    warnings: list[str] = []
+    given = _given(system, options)
+    if system.name not in options.joined and paths.keys() & set(TLS_FILES):
+        given |= _of_shell(system, options, warnings)
+    given = {name: each for name, each in given.items() if name not in foreign.intersection(TLS_FILES)}
+    files = choose(paths, given, options.replace)
+    _require_tls_files(files, options)
+    connection = ServerConnection(api.url, server_name=api.tls.server_name)
+    if api.url.startswith("https:"):
+        connection = with_tls(system, connection, files.wanted, verify=api.tls.verify)
+    cluster = config.cluster.name or options.cluster or system.name
+    plan = SidecarPlan(system, unit, cluster, port_of(config), connection, files, warnings=warnings)
+    if options.token and NODE_TOKEN not in paths:
+        raise SetupError(f"the sidecar would not read --token-file: {how_to_name_token(plan)}")
+    check_access(plan, options)
+    plan.warnings += _without_effect(plan, config, options)
     return plan
 
 
+def _configured_paths(unit: Unit, config: Config) -> dict[str, Path]:
+    api, tls = config.node.api, config.node.api.tls
+    named = {SECRET: config.reports.token_file, WEB_TOKEN: config.web.token_file, NODE_TOKEN: api.token_file}
+    named |= {CA: tls.ca_file, CERT: tls.cert_file, KEY: tls.key_file or tls.cert_file}
+    return {name: unit.config.parent / path for name, path in named.items() if path}
+
+
+def _of_shell(system: ServerSystem, options: SetupOptions, warnings: list[str]) -> dict[str, Content]:
+    """Return the shell's TLS files. A sidecar that has its own does not depend on them."""
+    try:
+        return shell.tls_files(system)
+    except SetupError as error:
+        if "tls" in options.replace:
+            raise
+        warnings.append(f"can't compare the sidecar's TLS files with yours: {error}")
+        return {}
+
+
+def _require_tls_files(files: SidecarFiles, options: SetupOptions) -> None:
+    used = [name for name in TLS_FILES if name in files.paths]
+    if name := next((name for name in used if name not in files.wanted), None):
+        raise TlsFilesError(f"{files.paths[name]} is missing", name)
+    if "tls" in options.replace and used and files.given.keys().isdisjoint(used):
+        raise TlsFilesError(f"found no new version of {files.paths[used[0]]}", used[0])
+
+
+def _how_to_get(
+    name: str, system: ServerSystem, unit: Unit, config: Config | None, options: SetupOptions
+) -> str:
+    """Return how ``setup`` gets a TLS file that works."""
+    prefix = system.variables[0].prefix
+    variables = (
+        f"{prefix}CACERT to the server's CA" if name == CA else f"{prefix}CLIENT_CERT and {prefix}CLIENT_KEY"
+    )
+    if config and name not in _configured_paths(unit, config):
+        names = [CA] if name == CA else [CERT, KEY]
+        keys = " and ".join(f"node.api.tls.{_TLS_KEYS[each]} to {own_paths(unit)[each]}" for each in names)
+        return f"set {keys} in {unit.config}, set {variables}, and run setup again"
+    if system.name not in options.joined:
+        return f"set {variables}{', and add --replace tls' if config else ''}"
+    there = (
+        f"on a host with a sidecar, set {variables}, and run raft-exporter setup --replace tls --export FILE"
+    )
+    return f"{there}. Then join with that file{' and --replace tls' if config else ''}"
+
+
+def _without_effect(plan: SidecarPlan, config: Config, options: SetupOptions) -> Iterator[str]:
+    """Yield a warning for each given value that the existing configuration has no use for."""
+    joined, file = options.joined.get(plan.system.name), plan.unit.config
+    cluster = joined.cluster if joined else options.cluster
+    if cluster and config.cluster.name not in {cluster, f"{plan.system.name}-{cluster}"}:
+        yield f"the cluster does not get the name {cluster}: to change it, set cluster.name in {file}"
+    if joined and joined.port != plan.port:
+        yield f"the other hosts use port {joined.port}: set it in web.listen and reports.url of {file}"
+    if joined and (unused := ", ".join(sorted(joined.files.keys() - plan.files.paths.keys()))):
+        yield f"the join file has {unused}, which {file} does not use"
+    for kind in options.replace:
+        if plan.files.paths.keys().isdisjoint(KINDS[kind]):
+            yield f"--replace {kind} has no effect on {plan.unit.name}: {file} names no such file"
+
+
+def _differences(files: SidecarFiles) -> Iterator[str]:
+    for name in files.differing:
+        yield (
+            f"{files.paths[name]} stays, although it differs from {files.given[name].origin}. To replace it, "
+            f"add --replace {kind_of(name)}"
+        )
+
+
 def _new(server: LocalServer, unit: Unit, taken: Collection[int], options: SetupOptions) -> SidecarPlan:
-    system, joined, paths = server.system, options.joined.get(server.system.name), _paths(unit)
+    system, joined, paths = server.system, options.joined.get(server.system.name), own_paths(unit)
     if joined:
         cluster = joined.cluster
     elif options.cluster:
         cluster = f"{system.name}-{options.cluster}" if unit.instance else options.cluster
     else:
         raise SetupError("expected --cluster NAME on the first host, or --join FILE on the others")
-    files, differing = _files(
-        paths, _given(system, options) if joined else shell.tls_files(system) | _given(system, options)
-    )
-    listener = find_listener(server, {name: files[name] for name in TLS_FILES if name in files})
-    files = {name: each for name, each in files.items() if name not in TLS_FILES or name in listener.files}
-    plan = SidecarPlan(
-        system, unit, cluster, _port(joined, taken), listener.api, paths, files, differing=differing
-    )
-    _check_cluster(plan, joined)
+    given = _given(system, options) | ({} if joined else shell.tls_files(system))
+    known = choose(paths, given, options.replace).wanted
+    listener = find_listener(server, {name: known[name] for name in TLS_FILES if name in known})
+    paths = {name: path for name, path in paths.items() if name not in TLS_FILES or name in listener.files}
+    files = choose(paths, given, options.replace)
+    plan = SidecarPlan(system, unit, cluster, _port(joined, taken), listener.api, files)
+    check_access(plan, options)
+    api = plan.administrator.api if plan.administrator else plan.with_token
     plan.config_text = configuration_text(
         cluster=cluster,
         url=plan.api.url,
         server_name=plan.api.server_name,
-        data_dir="" if system.reports_data_dir else server.data_dir,
+        data_dir="" if system.reports_data_dir(api) else server.data_dir,
         port=plan.port,
         database=unit.database,
-        files=[*plan.files, *plan.missing],
+        files=[*files.wanted, *([NODE_TOKEN] if plan.administrator else [])],
         folder=unit.instance,
     )
     configuration.parse(plan.config_text, f"the new {unit.config.name}")
     return plan
-
-
-def _paths(unit: Unit) -> dict[str, Path]:
-    return {name: unit.config.parent / unit.instance / name for name in FILE_NAMES}
 
 
 def _given(system: ServerSystem, options: SetupOptions) -> dict[str, Content]:
@@ -203,56 +233,9 @@ def _given(system: ServerSystem, options: SetupOptions) -> dict[str, Content]:
     return given | ({NODE_TOKEN: options.token} if options.token else {})
 
 
-def _files(paths: Mapping[str, Path], given: Mapping[str, Content]) -> tuple[dict[str, Content], list[Path]]:
-    """Return the content for these paths, and those that exist with other content than the given one."""
-    existing = {name: read_file(name, path) for name, path in paths.items() if path.exists()}
-    differing = [paths[name] for name, each in existing.items() if given.get(name, each).text != each.text]
-    random = {name: Content(f"{secrets.token_hex(32)}\n", "setup") for name in OWN_SECRETS}
-    return {name: each for name, each in {**random, **given, **existing}.items() if name in paths}, differing
-
-
 def _port(joined: SharedSettings | None, taken: Collection[int]) -> int:
     for port in [joined.port] if joined else range(FIRST_PORT, FIRST_PORT + 100):
         with suppress(OSError), socket.create_server(("", port)):
             if port not in taken:
                 return port
     raise SetupError(f"port {port} is in use on this host, and the sidecars of a cluster need the same port")
-
-
-def _check_cluster(plan: SidecarPlan, joined: SharedSettings | None) -> None:
-    """Check the cluster and the sidecar's token. Without a token, connect as the administrator."""
-    system = plan.system
-    other = SetupError(f"the {system.title} server on this host is not in the cluster of the join file")
-    plan.identity = system.identity(plan.api)
-    if joined and not set(joined.identity) & set(plan.identity):
-        raise other
-    if NODE_TOKEN not in plan.files and system.needs_token(plan.api):
-        if NODE_TOKEN not in plan.paths:
-            raise SetupError(
-                f"{plan.unit.config} has no node.api.token_file, and setup does not change it: add that key"
-            )
-        if joined:
-            raise SetupError(f"{system.title} requires a token, and the join file has none")
-        plan.administrator = shell.administrator(system, plan.identity)
-    else:
-        _check_token(plan)
-    # A cluster that was restored from a snapshot has the id and the tokens of the original.
-    if joined and not plan.members.keys() & joined.members:
-        raise other
-    if plan.unit.config.exists() or CERT not in plan.files:
-        return
-    addresses = [*plan.members, *(each for each in plan.identity if ":" in each)]
-    refuse_certificate_of_server(plan.files[CERT], [parse_address(each)[0] for each in addresses])
-
-
-def _check_token(plan: SidecarPlan) -> None:
-    system, token, is_new = plan.system, plan.files.get(NODE_TOKEN), NODE_TOKEN in plan.missing
-    try:
-        plan.members = system.members(plan.with_token)
-    except SetupError as error:
-        if token is None or not error.is_refusal:
-            raise
-        hint = "it needs the policy raft-exporter" if is_new else "delete that file, and run setup again"
-        raise SetupError(f"{system.title} rejects the token in {token.origin}: {hint}") from error
-    if token and is_new and system.is_administrator(plan.with_token):
-        raise SetupError(f"the token in {token.origin} has all rights: expected a read-only token")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 import ssl
 from pathlib import Path
 from typing import NamedTuple
@@ -27,7 +26,7 @@ class Administrator(NamedTuple):
     @property
     def keeps_other_policy(self) -> bool:
         """Whether the cluster has a policy with our name, and other rules."""
-        return self.policy is not None and _rules(self.policy) != _rules(self.system.policy)
+        return self.policy is not None and not self.system.is_our_policy(self.policy)
 
     def create_token(self) -> str:
         """Create the policy unless it exists, and return a new token. SetupError if that fails."""
@@ -43,20 +42,14 @@ class Administrator(NamedTuple):
 
 
 def administrator(system: ServerSystem, identity: list[str]) -> Administrator:
-    """Connect to the address in the variables. The token is sent only if its cluster has this identity."""
-    names = system.variables[0]
-    url = next((each.url for each in system.variables if os.environ.get(each.address)), None)
-    token = _token(system)
-    if url is None or token is None:
+    """Connect as the system's own command does. The token is sent only to the cluster with this identity."""
+    names, token = system.variables[0], _token(system)
+    if token is None:
         raise SetupError(
-            f"to create the token for {system.title}, set {names.address} and {names.token} "
-            "(sudo needs -E). Or use --token-file, or --join"
+            f"to create the token for {system.title}, set {names.token} (sudo needs -E). "
+            "Or use --token-file, or --join"
         )
-    api = ServerConnection(url, _context(system) if url.startswith("https:") else None, names.tls.server_name)
-    if not set(system.identity(api)) & set(identity):
-        raise SetupError(
-            f"{names.address} leads to another cluster than that of the server on this host: {url}"
-        )
+    api = _connection(system, identity)
     api = api._replace(token_header=system.token_header, token=token.token)
     try:
         return Administrator(system, api, system.existing_policy(api))
@@ -66,6 +59,26 @@ def administrator(system: ServerSystem, identity: list[str]) -> Administrator:
         raise SetupError(
             f"{system.title} rejects the token in {token.origin}: expected an administrator's"
         ) from error
+
+
+def _connection(system: ServerSystem, identity: list[str]) -> ServerConnection:
+    names = next((each for each in system.variables if os.environ.get(each.address)), system.variables[0])
+    url = names.url_or(system.default_address)
+    if url is None:
+        raise SetupError(f"{names.address}: expected a URL such as {system.default_address}")
+    context = _context(system) if url.startswith("https:") else None
+    api = ServerConnection(url, context, system.variables[0].tls.server_name)
+    try:
+        is_ours = bool(set(system.identity(api)) & set(identity))
+    except SetupError as error:
+        if os.environ.get(names.address):
+            raise
+        raise SetupError(f"to create the token for {system.title}, set {names.address}: {error}") from error
+    if not is_ours:
+        raise SetupError(
+            f"{names.address} leads to another cluster than that of the server on this host: {url}"
+        )
+    return api
 
 
 def tls_files(system: ServerSystem) -> dict[str, Content]:
@@ -97,8 +110,3 @@ def _token(system: ServerSystem) -> Content | None:
         return read_secret(Path(path))
     after_login = Path(os.path.expanduser("~/.vault-token"))
     return read_secret(after_login) if system.name in {"vault", "openbao"} and after_login.exists() else None
-
-
-def _rules(policy: str) -> str:
-    """Return a policy without its comments and its layout."""
-    return re.sub(r"(?m)^\s*(#|//).*|\s", "", policy)

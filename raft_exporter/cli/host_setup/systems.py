@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import re
 from abc import ABC, abstractmethod
+from collections.abc import Mapping
+from contextlib import suppress
 from typing import Any, Final
 
 from raft_exporter.cli.host_setup.connection import ServerConnection, field
@@ -15,6 +18,7 @@ from raft_exporter.sources.node_api.vault import VaultAdapter
 
 POLICY: Final = "raft-exporter"
 _DESCRIPTION: Final = "raft-exporter sidecars"
+_AGENT_PERMISSIONS: Final = {"agent:read": "/v1/agent/self", "node:read": "/v1/agent/members"}
 
 
 class ServerSystem(ABC):
@@ -29,12 +33,43 @@ class ServerSystem(ABC):
     api_ports: tuple[int, ...]
     other_ports: tuple[int, ...]
     """The usual ports without the API. The server would log a request to them."""
-    reports_data_dir = True
+    default_address: str
+    """Where its command connects without a variable."""
+    revoke: str
+    """The command that revokes a token, without the accessor."""
 
     @property
     def policy(self) -> str:
         """The read-only policy for the sidecar."""
         return policy_text(self.name)
+
+    def is_our_policy(self, rules: str) -> bool:
+        """Return whether these rules differ from :attr:`policy` only in comments and layout."""
+        return _bare(rules) == _bare(self.policy)
+
+    def other_policies(self, api: ServerConnection) -> list[str]:
+        """Return the policies of a token that are not known to be read-only."""
+        others = [name for name in self._policies(api) if name != POLICY]
+        with suppress(SetupError):  # a read-only token may be unable to read its policy
+            if (rules := self.existing_policy(api)) is not None and not self.is_our_policy(rules):
+                return others or [POLICY]
+        return others
+
+    def reports_data_dir(self, api: ServerConnection) -> bool:
+        """Return whether the sidecar can learn the data directory from the server."""
+        return False
+
+    def lacking(self, api: ServerConnection) -> list[str]:
+        """Return the permissions of :attr:`policy` that a token lacks, although it can read the members."""
+        return []
+
+    @abstractmethod
+    def accessor(self, api: ServerConnection) -> str:
+        """Return the public id of a token. It is empty if the server does not accept the token."""
+
+    @abstractmethod
+    def _policies(self, api: ServerConnection) -> list[str]:
+        """Return the names of the policies and roles of a token."""
 
     @abstractmethod
     def identity(self, api: ServerConnection) -> list[str]:
@@ -72,7 +107,7 @@ class _Vault(ServerSystem):
     token_header = "X-Vault-Token"  # noqa: S105 - the name of the header
     variables: tuple[Variables, ...] = VaultAdapter.variables[:1]
     api_ports, other_ports = (8200,), (8201,)
-    reports_data_dir = False
+    default_address, revoke = "https://127.0.0.1:8200", "vault token revoke -accessor"
     _POLICY: Final = f"/v1/sys/policies/acl/{POLICY}"
 
     def identity(self, api: ServerConnection) -> list[str]:
@@ -89,8 +124,19 @@ class _Vault(ServerSystem):
         return {str(field(each, "address")): bool(field(each, "voter")) for each in servers}
 
     def is_administrator(self, api: ServerConnection) -> bool:
-        answer = api.send("GET", "/v1/auth/token/lookup-self")
-        return answer.status == 200 and "root" in field(answer.body, "data", "policies")
+        return "root" in self._policies(api)
+
+    def accessor(self, api: ServerConnection) -> str:
+        return str(self._own_token(api).get("accessor") or "")
+
+    def _policies(self, api: ServerConnection) -> list[str]:
+        """The default policy allows writes only to the token's own data."""
+        token = self._own_token(api)
+        names = (*(token.get("policies") or ()), *(token.get("identity_policies") or ()))
+        return [str(name) for name in names if name != "default"]
+
+    def _own_token(self, api: ServerConnection) -> dict[str, Any]:
+        return _object(_object(api.send("GET", "/v1/auth/token/lookup-self").body).get("data"))
 
     def existing_policy(self, api: ServerConnection) -> str | None:
         return _unless_missing(api, self._POLICY, "data", "policy")
@@ -112,9 +158,13 @@ class _Vault(ServerSystem):
 class _OpenBao(_Vault):
     name, title, program = "openbao", "OpenBao", "bao"
     variables = VaultAdapter.variables[::-1]
+    revoke = "bao token revoke -accessor"
 
 
 class _Agent(ServerSystem):
+    permissions: Mapping[str, str]
+    """A request for each permission of the policy."""
+
     def identity(self, api: ServerConnection) -> list[str]:
         """Without a token, only the addresses of the servers identify a cluster."""
         peers = api.call("GET", "/v1/status/peers")
@@ -123,7 +173,17 @@ class _Agent(ServerSystem):
         return sorted(map(str, peers))
 
     def needs_token(self, api: ServerConnection) -> bool:
-        return api.send("GET", "/v1/agent/self").status != 200
+        return bool(self.lacking(api))
+
+    def lacking(self, api: ServerConnection) -> list[str]:
+        """Without node:read, Consul answers with an empty list."""
+        answers = {permission: api.send("GET", path) for permission, path in self.permissions.items()}
+        return [
+            permission for permission, answer in answers.items() if answer.status != 200 or not answer.body
+        ]
+
+    def accessor(self, api: ServerConnection) -> str:
+        return str(_own_token(api).get("AccessorID") or "")
 
     def members(self, api: ServerConnection) -> dict[str, bool]:
         api.call("GET", "/v1/agent/self")
@@ -135,10 +195,21 @@ class _Consul(_Agent):
     token_header = "X-Consul-Token"  # noqa: S105 - the name of the header
     variables = ConsulAdapter.variables
     api_ports, other_ports = (8500, 8501), (8300, 8301, 8302, 8502, 8503, 8600)
+    default_address, revoke = "http://127.0.0.1:8500", "consul acl token delete -id"
+    permissions = _AGENT_PERMISSIONS | {"operator:read": "/v1/operator/raft/configuration?stale=true"}
 
     def is_administrator(self, api: ServerConnection) -> bool:
-        policies = _own_token(api).get("Policies") or ()
-        return any(field(each, "Name") == "global-management" for each in policies)
+        return "global-management" in self._policies(api)
+
+    def reports_data_dir(self, api: ServerConnection) -> bool:
+        """Consul reports a relative path as it is."""
+        settings = _object(_object(api.send("GET", "/v1/agent/self").body).get("DebugConfig"))
+        return str(settings.get("DataDir")).startswith("/")
+
+    def _policies(self, api: ServerConnection) -> list[str]:
+        token = _own_token(api)
+        identities = [kind for kind in ("ServiceIdentities", "NodeIdentities") if token.get(kind)]
+        return [*_names(token.get("Policies")), *_names(token.get("Roles")), *identities]
 
     def existing_policy(self, api: ServerConnection) -> str | None:
         # For a missing policy, some versions answer as for a wrong token. The list tells these apart.
@@ -159,7 +230,16 @@ class _Nomad(_Agent):
     token_header = "X-Nomad-Token"  # noqa: S105 - the name of the header
     variables = NomadAdapter.variables
     api_ports, other_ports = (4646,), (4647, 4648)
+    default_address, revoke = "http://127.0.0.1:4646", "nomad acl token delete"
+    permissions = _AGENT_PERMISSIONS
     _POLICY: Final = f"/v1/acl/policy/{POLICY}"
+
+    def reports_data_dir(self, api: ServerConnection) -> bool:
+        return True
+
+    def _policies(self, api: ServerConnection) -> list[str]:
+        token = _own_token(api)
+        return [*map(str, token.get("Policies") or ()), *_names(token.get("Roles"))]
 
     def is_administrator(self, api: ServerConnection) -> bool:
         return _own_token(api).get("Type") == "management"
@@ -176,8 +256,19 @@ class _Nomad(_Agent):
 
 
 def _own_token(api: ServerConnection) -> dict[str, Any]:
-    body = api.send("GET", "/v1/acl/token/self").body
-    return body if isinstance(body, dict) else {}
+    return _object(api.send("GET", "/v1/acl/token/self").body)
+
+
+def _object(value: object) -> dict[str, Any]:
+    return value if isinstance(value, dict) else {}
+
+
+def _names(links: Any) -> list[str]:
+    return [str(field(each, "Name")) for each in links or ()]
+
+
+def _bare(policy: str) -> str:
+    return re.sub(r"(?m)^\s*(#|//).*|\s", "", policy)
 
 
 def _unless_missing(api: ServerConnection, path: str, *keys: str) -> str | None:

@@ -23,8 +23,8 @@ ADD_TELEMETRY: Final = (
     "--telemetry-url for its Prometheus endpoint"
 )
 ADD_STATSD: Final = (
-    'on each server, add --telemetry udp:127.0.0.1:8125, and statsd_address = "127.0.0.1:8125" to the '
-    "telemetry block of the server"
+    'on each host, set telemetry.listen to ["udp:127.0.0.1:8125"] (or --telemetry), and add statsd_address = '
+    '"127.0.0.1:8125" to the telemetry block of the server'
 )
 FIX_API: Final = "the API of the node must answer first"
 CHECK_OTHERS: Final = "nothing to change on this host: give each member a sidecar, and run doctor there"
@@ -163,7 +163,8 @@ CERTIFICATES: Final = Need(
 DISK: Final = Need(
     "disk",
     "how full the node's disk is",
-    "set node.data_dir or --data-dir, and let the sidecar's user enter the directories above it",
+    "set node.data_dir or --data-dir, and let the sidecar's user enter the directories above it. The systemd "
+    "unit hides /home, /root and /tmp (docs/installation.md)",
     lambda seen: has_disk(seen, Finding()),
 )
 LEADERS_REPORT: Final = Need(

@@ -30,7 +30,11 @@ class Variables(Struct, frozen=True):
     @property
     def url(self) -> str | None:
         """The URL of the node, or None without a valid one."""
-        address = os.environ.get(self.address, "")
+        return self.url_or("")
+
+    def url_or(self, default: str) -> str | None:
+        """Return the same, with a ``default`` for the address."""
+        address = os.environ.get(self.address) or default
         if address and "://" not in address:  # only Consul accepts this form
             address = f"http://{address}"
         if self._is("HTTP_SSL", _YES) and address.startswith("http://"):

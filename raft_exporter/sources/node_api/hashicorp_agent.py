@@ -133,6 +133,8 @@ class Agent(Adapter):
     """A read that a follower forwards to the leader."""
     gossip_permission: ClassVar[str]
     gossip_query: ClassVar[str] = ""
+    policy_reads_autopilot: ClassVar[bool] = True
+    """Whether the policy in deploy/examples allows it. Otherwise, a refusal is no reason for a hint."""
     metrics_pause: ClassVar[float] = 0.0
     """Seconds without a request for the metrics, after the server has started or lost the leadership."""
 
@@ -233,7 +235,7 @@ class Agent(Adapter):
         now = asyncio.get_running_loop().time()
         autopilot = self._autopilot.poll(api, now, leads=leads)
         self._set_hint(MEMBERS, self._gossip.hint)
-        self._set_hint(AUTOPILOT, self._autopilot.hint)
+        self._set_hint(AUTOPILOT, self._autopilot.hint if self.policy_reads_autopilot else "")
         return replace(
             opinion,
             autopilot=autopilot,
@@ -317,8 +319,7 @@ class Agent(Adapter):
         if due or new_ids:
             await self._ask_configuration(api)
         if own.name and CONFIGURATION in self._refused:
-            # The permission is optional, because each sidecar reports the name of its own server.
-            self.hints[CONFIGURATION] = OptionalHint(self.hints[CONFIGURATION])
+            self.hints.pop(CONFIGURATION, None)  # each sidecar reports the name of its own server
 
     def _with_names(self, members: Configuration, own: OwnServer | None) -> Configuration:
         others = self._gossip.names | ({own.id: own.name} if own and own.id and own.name else {})

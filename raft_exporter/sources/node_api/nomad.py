@@ -72,6 +72,7 @@ class NomadAdapter(Agent):
     configuration_permission = "a management token"
     forwarded_path = "/v1/status/leader"
     gossip_permission = "node:read"
+    policy_reads_autopilot = False
     exports = Agent.exports | {"raft_peer_autopilot_healthy": Condition.OPERATOR_READ}
 
     @staticmethod

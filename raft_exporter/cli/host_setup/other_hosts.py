@@ -1,0 +1,36 @@
+"""Finds the sidecars that the other members of a cluster already have."""
+
+from __future__ import annotations
+
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+
+from raft_exporter.cli.host_setup.listener import join_address
+from raft_exporter.cli.host_setup.sidecar_config import FIRST_PORT
+from raft_exporter.cli.host_setup.sidecar_plan import SidecarPlan
+from raft_exporter.runtime.errors import ClientError, SetupError
+from raft_exporter.runtime.this_host import is_this_host
+from raft_exporter.web.client import SidecarClient
+
+
+def refuse_second_secret(plan: SidecarPlan) -> None:
+    """Raise SetupError if another member has a sidecar. It would reject the reports of this one."""
+    hosts = [host for host in plan.hosts if not is_this_host(host)]
+    with ThreadPoolExecutor() as pool:
+        answers = pool.map(lambda host: _has_sidecar(plan, host), hosts)
+        found = [host for host, has_one in zip(hosts, answers, strict=True) if has_one]
+    if found:
+        raise SetupError(
+            f"{plan.system.title} already has a sidecar on {found[0]}, and this host needs its secrets: run "
+            "raft-exporter setup --export raft-exporter.join there, and use that file with --join here"
+        )
+
+
+def _has_sidecar(plan: SidecarPlan, host: str) -> bool:
+    """The port can differ from that of this host if one of them has a second system."""
+    for port in dict.fromkeys((plan.port, FIRST_PORT, FIRST_PORT + 1)):
+        with suppress(ClientError):
+            members = SidecarClient(f"http://{join_address(host, port)}").cluster().members
+            if any(member.address in plan.members for member in members):
+                return True
+    return False

@@ -1,0 +1,83 @@
+"""What the user gives to ``setup``, and what it decides for one sidecar."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import NamedTuple
+
+from raft_exporter.cli.host_setup.connection import ServerConnection
+from raft_exporter.cli.host_setup.contents import SidecarFiles, kind_of
+from raft_exporter.cli.host_setup.files import FILE_NAMES, NODE_TOKEN, OWN_SECRETS, Content
+from raft_exporter.cli.host_setup.join_file import SharedSettings
+from raft_exporter.cli.host_setup.shell import Administrator
+from raft_exporter.cli.host_setup.systems import ServerSystem
+from raft_exporter.config.addresses import parse_address
+from raft_exporter.runtime.errors import SetupError
+from raft_exporter.runtime.units import Unit
+
+
+class SetupOptions(NamedTuple):
+    """What the user gives. ``joined`` is the join file, by system. ``replace`` has kinds of files."""
+
+    cluster: str | None
+    token: Content | None
+    joined: Mapping[str, SharedSettings]
+    replace: Collection[str] = ()
+
+
+@dataclass
+class SidecarPlan:
+    """The sidecar of one server."""
+
+    system: ServerSystem
+    unit: Unit
+    cluster: str
+    port: int
+    api: ServerConnection
+    files: SidecarFiles
+    config_text: str = ""
+    """Empty if the configuration exists."""
+    identity: list[str] = field(default_factory=list)
+    members: Mapping[str, bool] = field(default_factory=dict)
+    """Whether each Raft address votes."""
+    administrator: Administrator | None = None
+    """Set if a token must be created."""
+    warnings: list[str] = field(default_factory=list)
+
+    @property
+    def hosts(self) -> list[str]:
+        """The hosts of the members."""
+        return sorted({parse_address(address)[0] for address in self.members})
+
+    @property
+    def replaced_kinds(self) -> set[str]:
+        """The values of ``--replace`` that the other hosts need after this run."""
+        renews_token = self.administrator is not None and NODE_TOKEN in self.files.existing
+        return set(map(kind_of, [*self.files.replaced, *([NODE_TOKEN] if renews_token else [])]))
+
+    @property
+    def with_token(self) -> ServerConnection:
+        """The connection that the sidecar will have."""
+        return self.connection_with(self.files.wanted.get(NODE_TOKEN))
+
+    def connection_with(self, token: Content | None) -> ServerConnection:
+        """Return the connection to the local server with a token."""
+        return self.api._replace(token_header=self.system.token_header, token=token.token if token else None)
+
+    def shared(self) -> SharedSettings:
+        """Return what the other hosts need."""
+        wanted = self.files.wanted
+        if not wanted.keys() >= set(OWN_SECRETS):
+            raise SetupError(
+                f"{self.unit.config}: a join file needs reports.token_file and web.token_file. Without them, "
+                "copy the configuration and its files to the new host"
+            )
+        files = {name: wanted[name].text for name in FILE_NAMES if name in wanted}
+        return SharedSettings(self.cluster, self.port, self.identity, sorted(self.members), files)
+
+
+def own_paths(unit: Unit) -> dict[str, Path]:
+    """Return where ``setup`` puts each file. It changes no file at another path."""
+    return {name: unit.config.parent / unit.instance / name for name in FILE_NAMES}
