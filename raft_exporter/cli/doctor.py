@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 import click
+from msgspec.structs import replace
 from rich.console import RenderableType
 from rich.styled import Styled
 from rich.table import Table
@@ -16,9 +17,11 @@ from raft_exporter.cli.other_systems import health_of, other_systems
 from raft_exporter.cli.server_log import LINES, journal_log, pod_log
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal
+from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.this_host import is_local_url, pod_namespace
 from raft_exporter.views.api_responses import NOT_USED, Check, TroubledServer
 from raft_exporter.views.terminal.problems import problems
+from raft_exporter.web.client import SidecarClient
 
 _RESULTS: Final[dict[bool | None, tuple[str, str]]] = {
     True: ("ok", "green"),
@@ -41,7 +44,7 @@ def doctor(sidecars: SidecarChoice, *, no_log: bool, unit: str | None) -> None:
     """
     client = sidecars.one()
     checkup = client.checkup()
-    checks = checkup.checks
+    checks = [replace(each, hint=for_system(each.hint, client.system)) for each in checkup.checks]
     failed = [each for each in checks if each.ok is False]
     optional = [each for each in checks if each.ok is None and each.hint]
     passed = [each for each in checks if each.ok]
@@ -59,17 +62,17 @@ def doctor(sidecars: SidecarChoice, *, no_log: bool, unit: str | None) -> None:
     if found := list(problems(health_of(client))):
         terminal.show("", *found)
     if checkup.troubled and not no_log:
-        terminal.show("", *_log(checkup.troubled, unit, is_local=is_local_url(client.url)))
+        terminal.show("", *_log(checkup.troubled, unit, client))
     if others := list(other_systems(sidecars, client, "doctor")):
         terminal.show("", *others)
     if failed:
         sys.exit(1)
 
 
-def _log(server: TroubledServer, unit: str | None, *, is_local: bool) -> Iterator[RenderableType]:
+def _log(server: TroubledServer, unit: str | None, client: SidecarClient) -> Iterator[RenderableType]:
     """Yield the end of the server's log, or how to get it."""
-    if not is_local or server.host != socket.gethostname():
-        yield f"To see the server log, run raft-exporter doctor on {server.host}."
+    if not is_local_url(client.url) or server.host != socket.gethostname():
+        yield for_system(f"To see the server log, run raft-exporter doctor on {server.host}.", client.system)
     elif namespace := pod_namespace():
         yield "To see the server log, run this. If the server has restarted, add --previous:"
         yield f"  {pod_log(server, namespace).command}"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import suppress
 from typing import Final, NamedTuple
 from urllib.parse import urlsplit
@@ -10,15 +11,18 @@ from raft_exporter import config as configuration
 from raft_exporter.config import Config
 from raft_exporter.config.addresses import parse_listen_address
 from raft_exporter.config.schema import DEFAULT_LISTEN
-from raft_exporter.runtime.errors import ConfigError
+from raft_exporter.runtime.errors import ClientError, ConfigError
 from raft_exporter.runtime.this_host import is_local_url
 from raft_exporter.runtime.units import PLAIN, Unit, units
+from raft_exporter.web.client import SidecarClient
 
+USUAL_PORTS: Final[Sequence[int]] = range(19641, 19741)
+"""Each sidecar of ``setup`` gets the first one that is free."""
 _LAST: Final = 1 << 16
 
 
 class HostSidecar(NamedTuple):
-    """The sidecar of a unit. ``port`` is None if this user can't read its configuration."""
+    """The sidecar of a unit. ``port`` is None if this user can't find it out."""
 
     unit: Unit
     url: str
@@ -43,7 +47,28 @@ def is_on_host(url: str) -> bool:
 
 def host_sidecars() -> list[HostSidecar]:
     """Return the sidecars in the order of their ports, which is the same on all hosts of a cluster."""
-    return sorted(map(sidecar_of, units()), key=lambda sidecar: sidecar.port or _LAST)
+    found = [*map(sidecar_of, units())]
+    if any(each.unit.instance for each in found) and all(each.port is None for each in found):
+        found = _at_usual_ports(found)
+    return sorted(found, key=lambda sidecar: sidecar.port or _LAST)
+
+
+def _at_usual_ports(sidecars: Sequence[HostSidecar]) -> list[HostSidecar]:
+    """Find the sidecars by their systems, for a user who may not open their configurations and sockets."""
+    ports = {}
+    for port in USUAL_PORTS[: len(sidecars)]:
+        with suppress(ClientError):
+            ports[SidecarClient(_local_url(port)).cluster().node.system] = port
+    instances = {each.unit.instance for each in sidecars}
+    ports[""] = next((port for system, port in ports.items() if system not in instances), 0)  # the plain unit
+    return [
+        HostSidecar(each.unit, _local_url(port), port) if (port := ports.get(each.unit.instance, 0)) else each
+        for each in sidecars
+    ]
+
+
+def _local_url(port: int) -> str:
+    return f"http://127.0.0.1:{port}"
 
 
 def sidecar_of(unit: Unit) -> HostSidecar:
@@ -55,7 +80,7 @@ def sidecar_of(unit: Unit) -> HostSidecar:
     has_default_socket = config.web.socket is None and (unit.instance or unit == PLAIN)
     socket = str(unit.socket) if has_default_socket else config.web.socket
     port = port_of(config)
-    return HostSidecar(unit, f"unix:{socket}" if socket else f"http://127.0.0.1:{port}", port)
+    return HostSidecar(unit, f"unix:{socket}" if socket else _local_url(port), port)
 
 
 def port_of(config: Config) -> int:

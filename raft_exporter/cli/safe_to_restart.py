@@ -16,6 +16,7 @@ from raft_exporter.cli.output import show
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.health.advice.restart import RestartAdvice
+from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.errors import ClientError, UnknownMemberError
 from raft_exporter.views.terminal.problems import Paragraph
 from raft_exporter.views.wording import duration
@@ -117,12 +118,17 @@ def next_advice(members: Mapping[str, Mapping[str, SidecarClient]]) -> dict[str,
     Its id is the name in ``members``, so that a script finds it in its list.
     """
     advice = [
-        {system: replace(client.restart_advice(name), id=name) for system, client in clients.items()}
+        {system: _advice_of(client, name) for system, client in clients.items()}
         for name, clients in members.items()
     ]
     urgent = [each for each in advice if _of_first_system(each).urgent]
     first = urgent or [each for each in advice if not _of_first_system(each).leader] or advice
     return next((each for each in first if are_safe(each.values())), first[0])
+
+
+def _advice_of(client: SidecarClient, name: str) -> RestartAdvice:
+    advice = client.restart_advice(name)
+    return replace(advice, id=name, reasons=tuple(for_system(each, client.system) for each in advice.reasons))
 
 
 def _of_first_system(advice: Mapping[str, RestartAdvice]) -> RestartAdvice:

@@ -113,6 +113,24 @@ def test_an_enabled_sidecar_that_has_stopped_prevents_a_yes(start):
     assert f"can't query the sidecar {NOMAD}: No such file" in result.stderr.splitlines()[-1]
 
 
+def test_a_user_who_cannot_read_the_configurations_reaches_each_system_at_its_port(start, monkeypatch):
+    sidecars = {"consul": start("raft-exporter"), "nomad": start(NOMAD)}
+    for system, sidecar in sidecars.items():
+        sidecar.view = replace(sidecar.view, node=replace(sidecar.view.node, system=system))
+    for name in ("raft-exporter", NOMAD):
+        Unit(name).config.unlink()
+    monkeypatch.setattr(
+        "raft_exporter.cli.host_sidecars.USUAL_PORTS", [each.port for each in sidecars.values()]
+    )
+    assert printed("safe-to-restart", "n2").count("can be restarted now") == 2
+    sidecars["nomad"].reasons = ("Run raft-exporter doctor.",)
+    result = run("safe-to-restart", "n2")
+    assert (result.exit_code, result.stdout.splitlines()[1]) == (
+        1,
+        "- Run raft-exporter doctor --system nomad.",
+    )
+
+
 def test_the_plain_unit_and_a_configured_socket_count_beside_an_instance(start):
     plain = start("raft-exporter", 19641)
     plain.view = replace(plain.view, node=replace(plain.view.node, system="consul"))

@@ -6,8 +6,8 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 from raft_exporter.cli.host_setup.listener import join_address
-from raft_exporter.cli.host_setup.sidecar_config import FIRST_PORT
 from raft_exporter.cli.host_setup.sidecar_plan import SidecarPlan
+from raft_exporter.cli.host_sidecars import USUAL_PORTS
 from raft_exporter.runtime.errors import ClientError, SetupError
 from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.web.client import SidecarClient
@@ -28,7 +28,7 @@ def refuse_second_secret(plan: SidecarPlan) -> None:
 
 def _has_sidecar(plan: SidecarPlan, host: str) -> bool:
     """The port can differ from that of this host if one of them has a second system."""
-    for port in dict.fromkeys((plan.port, FIRST_PORT, FIRST_PORT + 1)):
+    for port in dict.fromkeys((plan.port, *USUAL_PORTS[:2])):
         with suppress(ClientError):
             members = SidecarClient(f"http://{join_address(host, port)}").cluster().members
             if any(member.address in plan.members for member in members):

@@ -28,10 +28,10 @@ from raft_exporter.cli.host_setup.join_file import SharedSettings
 from raft_exporter.cli.host_setup.listener import find_listener, with_tls
 from raft_exporter.cli.host_setup.other_hosts import refuse_second_secret
 from raft_exporter.cli.host_setup.processes import LocalServer
-from raft_exporter.cli.host_setup.sidecar_config import FIRST_PORT, configuration_text
+from raft_exporter.cli.host_setup.sidecar_config import configuration_text
 from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions, SidecarPlan, own_paths
 from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS, ServerSystem
-from raft_exporter.cli.host_sidecars import port_of
+from raft_exporter.cli.host_sidecars import USUAL_PORTS, port_of
 from raft_exporter.config import Config
 from raft_exporter.runtime.errors import SetupError, TlsFilesError
 from raft_exporter.runtime.units import PLAIN, Unit, units
@@ -234,7 +234,7 @@ def _given(system: ServerSystem, options: SetupOptions) -> dict[str, Content]:
 
 
 def _port(joined: SharedSettings | None, taken: Collection[int]) -> int:
-    for port in [joined.port] if joined else range(FIRST_PORT, FIRST_PORT + 100):
+    for port in [joined.port] if joined else USUAL_PORTS:
         with suppress(OSError), socket.create_server(("", port)):
             if port not in taken:
                 return port

@@ -9,8 +9,8 @@ from pathlib import Path, PurePath
 from typing import Final
 
 from raft_exporter.cli.host_setup.files import CA, CERT, KEY, NODE_TOKEN, SECRET, WEB_TOKEN
+from raft_exporter.cli.host_sidecars import USUAL_PORTS
 
-FIRST_PORT: Final = 19641
 _PLAIN: Final = re.compile(r"(/|https?://|[a-z]+[-./])[\w./:-]*\w", re.ASCII)
 """Texts that YAML does not read as a number, a boolean or a structure."""
 
@@ -52,7 +52,7 @@ def configuration_text(
         f'  listen: [":{port}"] # for Prometheus and the other sidecars',
         *_key("  token_file", file(WEB_TOKEN), "with it, each host can end a maintenance"),
         "reports:",
-        *_key("  url", f"http://{{host}}:{port}" if port != FIRST_PORT else None, "the other sidecars"),
+        *_key("  url", f"http://{{host}}:{port}" if port != USUAL_PORTS[0] else None, "the other sidecars"),
         *_key("  token_file", file(SECRET), "the same on all hosts"),
         "store:",
         *_key("  path", str(database)),

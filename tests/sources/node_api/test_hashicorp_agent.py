@@ -9,7 +9,7 @@ from raft_exporter.cluster.evidence import NodeIdentity, Role, Server
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.node_api import hashicorp_agent
-from raft_exporter.sources.node_api.adapter import EVERY, OptionalHint
+from raft_exporter.sources.node_api.adapter import EVERY
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.consul import ConsulAdapter
 from raft_exporter.sources.node_api.hashicorp_agent import SETTLED, Agent
@@ -568,7 +568,7 @@ async def test_a_server_of_nomad_can_have_a_directory_of_its_own(own, data_dir, 
 async def test_nomad_needs_no_management_token():
     turn = await NOMAD.turn({CONFIGURATION: denied()})
     assert names(turn)[NOMAD.addresses[0]] == NOMAD.names[0]
-    assert [type(each) for each in turn.hints.values()] == [OptionalHint]
+    assert turn.hints == {}
 
 
 @pytest.mark.parametrize(
