@@ -19,9 +19,20 @@
       changed_when: false
       check_mode: false
 
-    - name: Put the leaders last
+    # This fails if the unit is not named after its system. The leaders of all systems then come last.
+    - name: Ask the sidecar of that server
+      become: true
+      ansible.builtin.command: >-
+        raft-exporter safe-to-restart --system {{ raft_exporter_restart_system | default(raft_exporter_restart_service) | regex_replace('[.@].*', '') | quote }}
+        --wait {{ raft_exporter_restart_wait | default('10m') }}
+      register: raft_exporter_own_advice
+      changed_when: false
+      failed_when: false
+      check_mode: false
+
+    - name: Put the leader last
       ansible.builtin.group_by:
-        key: raft_exporter_{{ 'last' if 'It is the leader' in raft_exporter_advice.stdout else 'first' }}
+        key: raft_exporter_{{ 'last' if 'It is the leader' in (raft_exporter_own_advice.stdout or raft_exporter_advice.stdout) else 'first' }}
       changed_when: false
 
 - name: Restart the servers

@@ -4,16 +4,18 @@ import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
-import sys
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
 import yaml
 
+from raft_exporter.runtime.errors import DemoError
 from tests.lab.machines import booted
-from tests.lab.programs import find, need
+from tests.lab.programs import BUILD, find, need
 from tests.lab.waiting import require, within
 from tests.systems.test_getting_started import clusters_on, monitoring, scrape_job
 
@@ -34,7 +36,11 @@ def test_the_defaults_are_those_of_the_argument_specs():
 class Controller:
     """Runs playbooks. In place of SSH, a script enters the machines."""
 
-    def __init__(self, machines, home):
+    def __init__(self, machines, home, version):
+        folder = BUILD / "ansible" / version / "bin"
+        self._program = need(
+            "Ansible (make build/ansible)", lambda: shutil.which("ansible-playbook", path=folder)
+        )
         self._home, hosts = home, {}
         for machine in machines:
             ssh = home / f"ssh-{machine.name}"
@@ -55,7 +61,7 @@ class Controller:
     def play(self, name, *flags, code=0, **variables):
         """Return the output with all details, and the number of changes on each host."""
         (self._home / "variables.json").write_text(json.dumps(variables))
-        command = [Path(sys.executable).with_name("ansible-playbook"), "-vvv", "-i", "inventory.json", *flags]
+        command = [self._program, "-vvv", "-i", "inventory.json", *flags]
         command += ["-e", "@variables.json", FOLDER / name]
         environment = os.environ | {"ANSIBLE_HOME": str(self._home / "ansible"), "LC_ALL": "C.UTF-8"}
         result = subprocess.run(
@@ -74,16 +80,53 @@ class Controller:
         return output, [int(count) for count in re.findall(r" changed=(\d+) ", output)]
 
 
-@pytest.mark.part("other")
-@pytest.mark.parametrize("systems", [["vault"], ["consul", "nomad"]], ids=" and ".join)
-def test_the_role_sets_up_the_hosts_once_and_a_rolling_restart_is_silent(systems, namespaces, tmp_path):
+def package_settings(machine):
     need("python3-apt", lambda: next(Path("/usr/lib/python3/dist-packages").glob("apt_pkg*"), None))
+    (package,) = (machine.root / "root").glob("*.deb")
+    return {"raft_exporter_cluster": "prod", "raft_exporter_package": str(package)}
+
+
+def lead(cluster, server):
+    def has_taken_over():
+        if not server.leads():
+            with suppress(DemoError):
+                cluster.leader().transfer_leadership(server)
+        return server.leads()
+
+    require(f"{server.name} leads", has_taken_over, 3.0)
+
+
+def files_of(machine, name):
+    return machine.run(f"find /etc/raft-exporter -name {name} | sort | xargs cat")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("version", ["oldest", "newest"])
+def test_the_role_sets_up_a_host_and_renews_its_token(version, namespaces, tmp_path):
+    with booted(1, tmp_path, "nomad") as (host,), clusters_on([host], tmp_path, "nomad"):
+        controller = Controller([host], tmp_path, version)
+        settings = package_settings(host) | {"raft_exporter_setup_environment": host.variables}
+        assert "job_name: raft" in controller.play("setup.yml", **settings)[0]
+        old = files_of(host, "node.token")
+        output, _ = controller.play(
+            "setup.yml", "--tags=raft_exporter_configure", "-e", "raft_exporter_replace=token", **settings
+        )
+        assert "nomad acl token delete" in output
+        assert files_of(host, "node.token") != old
+
+
+@pytest.mark.part("other")
+@pytest.mark.parametrize(
+    ("systems", "version"), [(["vault"], "oldest"), (["consul", "nomad"], "newest")], ids=str
+)
+def test_the_role_sets_up_the_hosts_once_and_a_rolling_restart_is_silent(
+    systems, version, namespaces, tmp_path
+):
     find("prometheus")
     with booted(3, tmp_path, *systems) as machines, clusters_on(machines, tmp_path, *systems) as clusters:
-        first, controller = machines[0], Controller(machines, tmp_path)
-        (package,) = (first.root / "root").glob("*.deb")
+        first, controller = machines[0], Controller(machines, tmp_path, version)
         administrator, first.variables = first.variables, {}
-        settings = {"raft_exporter_cluster": "prod", "raft_exporter_package": str(package)}
+        settings = package_settings(first)
 
         output, _ = controller.play("setup.yml", code=2, **settings)
         assert "raft-exporter: " in output.partition("fatal: [n1")[2]
@@ -91,8 +134,31 @@ def test_the_role_sets_up_the_hosts_once_and_a_rolling_restart_is_silent(systems
             "setup.yml", "--limit", "n2,n3", raft_exporter_setup_environment=administrator, **settings
         )
         assert [bool(each) for each in changes] == [True, True]
+        alone, _ = controller.play(
+            "setup.yml", "--limit", "n1", code=2, raft_exporter_setup_environment=administrator, **settings
+        )
+        assert "already has a sidecar" in alone
+
+        cluster, system = clusters[-1], systems[-1]
+        machines[1].run(f"systemctl stop {system}")
+        require("a leader", lambda: cluster.servers[0].put("key", "value"))
         later, changes = controller.play("setup.yml", **settings)  # the new host is the first of the play
         assert [bool(each) for each in changes] == [True, False, False]
+        machines[1].run(f"systemctl start {system}")
+        cluster.unseal(cluster.servers)
+        cluster.until_healthy()
+
+        old = {name: files_of(first, name) for name in ("node.token", "ca.pem")}
+        for each in clusters:
+            each.certificates.add_authority()
+        renewal = {
+            "raft_exporter_setup_environment": administrator,
+            "raft_exporter_replace": ["token", "tls"],
+        }
+        later += controller.play("setup.yml", **settings, **renewal)[0]
+        for name, text in old.items():
+            (new,) = {files_of(machine, name) for machine in machines}
+            assert new != text
         again, changes = controller.play(
             "setup.yml", raft_exporter_setup_environment=administrator, **settings
         )
@@ -112,7 +178,6 @@ def test_the_role_sets_up_the_hosts_once_and_a_rolling_restart_is_silent(systems
                 == ""
             )
 
-        cluster, system = clusters[-1], systems[-1]
         with (
             monitoring(first, scrape_job(first.run("raft-exporter setup"))) as receiver,
             ThreadPoolExecutor() as pool,
@@ -121,6 +186,9 @@ def test_the_role_sets_up_the_hosts_once_and_a_rolling_restart_is_silent(systems
                 "all sidecars are scraped",
                 lambda: '"health":"up"' in first.run("curl -s localhost:9090/api/v1/targets"),
             )
+            if len(clusters) > 1:  # a later host has the leader of the other system
+                for each, server in zip(clusters, (2, 0), strict=True):
+                    lead(each, each.servers[server])
             leader = cluster.leader().id
             restart = pool.submit(
                 controller.play, "rolling-restart.yml", raft_exporter_restart_service=system
@@ -128,5 +196,5 @@ def test_the_role_sets_up_the_hosts_once_and_a_rolling_restart_is_silent(systems
             within(900, lambda: cluster.unseal(cluster.servers) or restart.done(), 3.0)
             order = re.findall(r"^changed: \[(n\d)\]", restart.result()[0], re.MULTILINE)
             assert sorted(order) == ["n1", "n2", "n3"]
-            assert order[-1] == leader or len(systems) > 1  # the leader of the other system also comes late
+            assert order[-1] == leader
             assert within(NOTIFIED_WITHIN, lambda: receiver.notifications) is None

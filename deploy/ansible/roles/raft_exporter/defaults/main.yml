@@ -3,3 +3,4 @@ raft_exporter_package: ""
 raft_exporter_system: ""
 raft_exporter_setup_environment: {}
 raft_exporter_first_host: ""
+raft_exporter_replace: []

@@ -21,10 +21,18 @@ argument_specs:
       raft_exporter_setup_environment:
         description:
           - The variables of an administrator on the first host, such as VAULT_ADDR, VAULT_TOKEN and VAULT_CACERT.
-          - Only the first run needs them.
+          - Only the first run needs them, and a run that replaces the token or the TLS files.
         type: dict
         default: {}
       raft_exporter_first_host:
-        description: The host whose secrets the others get. By default, the first host of the play that has a sidecar.
+        description: The host whose secrets the others get. By default, the first host of the play that has a sidecar, and whose servers run.
         type: str
         default: ""
+      raft_exporter_replace:
+        description:
+          - What to replace on all hosts. C(token) creates a new one, and C(tls) copies the files in the variables of the first host.
+          - C(secrets) gives the other hosts those of the first one.
+        type: list
+        elements: str
+        choices: [token, tls, secrets]
+        default: []

@@ -1,0 +1,9 @@
+---
+__raft_exporter_system_option: "{{ '--system ' ~ raft_exporter_system if raft_exporter_system else '' }}"
+__raft_exporter_replace_options: >-
+  {{ (raft_exporter_replace.split(',') if raft_exporter_replace is string else raft_exporter_replace)
+     | map('quote') | map('regex_replace', '^', '--replace ') | list }}
+__raft_exporter_first: >-
+  {{ raft_exporter_first_host
+     or ansible_play_hosts | map('extract', hostvars) | selectattr('__raft_exporter_host', 'eq', 'working')
+        | map(attribute='inventory_hostname') | first | default(ansible_play_hosts[0]) }}
