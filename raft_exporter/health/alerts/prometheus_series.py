@@ -116,7 +116,7 @@ class Published:
         """Take the present problems. ``lost`` is the lost quorum that an isolated node suspects."""
         self._observing_since = now if witness is Witness.STARTING else max(self._observing_since, woke_at)
         self._muted_at = {key: at for key, at in self._muted_at.items() if now - at < _UNMUTED}
-        relayed = (problem.key for problem in notices.problems if _awaits_details(problem))
+        relayed = (problem.key for problem in notices.problems if _awaits_details(problem, notices))
         self._relayed_since = {key: self._relayed_since.get(key, now) for key in relayed}
         kept = self._held(notices, witness, now)
         for problem, level in _levels(notices, witness, lost):
@@ -184,14 +184,14 @@ class Published:
         return series._replace(has_notified=True) if is_sent else series
 
 
-def _awaits_details(problem: Problem) -> bool:
+def _awaits_details(problem: Problem, notices: Notices) -> bool:
     """Return whether Prometheus should first get a ticket from the only sidecar that knows its details.
 
     Alertmanager sends the first text. A page can't wait, and neither can a ticket that inhibits another one.
     """
-    check = problem.check
-    is_relayed = check.needs_one_sidecar and not problem.own and problem.phase is Phase.FIRING
-    return is_relayed and problem.notifies and not (problem.pages or check.covers or check.covers_of_member)
+    is_relayed = problem.check.needs_one_sidecar and not problem.own and problem.phase is Phase.FIRING
+    covers = any(is_covered(other.key, problem.key) for other in notices.problems if other.notifies)
+    return is_relayed and problem.notifies and not (problem.pages or covers)
 
 
 def _with_labels_of(first: Problem, problem: Problem) -> Problem:

@@ -56,10 +56,12 @@ def test_a_ticket_comes_first_from_the_sidecar_that_knows_its_details():
     assert firing(sidecars.run(3), ["n2"]) == {"reload_failed n1"}
 
 
-def test_a_page_and_a_ticket_that_inhibits_another_one_come_from_each_sidecar_at_once():
+def test_a_page_comes_from_each_sidecar_at_once_and_so_does_a_ticket_while_it_inhibits_another_one():
     sidecars = Sidecars(5)
-    sidecars.run(6)["n1"].sidecar = SidecarStatus(test_alert=True, free_disk=0)
-    assert firing(sidecars.run(8), ["n2"]) == {"test_alert n1", "disk_full n1"}
+    sidecars.run(6)["n2"].sidecar = SidecarStatus(test_alert=True, free_disk=0)
+    assert firing(sidecars.run(8), ["n3"]) == {"test_alert n2"}
+    sidecars.dead = {"n2"}
+    assert firing(sidecars.run(25), ["n3"]) == {"test_alert n2", "disk_full n2", "peer_offline n2"}
 
 
 def test_the_page_about_the_next_voter_has_another_label():
