@@ -56,6 +56,8 @@ class Alert(Span):
     summary: str = ""
     description: str = ""
     notified: float = inf
+    is_resumed: bool = False
+    """The receiver has not heard of the end of an equal alert, so it has got no message about this one."""
     latest_text: str = ""
     """Its present summary and description. A repeated notification has them."""
 

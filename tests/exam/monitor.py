@@ -34,8 +34,8 @@ class Monitor:
         self._cluster, self._history, self._timeline = cluster, history, timeline
         self._stack, self._stopped = ExitStack(), threading.Event()
         self._active, self._checks, self._seeds = {}, {}, []
-        self._open, self._read = set(), 0
-        """The alerts that the receiver knows as firing, after so many notifications."""
+        self._open, self._read = {}, 0
+        """When the receiver last heard of each alert that it knows as firing, after so many notifications."""
         self._logs = RaftLogs()
         self.reported_at = {}
         """When a sidecar last had each check in its verdict."""
@@ -167,6 +167,7 @@ class Monitor:
             texts = found[key]["annotations"]
             alert.latest_text = f"{texts.get('summary', '')} {texts.get('description', '')}"
             receivers = {each["name"] for each in found[key]["receivers"]}
+            alert.is_resumed = self._open.get(key, inf) < alert.began
             if alert.notified == inf and key in self._open:
                 alert.description = found[key]["annotations"].get("description", "")
                 alert.notified = time.time()
@@ -186,7 +187,9 @@ class Monitor:
                 self._history.messages.append(Message(notification.at, notification.receiver, name))
             for alert in notification.alerts:
                 key = frozenset(alert.labels.items())
-                self._open.add(key) if alert.status == "firing" else self._open.discard(key)
+                self._open.pop(key, None)
+                if alert.status == "firing":
+                    self._open[key] = notification.at
                 self._timeline.note(f"{notification.receiver} receives: {alert.name} is {alert.status}")
 
     def _begin(self, found):

@@ -41,7 +41,7 @@ def needless(history, away):
         elif _blames(alert) and alert.member not in {each.name for each in faults}:
             yield Rule.NEEDS_A_PERSON, alert, f"{alert.member} works"
     for first, second in permutations(sent, 2):
-        if _repeats(history, first, second):
+        if not second.is_resumed and _repeats(history, first, second):
             yield Rule.ONLY_ONCE, second, f"{first.name} had notified about the same fault"
 
 

@@ -51,6 +51,12 @@ def at_risk(missing, began):
             [page("RaftLeaderUnresponsive", 75), page("RaftNoLeader", 85)],
             [Rule.ONLY_ONCE],
         ),
+        "a ticket that the receiver still has open": (
+            False,
+            DOWN,
+            [page(AT_RISK, 105), replace(ticket(OFFLINE, 135), is_resumed=True)],
+            [],
+        ),
         "both at once": (False, DOWN, [page(AT_RISK, 105), ticket(OFFLINE, 105)], [Rule.ONLY_ONCE]),
         "the effect gets worse": (
             False,
