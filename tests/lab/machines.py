@@ -241,6 +241,7 @@ class UnitCluster(Cluster):
         """Let the server on a machine leave in order."""
         server = self.nodes[machine.name]
         if server.has_seal:
+            server.storage["node_id"] = machine.run(f"cat {self._data}/node-id").strip()
             self.leader().forget(server)
         elif self._system == "consul":
             server.call("PUT", "/v1/agent/leave")
