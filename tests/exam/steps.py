@@ -135,7 +135,10 @@ STEPS = {
     "api-blocked-voter-dead": Kind(advice.block_api_with_dead_voter, needs="keeps_dead_servers"),
     "two-maintenances": Kind(advice.two_maintenances, routine=True, stops=0, needs="token"),
     "bootstrap-server-leaves": Kind(
-        advice.bootstrap_server_leaves, stops=3, shrinks=True, needs="token gossip_port three_voters"
+        advice.bootstrap_server_leaves,
+        stops=3,
+        shrinks=True,
+        needs="token gossip_port three_voters stays_out_after_leave",
     ),
     "all-new-and-sealed": Kind(incidents.all_new_and_sealed, needs="has_seal unseal_keys"),
     "certificate-lacks-name": Kind(

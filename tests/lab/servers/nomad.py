@@ -92,6 +92,7 @@ class OldestNomadServer(NomadServer):
     """Nomad 1.3 can't keep a short log. It has no variables, so a namespace holds each value."""
 
     lacks_pre_vote = True
+    stays_out_after_leave = False
     tokens_expire = False
     trailing_logs_setting = ""
 

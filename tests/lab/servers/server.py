@@ -55,6 +55,8 @@ class Server(RaftNode):
     has_non_voters: ClassVar[bool] = False
     samples_main_loop: ClassVar[bool] = True
     """Whether its metrics have the samples that hashicorp/raft 1.3.9 added."""
+    stays_out_after_leave: ClassVar[bool] = True
+    """A server that has left does not join again by itself when it starts."""
     lacks_pre_vote: ClassVar[bool] = False
     tokens_expire: ClassVar[bool] = True
     has_audit_log: ClassVar[bool] = False
