@@ -109,7 +109,11 @@ def test_the_role_sets_up_a_host_and_renews_its_token(version, namespaces, tmp_p
         assert "job_name: raft" in controller.play("setup.yml", **settings)[0]
         old = files_of(host, "node.token")
         output, _ = controller.play(
-            "setup.yml", "--tags=raft_exporter_configure", "-e", "raft_exporter_replace=token", **settings
+            "setup.yml",
+            "--tags=raft_exporter_configure",
+            "-e",
+            "raft_exporter_replace=token,secrets",
+            **settings,
         )
         assert "nomad acl token delete" in output
         assert files_of(host, "node.token") != old

@@ -156,6 +156,14 @@ def test_a_new_host_needs_the_secrets_of_the_others_and_can_join_during_an_incid
         third.run(JOIN)
 
 
+def test_a_token_that_may_only_write_policies_and_create_tokens_is_enough(tmp_path):
+    with booted(1, tmp_path, "consul") as (host,), clusters_on([host], tmp_path, "consul") as (cluster,):
+        (server,) = cluster.servers
+        server.call("PUT", "/v1/acl/policy", {"Name": "acl", "Rules": 'acl = "write"'})
+        token = server.call("PUT", "/v1/acl/token", {"Policies": [{"Name": "acl"}]})["SecretID"]
+        assert f'["{host.address}:19641"]' in host.run(INSTALL + YES, CONSUL_HTTP_TOKEN=token)
+
+
 def with_relative_data_dir(server):
     server.changed = {"data_dir": "opt/consul/data"}
 

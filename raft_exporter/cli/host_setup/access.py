@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator
+from contextlib import suppress
 from typing import Final
 
 from raft_exporter.cli.host_setup import shell
@@ -28,7 +29,8 @@ def check_access(plan: SidecarPlan, options: SetupOptions) -> None:
         raise other
     if not joined and _needs_new_token(plan, options):
         plan.administrator = shell.administrator(system, plan.identity)
-        plan.members = system.members(plan.administrator.api)
+        with suppress(SetupError):  # it may only be allowed to create tokens
+            plan.members = system.members(plan.administrator.api)
     else:
         plan.members = _members(plan, options)
         plan.warnings += _about_token(plan)
@@ -44,7 +46,7 @@ def _needs_new_token(plan: SidecarPlan, options: SetupOptions) -> bool:
     if NODE_TOKEN not in files.paths or options.token:
         return False
     if NODE_TOKEN not in files.wanted:
-        return plan.system.needs_token(plan.api)
+        return plan.unit.config.exists() or plan.system.needs_token(plan.api)
     return "token" in options.replace and not _is_renewed(plan)
 
 

@@ -150,7 +150,7 @@ def _await_token(plan: SidecarPlan) -> None:
     deadline = time.monotonic() + _REPLICATED_WITHIN
     while True:
         try:
-            plan.system.members(plan.with_token)
+            plan.members = plan.system.members(plan.with_token)
         except SetupError as error:
             if time.monotonic() > deadline:
                 hint = f"Check the policy {POLICY}" if error.is_refusal else "Fix that"

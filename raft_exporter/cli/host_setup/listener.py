@@ -129,7 +129,7 @@ def _untrusted(url: str, authorities: Content | None, cause: ssl.SSLCertVerifica
     if sign_of(cause) is Sign.CERTIFICATE_LACKS_NAME:
         return SetupError(f"{what}: set node.api.tls.server_name to a name in that certificate")
     if sign_of(cause) is Sign.EXPIRED:
-        return SetupError(f"{what}: renew the server's certificate, or its CA, and run setup again")
+        what += ". Renew the server's certificate. Or, if the CA has expired"
     return TlsFilesError(what, CA)
 
 

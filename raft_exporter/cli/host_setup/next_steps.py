@@ -41,7 +41,7 @@ def run_doctor(plan: SidecarPlan) -> bool:
     rejecting = [member for member, each in sidecars.items() if each.hint in _OTHER_SECRET]
     absent = [member for member, each in sidecars.items() if each.ok is False and member not in rejecting]
     if own:
-        show(f"{name} runs, but fix this. Then run {doctor}:")
+        show(f"{name} runs, but fix this. Then run {'setup again' if plan.files.replaced else doctor}:")
         Terminal().print(checks_table(own))
         return False
     if rejecting and not any(each.ok for each in sidecars.values()):

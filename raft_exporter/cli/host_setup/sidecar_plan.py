@@ -41,7 +41,7 @@ class SidecarPlan:
     """Empty if the configuration exists."""
     identity: list[str] = field(default_factory=list)
     members: Mapping[str, bool] = field(default_factory=dict)
-    """Whether each Raft address votes."""
+    """Whether each Raft address votes. It can be empty until the sidecar has a token."""
     administrator: Administrator | None = None
     """Set if a token must be created."""
     warnings: list[str] = field(default_factory=list)
