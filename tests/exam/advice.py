@@ -95,7 +95,7 @@ def bootstrap_server_leaves(exam):
     exam.monitor.until_scraped()
     # /sd does not list a server that has left, so only its own sidecar has the first step for it.
     what = f"{server.name} leaves, and starts in bootstrap mode"
-    with outage(exam, what, "Add the missing voters", server) as named:
+    with outage(exam, what, "left the cluster.*Add a voter", server) as named:
         began = time.time()
         exam.writer.remove(server)
         server.leave(others[0])

@@ -36,7 +36,7 @@ class Month(Examination):
 
 def events(possible, random):
     """Return the steps of a month in a random order."""
-    incidents = [random.choice([name for name in kind if name in possible]) for kind in _INCIDENTS]
+    incidents = [random.choice(kind) for kind in _incidents(possible)]
     names = [*(name for name in _ROUTINE if name in possible), *incidents]
     return random.sample(names, len(names))
 
@@ -44,8 +44,14 @@ def events(possible, random):
 def day(possible, random):
     """Return routine work, and two incidents of different kinds. The work can be beside an open ticket."""
     work = [*_ROUTINE, *(name for name in possible if "-beside-" in name for _ in range(4))]
-    kinds = work, *random.sample(_INCIDENTS, 2)
+    kinds = work, *random.sample(_incidents(possible), 2)
     return random.sample([random.choice([name for name in kind if name in possible]) for kind in kinds], 3)
+
+
+def _incidents(possible):
+    """Return the possible steps of each kind. Consul 1.7 has none for a hung leader."""
+    kinds = ([name for name in kind if name in possible] for kind in _INCIDENTS)
+    return [kind for kind in kinds if kind]
 
 
 def miscounted(history):

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from tests.exam import month
 from tests.exam.history import History, Message, Step
 from tests.exam.steps import STEPS, possible
-from tests.lab.servers.systems import SYSTEMS
+from tests.lab.servers.systems import OLDEST, SYSTEMS
 from tests.lab.servers.variants import VARIANTS
 
 
@@ -36,3 +36,9 @@ def test_a_day_has_routine_work_and_two_different_incidents():
         assert len(set(day)) == 3
         assert sum(STEPS[name].routine or "-beside-" in name for name in day) == 1
     assert any("reboot-beside-dead-voter" in day for day in days)
+
+
+def test_a_kind_of_incident_that_a_server_does_not_allow_is_left_out():
+    steps = possible(OLDEST["consul"], VARIANTS["getting-started"])
+    assert sum(not STEPS[name].routine for name in month.events(steps, random.Random(1))) == 4
+    assert all(set(month.day(steps, random.Random(seed))) <= set(steps) for seed in range(10))
