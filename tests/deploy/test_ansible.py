@@ -7,22 +7,25 @@ import shlex
 import shutil
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
 from pathlib import Path
 
 import pytest
 import yaml
 
-from raft_exporter.runtime.errors import DemoError
 from tests.lab.machines import booted
 from tests.lab.programs import BUILD, find, need
 from tests.lab.waiting import require, within
-from tests.systems.test_getting_started import clusters_on, monitoring, scrape_job
+from tests.systems.test_getting_started import clusters_on, monitoring, scrape_job, set_up
 
 FOLDER = Path(__file__).parents[2] / "deploy" / "ansible"
 ROLE = FOLDER / "roles" / "raft_exporter"
 NOTIFIED_WITHIN = 45.0
 """Seconds that include the delay of a page without a restart time."""
+EACH_SETUP = pytest.mark.parametrize(
+    ("systems", "version"),
+    [(["vault"], "oldest"), (["consul", "nomad"], "newest")],
+    ids=["vault", "two systems"],
+)
 
 
 def test_the_defaults_are_those_of_the_argument_specs():
@@ -86,14 +89,15 @@ def package_settings(machine):
     return {"raft_exporter_cluster": "prod", "raft_exporter_package": str(package)}
 
 
-def lead(cluster, server):
-    def has_taken_over():
-        if not server.leads():
-            with suppress(DemoError):
-                cluster.leader().transfer_leadership(server)
-        return server.leads()
-
-    require(f"{server.name} leads", has_taken_over, 3.0)
+def put_nomads_leader_before_consuls(consul, nomad, first):
+    if consul.leader() is consul.servers[0]:
+        first.run("systemctl stop consul")
+        require("another leader", lambda: any(each.leads() for each in consul.servers[1:]))
+        first.run("systemctl start consul")
+        consul.until_healthy()
+    if not nomad.servers[0].leads():
+        nomad.leader().transfer_leadership(nomad.servers[0])
+    require("Nomad's new leader", nomad.servers[0].leads)
 
 
 def files_of(machine, name):
@@ -120,13 +124,10 @@ def test_the_role_sets_up_a_host_and_renews_its_token(version, namespaces, tmp_p
 
 
 @pytest.mark.part("other")
-@pytest.mark.parametrize(
-    ("systems", "version"), [(["vault"], "oldest"), (["consul", "nomad"], "newest")], ids=str
-)
-def test_the_role_sets_up_the_hosts_once_and_a_rolling_restart_is_silent(
+@EACH_SETUP
+def test_the_role_adds_a_host_beside_a_dead_one_renews_the_files_and_changes_nothing_twice(
     systems, version, namespaces, tmp_path
 ):
-    find("prometheus")
     with booted(3, tmp_path, *systems) as machines, clusters_on(machines, tmp_path, *systems) as clusters:
         first, controller = machines[0], Controller(machines, tmp_path, version)
         administrator, first.variables = first.variables, {}
@@ -182,20 +183,23 @@ def test_the_role_sets_up_the_hosts_once_and_a_rolling_restart_is_silent(
                 == ""
             )
 
-        with (
-            monitoring(first, scrape_job(first.run("raft-exporter setup"))) as receiver,
-            ThreadPoolExecutor() as pool,
-        ):
+
+@pytest.mark.part("other")
+@EACH_SETUP
+def test_a_rolling_restart_is_silent_and_takes_the_leader_last(systems, version, namespaces, tmp_path):
+    find("prometheus")
+    with booted(3, tmp_path, *systems) as machines, clusters_on(machines, tmp_path, *systems) as clusters:
+        first, controller, cluster = machines[0], Controller(machines, tmp_path, version), clusters[-1]
+        if len(clusters) > 1:
+            put_nomads_leader_before_consuls(*clusters, first)
+        with monitoring(first, scrape_job(set_up(*machines))) as receiver, ThreadPoolExecutor() as pool:
             require(
                 "all sidecars are scraped",
                 lambda: '"health":"up"' in first.run("curl -s localhost:9090/api/v1/targets"),
             )
-            if len(clusters) > 1:  # a later host has the leader of the other system
-                for each, server in zip(clusters, (2, 0), strict=True):
-                    lead(each, each.servers[server])
             leader = cluster.leader().id
             restart = pool.submit(
-                controller.play, "rolling-restart.yml", raft_exporter_restart_service=system
+                controller.play, "rolling-restart.yml", raft_exporter_restart_service=systems[-1]
             )
             within(900, lambda: cluster.unseal(cluster.servers) or restart.done(), 3.0)
             order = re.findall(r"^changed: \[(n\d)\]", restart.result()[0], re.MULTILINE)
