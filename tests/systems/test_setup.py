@@ -109,7 +109,9 @@ def test_a_mistake_changes_nothing_and_neither_does_a_second_run(system, tmp_pat
         server.revoke_token(host.run("cat /etc/raft-exporter/node.token").strip())
         assert "node.token: add --replace token" in refusal(host)
         replaced = host.sh(f"rm /etc/raft-exporter/node.token; {YES}")
-        assert (replaced.returncode, "differs" in replaced.stderr) == (0, False)
+        assert (replaced.returncode, "differs" in replaced.stderr) == (0, False), (
+            replaced.stdout + replaced.stderr
+        )
         assert "a token with the existing policy" in replaced.stdout
         assert host.run(f"tail -n 1 /{CONFIG}") == "# mine\n"
         if server.has_seal:

@@ -27,7 +27,8 @@ left = int(sys.argv.pop(1))
 def count(event, arguments):
     global left
     is_of_file = event == "os.rename" or (event == "os.remove" and os.path.lexists(arguments[0]))
-    if is_of_file or (event == "subprocess.Popen" and "restart" in arguments[1]):
+    is_restart = event == "subprocess.Popen" and "restart" in arguments[1]
+    if (is_of_file or is_restart) and "raft-exporter" in str(arguments):
         left -= 1
         if not left:
             os.kill(os.getpid(), 9)
@@ -120,7 +121,7 @@ def test_the_sidecar_can_start_wherever_a_renewal_is_interrupted(tmp_path):
             assert copy_of(host, "client.key") == Path(client.key_file).read_text()
             # Before the first change, the new token exists only in memory.
             assert tokens(server) == before + (2 if change == 1 or has_finished else 1)
-            assert host.run(f"find {FOLDER} -name '*.setup-*' ! -name '.*' -o -type l") == ""
+            assert host.run(f"find {FOLDER} /root -name '*.setup-*' -o -type l") == ""
         assert change > 15
 
 

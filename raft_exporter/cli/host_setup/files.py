@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import glob
 import os
 import re
+import shutil
 import tempfile
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
@@ -135,7 +137,10 @@ def _replacing(path: Path, group: int | None) -> Iterator[Path]:
             path.parent.mkdir()
             os.chown(path.parent, -1, group)
             path.parent.chmod(0o750)
-        with tempfile.TemporaryDirectory(prefix=".setup-", dir=path.parent) as folder:
+        prefix = f".setup-{path.name}-"
+        for left_over in path.parent.glob(f"{glob.escape(prefix)}*"):  # from a run that was killed
+            shutil.rmtree(left_over, ignore_errors=True)
+        with tempfile.TemporaryDirectory(prefix=prefix, dir=path.parent) as folder:
             yield Path(folder, path.name)
             Path(folder, path.name).replace(path)
 
