@@ -83,9 +83,15 @@ class VerdictMetrics:
         published = self._health.published.series
         titles = self._titles.of({key: series.problem.title for key, series in published.items()}, now)
         texts = self._texts.of({key: series.problem.text for key, series in published.items()}, now)
-        current = [key for key, series in published.items() if series.problem.phase is not Phase.RESOLVED]
+        current = {key: each for key, each in published.items() if each.problem.phase is not Phase.RESOLVED}
         for key, (problem, weight, *_) in published.items():
-            main = main_problem(key, current, verdict.missing)
+            # Other sidecars can overrule a suspicion. Its parts would then be missing on the dashboards.
+            wholes = [
+                other
+                for other, each in current.items()
+                if not _is_suspicion(each.weight) or _is_suspicion(weight)
+            ]
+            main = main_problem(key, wholes, verdict.missing)
             words = titles[key], texts[key], *_in_two_labels(problem.step)
             incident = missing_label(problem), "" if main == key else main[0]
             yield (*_about(problem.check, problem.peer_label, short(problem.name)), *words, *incident), weight
@@ -96,6 +102,10 @@ class VerdictMetrics:
     def _override(self, peer: str) -> str:
         override = self._state.overrides.get(peer)
         return override.state if override else ""
+
+
+def _is_suspicion(weight: float) -> bool:
+    return weight < Witness.STARTING
 
 
 @lru_cache

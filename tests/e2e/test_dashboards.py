@@ -205,8 +205,8 @@ def test_every_query_returns_data_but_not_too_many_series(recording, server):
         *(("Raft / Cluster", "Members", ref) for ref in "GI"),
         ("Raft / Cluster", "Member details", "H"),
         ("Raft / Exporter", "Own health checks", "A"),
-        # These rows need an alert of Prometheus, or a moment at which the sidecars can't tell.
-        *((name, "Problems", ref) for name in ("Raft / Cluster", "Raft / Fleet") for ref in "BDF"),
+        # These rows need an alert of Prometheus, a restart time, or sidecars that can't tell.
+        *((name, "Problems", ref) for name in ("Raft / Cluster", "Raft / Fleet") for ref in "BDFG"),
         ("Raft / Fleet", "Clusters with reduced failure tolerance", "B"),
     }
     assert large == {}

@@ -72,6 +72,13 @@ def test_the_ticket_about_a_missing_voter_is_a_part_of_its_page():
     }
 
 
+def test_an_isolation_is_no_part_of_a_lost_quorum_that_is_only_suspected():
+    sidecars = Sidecars()
+    sidecars.block("n3", unreachable, reports=True)
+    found = scraper(sidecars.run(14), "n3")(metrics.ALERT)
+    assert {labels[0]: labels[-2] for labels in found} == {"quorum_lost": "", "node_isolated": ""}
+
+
 def test_the_shares_total_1_while_the_sidecar_of_a_removed_member_is_cut_off():
     sidecars = Sidecars()
     sidecars.block("n3", unreachable, reports=True)
