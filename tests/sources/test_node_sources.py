@@ -346,8 +346,9 @@ async def test_the_advice_fits_a_vault_that_accepts_the_token_and_one_that_is_se
         }
     )
     async with served(node) as url, running(asking(url, kind="vault")) as sidecar:
-        await until(lambda: "/v1/sys/metrics" in checks(sidecar))
+        await until(lambda: "/v1/sys/metrics" in sidecar._node.hints)
         assert False not in checks(sidecar).values(), "telemetry is optional"
+        assert checks(sidecar).keys() & {"/v1/sys/metrics", "telemetry"} == {"telemetry"}
         advice = sidecar._node.advice
         assert "--telemetry" in advice[needs.MAIN_LOOPS.name]
         assert not [each for each in advice.values() if "token" in each]
