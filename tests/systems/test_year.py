@@ -117,7 +117,7 @@ class Site:
         for cluster, server in self.servers_on(self.first):
             folder = f"/{server.system}" if len(self.clusters) > 1 else ""
             read = read_token.replace("/node.token", f"{folder}/node.token")
-            (revoke,) = (each for each in revocations if each.startswith(server.program))
+            (revoke,) = (each for each in revocations if f"\n{server.program} " in each)
             token = {name: self.first.run(f"{read}echo $token").strip() for name in server.headers}
             self.first.run(read + revoke)
             path = "/v1/auth/token/lookup-self" if server.has_seal else "/v1/acl/token/self"
