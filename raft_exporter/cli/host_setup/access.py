@@ -52,9 +52,7 @@ def _needs_new_token(plan: SidecarPlan, options: SetupOptions) -> bool:
 
 def _is_renewed(plan: SidecarPlan) -> bool:
     """Return whether an unfinished run has created a token that works."""
-    old = plan.files.replaced.get(NODE_TOKEN)
-    is_new = old is not None and old.text != plan.files.wanted[NODE_TOKEN].text
-    return is_new and bool(plan.system.accessor(plan.with_token))
+    return plan.files.old_token is not None and bool(plan.system.accessor(plan.with_token))
 
 
 def _members(plan: SidecarPlan, options: SetupOptions) -> dict[str, bool]:
@@ -73,7 +71,7 @@ def _members(plan: SidecarPlan, options: SetupOptions) -> dict[str, bool]:
 
 def _how_to_add_token(plan: SidecarPlan) -> str:
     if NODE_TOKEN in plan.files.paths:
-        return "the join file has none, so give the sidecar on its host a token first"
+        return "the join file has none. First add a token on the host that has exported it"
     return how_to_name_token(plan)
 
 

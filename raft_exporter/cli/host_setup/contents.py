@@ -52,6 +52,12 @@ class SidecarFiles:
         return changed | {name: each for name, each in self.old.items() if name in self.wanted}
 
     @property
+    def old_token(self) -> Content | None:
+        """The token before its replacement. None until a new one exists."""
+        old = self.replaced.get(NODE_TOKEN)
+        return old if old and old.text != self.wanted[NODE_TOKEN].text else None
+
+    @property
     def differing(self) -> list[str]:
         """The files that stay, although the user has given others."""
         return [name for name, each in self.wanted.items() if self.given.get(name, each).text != each.text]

@@ -10,7 +10,6 @@ from pathlib import Path
 from typing import Final
 
 from raft_exporter.cli.doctor import checks_table
-from raft_exporter.cli.host_setup.files import NODE_TOKEN
 from raft_exporter.cli.host_setup.listener import join_address
 from raft_exporter.cli.host_setup.sidecar_config import yaml_text
 from raft_exporter.cli.host_setup.sidecar_plan import SidecarPlan
@@ -89,10 +88,8 @@ def warn(*texts: str) -> None:
 
 def old_token(plan: SidecarPlan) -> Iterator[str]:
     """Yield the lines about a replaced token that still works."""
-    old = plan.files.replaced.get(NODE_TOKEN)
-    if old is None or old.text == plan.files.wanted[NODE_TOKEN].text:
-        return
-    if accessor := plan.system.accessor(plan.connection_with(old)):
+    old = plan.files.old_token
+    if old and (accessor := plan.system.accessor(plan.connection_with(old))):
         yield f"When all hosts have the new token for {plan.system.title}, revoke the old one:"
         yield f"  {plan.system.revoke} {shlex.quote(accessor)}"
 

@@ -190,8 +190,9 @@ def _awaits_details(problem: Problem, notices: Notices) -> bool:
     Alertmanager sends the first text. A page can't wait, and neither can a ticket that inhibits another one.
     """
     is_relayed = problem.check.needs_one_sidecar and not problem.own and problem.phase is Phase.FIRING
-    covers = any(is_covered(other.key, problem.key) for other in notices.problems if other.notifies)
-    return is_relayed and problem.notifies and not (problem.pages or covers)
+    if not is_relayed or not problem.notifies or problem.pages:
+        return False
+    return not any(is_covered(other.key, problem.key) for other in notices.problems if other.notifies)
 
 
 def _with_labels_of(first: Problem, problem: Problem) -> Problem:
