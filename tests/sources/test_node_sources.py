@@ -346,7 +346,8 @@ async def test_the_advice_fits_a_vault_that_accepts_the_token_and_one_that_is_se
         }
     )
     async with served(node) as url, running(asking(url, kind="vault")) as sidecar:
-        await until(lambda: "/v1/sys/metrics" in sidecar._node.hints)
+        await until(lambda: "/v1/sys/metrics" in sidecar._node.hints and sidecar.state.knows_members)
+        await until(lambda: checks(sidecar)["API"])
         assert False not in checks(sidecar).values(), "telemetry is optional"
         assert checks(sidecar).keys() & {"/v1/sys/metrics", "telemetry"} == {"telemetry"}
         advice = sidecar._node.advice

@@ -166,14 +166,21 @@ async def test_a_port_that_has_answered_keeps_its_request_until_the_main_loop_wo
     ended = []
 
     async def answer_once(reader, writer):
+        if not await reader.read(100):
+            return  # on a busy machine, the prober can give up a connection before its first request
         if not ended:
-            await reader.read(100)
             writer.write(answer())
         await reader.read()
         ended.append(True)
 
     async with probed(answer_once, Config()) as (source, member, results):
-        await until(lambda: Outcome.OK in outcomes(results) and len(results) > 10)
+        (prober,) = source._probers.workers()
+        prober.may_be_shared = False  # the first answer can take longer than the timeout of 10 ms
+        await until(lambda: Outcome.OK in outcomes(results))
+        source.update(0.0)
+        results.clear()
+        await until(lambda: len(results) > 10)
+        assert prober.may_be_shared
         assert not ended
         member.add_probe(unanswered("n2"), 1.0, Thresholds.of(0.02))
         member.add_main_loop(2.0)
