@@ -9,11 +9,11 @@ import coverage
 import pytest
 from hypothesis import settings
 
+from lab.home import Home
+from lab.network import Network
+from lab.programs import MissingError, find
 from raft_exporter.runtime import units, unix_socket
 from raft_exporter.sources.node_api.finder import Finder
-from tests.lab.home import Home
-from tests.lab.network import Network
-from tests.lab.programs import MissingError, find
 
 _CORE = ("tests/cluster/", "tests/health/")
 _LONGEST = ("tests/e2e/", "tests/upgrade/", "tests/bench/", "tests/rules/")

@@ -18,13 +18,13 @@ import pytest
 import yaml
 
 from generators.reference.configuration import SHARED, sections
+from lab.programs import find
 from raft_exporter import config
 from raft_exporter.cli import main
 from raft_exporter.demo.cluster import Process, until
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.views.metrics import METRICS
 from raft_exporter.web import server, stream
-from tests.lab.programs import find
 
 ROOT = Path(__file__).resolve().parents[1]
 DOCS = sorted((ROOT / "docs").rglob("*.md"))

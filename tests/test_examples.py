@@ -7,12 +7,12 @@ import hcl2
 import pytest
 import yaml
 
+from lab.programs import find
 from raft_exporter import config
 from raft_exporter.cli import main
 from raft_exporter.cli.flags import with_flags
 from raft_exporter.config import Config
 from raft_exporter.sources.node_api import registry
-from tests.lab.programs import find
 
 ROOT = Path(__file__).parents[1]
 EXAMPLES = ROOT / "deploy" / "examples"

@@ -183,6 +183,14 @@ def test_a_benchmark_imports_no_other_benchmark(name):
     assert {module.split(".")[1] for module in found if module.startswith("bench.")} <= {name, "shared"}
 
 
+@pytest.mark.parametrize(
+    ("folder", "forbidden"), [("lab", {"tests", "bench"}), ("bench", {"tests"}), ("generators", {"tests"})]
+)
+def test_only_tests_import_tests_and_the_lab_imports_no_benchmark(folder, forbidden):
+    files = (ROOT / folder).rglob("*.py")
+    assert not {module.split(".")[0] for path in files for module in imports(path)} & forbidden
+
+
 def test_no_type_of_the_package_has_the_name_of_another_one():
     found = Counter(
         node.name if isinstance(node, ast.ClassDef) else node.target.id

@@ -23,9 +23,9 @@ from generators.pictures.incident import (
     spans,
 )
 from generators.pictures.timeline import WIDTH, Scale, clock, document, label, lanes, timeline
+from lab.programs import find
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.receiver import Notification, NotifiedAlert
-from tests.lab.programs import find
 
 README = (Path(__file__).resolve().parents[1] / "README.md").read_text()
 SVG = "{http://www.w3.org/2000/svg}"

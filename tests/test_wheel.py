@@ -9,12 +9,12 @@ from pathlib import Path
 import pytest
 import requests
 
+from lab.programs import find, need
 from raft_exporter import __version__
 from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS
 from raft_exporter.demo.cluster import Process, until
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.packaged_files import RULE_FILES
-from tests.lab.programs import find, need
 
 pytestmark = pytest.mark.slow  # they need the package index
 

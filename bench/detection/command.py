@@ -22,10 +22,10 @@ from msgspec import Struct
 from bench.detection.faults import FAULTS, Fault
 from bench.shared.real_detectors import BareProbe, RaftObservations, SidecarLog, StateChange, bare_probe
 from bench.shared.summary import Spread, finish, ratio, spread, table
+from lab.raftnodes.cluster import Cluster, Settings
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.cluster import DemoNode, until
 from raft_exporter.runtime.errors import RaftExporterError
-from tests.lab.raftnodes.cluster import Cluster, Settings
 
 DETECTORS: Final[dict[str, str]] = {
     "sidecar_first": "first other sidecar, confirmed",

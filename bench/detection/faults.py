@@ -9,11 +9,11 @@ from typing import Final
 
 from msgspec import Struct
 
+from lab.faults import frozen, killed, stalled_leader, stalled_log
+from lab.raftnodes.cluster import Cluster
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.cluster import DemoNode
 from raft_exporter.demo.writer import Writer
-from tests.lab.faults import frozen, killed, stalled_leader, stalled_log
-from tests.lab.raftnodes.cluster import Cluster
 
 
 @contextlib.contextmanager

@@ -33,11 +33,11 @@ from bench.fleet.server import Fleet, configuration
 from bench.shared.checkout import ROOT, baseline_source
 from bench.shared.run import run
 from bench.shared.summary import finish, table
+from lab.programs import find
 from raft_exporter.demo.cluster import Process
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import DemoError
 from raft_exporter.web.app import SERIES
-from tests.lab.programs import find
 
 RULES: Final = tuple(sorted((Path(__file__).resolve().parents[2] / "rules").glob("*.yml")))
 _ALERTS: Final = next(each for each in RULES if each.name == "raft.alerts.yml")

@@ -40,9 +40,9 @@ from bench.footprint.usage import usage
 from bench.shared.checkout import baseline_source
 from bench.shared.run import run
 from bench.shared.summary import finish, median_ratio, rounded, table
+from lab.servers.systems import SYSTEMS
+from lab.servers.variants import VARIANTS
 from raft_exporter.runtime.errors import DemoError, RaftExporterError
-from tests.lab.servers.systems import SYSTEMS
-from tests.lab.servers.variants import VARIANTS
 
 _SCRAPE_SECONDS: Final = 5.0
 _PROBES: Final = 6.0

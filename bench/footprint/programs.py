@@ -17,10 +17,10 @@ import aiohttp
 
 from bench.footprint.members import Members
 from bench.shared.checkout import ROOT, output_of
+from lab.programs import find
 from raft_exporter.demo.cluster import Process
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import DemoError
-from tests.lab.programs import find
 
 BLACKBOX: Final = "prometheus-blackbox-exporter"
 BUILD: Final = ROOT / "build"

@@ -27,10 +27,10 @@ from prometheus_client.parser import text_string_to_metric_families
 from bench.footprint.usage import usage
 from bench.shared.checkout import baseline_source
 from bench.shared.summary import table
+from lab.servers.cluster import on_own_hosts
+from lab.servers.openbao import AUDIT_LOG
+from lab.servers.variants import VARIANTS
 from raft_exporter.demo.cluster import until
-from tests.lab.servers.cluster import on_own_hosts
-from tests.lab.servers.openbao import AUDIT_LOG
-from tests.lab.servers.variants import VARIANTS
 
 _SCRAPE: Final = 15.0
 _SETTLE: Final = 12.0

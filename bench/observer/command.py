@@ -10,7 +10,7 @@ from pathlib import Path
 import click
 
 from bench.shared.summary import finish, table
-from tests.lab.programs import find
+from lab.programs import find
 
 
 def measure(rounds: int, store: str) -> list[float]:

@@ -25,10 +25,10 @@ from bench.paging.observer import Observer, notified_at
 from bench.paging.pages import FAULTS, PHASES, Moments, Page, split, verdict_of_most
 from bench.shared.real_detectors import state_changes
 from bench.shared.summary import finish, table
+from lab.monitoring import Alerting
+from lab.raftnodes.cluster import Cluster, Settings
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.demo.cluster import DemoNode, until
-from tests.lab.monitoring import Alerting
-from tests.lab.raftnodes.cluster import Cluster, Settings
 
 INTERVALS: Final = ("5s", "15s")
 """Scrape intervals."""

@@ -10,8 +10,8 @@ from typing import Final
 import click
 
 from bench.paging.pages import Page
-from tests.lab.monitoring import Alerting
-from tests.lab.raftnodes.cluster import Cluster
+from lab.monitoring import Alerting
+from lab.raftnodes.cluster import Cluster
 
 _STEP: Final = 0.1
 

@@ -9,10 +9,10 @@ from typing import Final
 from msgspec import Struct
 
 from bench.shared.real_detectors import StateChange
+from lab.faults import frozen, killed, stalled_leader
+from lab.raftnodes.cluster import Cluster
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.cluster import DemoNode
-from tests.lab.faults import frozen, killed, stalled_leader
-from tests.lab.raftnodes.cluster import Cluster
 
 PHASES: Final = ("detection", "hold", "scrape", "evaluation", "for", "routing", "total")
 """The phases, in order: most sidecars report the state (detection); they have reported it for join_grace

@@ -20,12 +20,12 @@ from msgspec import Struct
 
 from bench.shared.checkout import ROOT, baseline_source
 from bench.shared.summary import finish, table
+from lab.faults import killed, stalled_leader
+from lab.monitoring import WHOLE, Monitoring
+from lab.raftnodes.cluster import Cluster, Settings
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.monitoring import Watch
 from raft_exporter.demo.receiver import Receiver
-from tests.lab.faults import killed, stalled_leader
-from tests.lab.monitoring import WHOLE, Monitoring
-from tests.lab.raftnodes.cluster import Cluster, Settings
 
 _PATIENCE: Final = 120.0
 _IN_RESTART: Final = 30.0

@@ -13,15 +13,15 @@ import click
 from msgspec import Struct
 
 from bench.shared.summary import finish, table
+from lab.faults import frozen, killed
+from lab.servers.cluster import Cluster, on_own_hosts
+from lab.servers.server import Server
+from lab.servers.systems import SYSTEMS
+from lab.servers.variants import VARIANTS, chosen_variant
+from lab.timeline import Timeline
+from lab.waiting import require, within
+from lab.writer import Writer
 from raft_exporter.cli.exit_codes import reported
-from tests.lab.faults import frozen, killed
-from tests.lab.servers.cluster import Cluster, on_own_hosts
-from tests.lab.servers.server import Server
-from tests.lab.servers.systems import SYSTEMS
-from tests.lab.servers.variants import VARIANTS, chosen_variant
-from tests.lab.timeline import Timeline
-from tests.lab.waiting import require, within
-from tests.lab.writer import Writer
 
 _CUTOFF: Final = 90.0
 _POLL: Final = 0.1

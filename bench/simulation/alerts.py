@@ -8,12 +8,12 @@ from typing import Final, NamedTuple
 
 from bench.shared.simulator.spans import Span, Spans
 from bench.simulation.operators import SCRAPE_INTERVAL, Scrape, Series
+from lab.alertmanager_example import SETTINGS, inhibits, matches
 from raft_exporter.config.durations import parse_duration
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
 from raft_exporter.health.checks.quorum import QUORUM_LOST
-from tests.lab.alertmanager_example import SETTINGS, inhibits, matches
 
 _RANGE: Final = {Severity.CRITICAL: 210.0, Severity.WARNING: 150.0}
 """Seconds for which a rule counts the last sample of a series that has vanished."""

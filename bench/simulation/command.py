@@ -31,8 +31,8 @@ from bench.simulation.operators import Answers, ask
 from bench.simulation.pager import missing_pages
 from bench.simulation.random_faults import Fault, end_of, random_faults, script_of
 from bench.simulation.truth import Truth
+from lab.raftnodes.fault_kinds import SIDECAR_FAULTS
 from raft_exporter.cluster.states import Reason, State
-from tests.lab.raftnodes.fault_kinds import SIDECAR_FAULTS
 
 SETTLED: Final = 8.0
 """Seconds after the last change after which all sidecars must report the correct states."""

@@ -11,10 +11,10 @@ from bench.shared.simulator.script import Script
 from bench.shared.simulator.world import World
 from bench.simulation.alerts import Notification, firing, notifications
 from bench.simulation.operators import Answers
-from tests.exam.history import Alert, History, Rule, Step
-from tests.exam.needed import needless
-from tests.lab.timeline import Span
-from tests.lab.writer import Write
+from lab.judges.history import Alert, History, Rule, Step
+from lab.judges.needed import needless
+from lab.timeline import Span
+from lab.writer import Write
 
 ENDED: Final = 90.0
 """Seconds after the last fault in which each alert must end."""

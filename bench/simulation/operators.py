@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from bench.shared.simulator.sidecars import Sidecar, Simulation, StateHistory
 from bench.shared.simulator.world import World
+from lab.judges import claims
 from raft_exporter.cluster.evidence import (
     Evidence,
     NodeStatus,
@@ -31,7 +32,6 @@ from raft_exporter.views import metrics
 from raft_exporter.views.cluster_view import ReporterView, cluster_view
 from raft_exporter.views.recovery import advice, plan_of
 from raft_exporter.views.verdict_metrics import VerdictMetrics
-from tests.exam import claims
 
 INTERVAL: Final = 0.5
 """Seconds between two questions, as in ``safe-to-restart --wait``."""

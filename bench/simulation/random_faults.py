@@ -12,7 +12,7 @@ from msgspec import Struct
 from bench.shared.simulator.script import BOOT, NODES, Firewall, Script, Service
 from bench.shared.simulator.spans import Span
 from bench.simulation.needed import ENDED
-from tests.exam.history import RESTART_TIME
+from lab.judges.history import RESTART_TIME
 
 _START: Final = 4.0
 """Seconds until the first fault."""

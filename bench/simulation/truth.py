@@ -10,9 +10,9 @@ from typing import Final
 from bench.shared.simulator.script import NODES, Service, T
 from bench.shared.simulator.spans import Span, Spans
 from bench.shared.simulator.world import World
+from lab.raftnodes import expected_states
+from lab.raftnodes.fault_kinds import Fault, Kind
 from raft_exporter.cluster.states import State
-from tests.lab.raftnodes import expected_states
-from tests.lab.raftnodes.fault_kinds import Fault, Kind
 
 _STALL_AFTER: Final = 10 * T
 """Seconds after which a frozen process counts as offline."""

@@ -10,7 +10,7 @@ from typing import Final, Literal
 from msgspec import Struct
 from playwright.sync_api import Browser, Page, sync_playwright
 
-from tests.lab.programs import find
+from lab.programs import find
 
 _SCHEMES: Final[dict[Literal["light", "dark"], str]] = {"light": "", "dark": "-dark"}
 """The suffix of the file name for each color scheme."""

@@ -18,11 +18,11 @@ from generators.pictures.incident import (
     notices_of,
     row,
 )
+from lab.monitoring import Alerting, Monitoring
+from lab.raftnodes.cluster import Cluster, Settings
 from raft_exporter.demo.cluster import SidecarProcess, until
 from raft_exporter.demo.writer import Writer
 from raft_exporter.runtime.packaged_files import rule_texts
-from tests.lab.monitoring import Alerting, Monitoring
-from tests.lab.raftnodes.cluster import Cluster, Settings
 
 _CLUSTER: Final = "orders"
 _SIZE: Final = 3

@@ -10,8 +10,8 @@ from bench.detection import command as detection
 from bench.detection.faults import FAULTS
 from bench.shared.real_detectors import StateChange, state_changes
 from bench.shared.summary import Spread, percentile, ratio, spread, table
+from lab.programs import find
 from raft_exporter.cluster.states import State
-from tests.lab.programs import find
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 LOG = """\

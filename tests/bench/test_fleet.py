@@ -12,8 +12,8 @@ from bench.fleet import command as fleet
 from bench.fleet.cluster import NODES, VICTIM, SyntheticCluster, only, read_by, series
 from bench.fleet.prometheus import Evaluations, intervals, paced
 from bench.fleet.server import Fleet, configuration
+from lab.programs import find
 from raft_exporter.views.metrics import METRICS
-from tests.lab.programs import find
 
 RULES = """\
 groups:

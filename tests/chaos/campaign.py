@@ -21,6 +21,18 @@ from typing import Final, Self
 
 import requests
 
+from lab.alert_log import AlertLog
+from lab.raftnodes.expected_states import World
+from lab.raftnodes.fault_kinds import (
+    LINK_FAULTS,
+    NODES,
+    SIDECAR_FAULTS,
+    Fault,
+    Kind,
+    PlannedFault,
+    planned_round,
+)
+from lab.raftnodes.namespace_cluster import NamespaceCluster
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.receiver import Notification
@@ -30,18 +42,6 @@ from tests.chaos import verdict
 from tests.chaos.reader import Reader
 from tests.chaos.timeline import Timeline
 from tests.chaos.verdict import Usage, Violation
-from tests.lab.alert_log import AlertLog
-from tests.lab.raftnodes.expected_states import World
-from tests.lab.raftnodes.fault_kinds import (
-    LINK_FAULTS,
-    NODES,
-    SIDECAR_FAULTS,
-    Fault,
-    Kind,
-    PlannedFault,
-    planned_round,
-)
-from tests.lab.raftnodes.namespace_cluster import NamespaceCluster
 
 _POLL: Final = 0.5
 _WATCHED: Final = 2.0

@@ -11,8 +11,8 @@ from typing import Any, Final, Self
 
 from msgspec import Struct
 
-from tests.lab.network import enter
-from tests.lab.raftnodes.hosts import Host
+from lab.network import enter
+from lab.raftnodes.hosts import Host
 
 _TIMEOUT: Final = 1.0
 

@@ -5,15 +5,15 @@ from contextlib import ExitStack
 
 import pytest
 
+from lab.programs import find
+from lab.raftnodes.expected_states import World, expected
+from lab.raftnodes.fault_kinds import LINK_FAULTS, NODES, SIDECAR_FAULTS, Fault, Kind
+from lab.raftnodes.namespace_cluster import NamespaceCluster
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.writer import Writer
 from tests.chaos import verdict
 from tests.chaos.reader import Reader
 from tests.chaos.timeline import Timeline
-from tests.lab.programs import find
-from tests.lab.raftnodes.expected_states import World, expected
-from tests.lab.raftnodes.fault_kinds import LINK_FAULTS, NODES, SIDECAR_FAULTS, Fault, Kind
-from tests.lab.raftnodes.namespace_cluster import NamespaceCluster
 
 pytestmark = pytest.mark.slow
 

@@ -6,11 +6,11 @@ from collections.abc import Iterable
 
 import pytest
 
+from lab.raftnodes.fault_kinds import NODES, Fault, Kind
 from raft_exporter.demo.receiver import Notification, NotifiedAlert
 from tests.chaos import verdict
 from tests.chaos.timeline import Span
 from tests.chaos.verdict import Usage, Violation
-from tests.lab.raftnodes.fault_kinds import NODES, Fault, Kind
 
 END = 60.0
 

@@ -9,10 +9,10 @@ from typing import Final
 
 from msgspec import Struct
 
+from lab.raftnodes.expected_states import ABSENT
+from lab.raftnodes.fault_kinds import NODES
 from raft_exporter.cluster.states import State
 from tests.chaos.reader import SidecarReport
-from tests.lab.raftnodes.expected_states import ABSENT
-from tests.lab.raftnodes.fault_kinds import NODES
 
 GAP: Final = 2.5
 """Seconds without an answer after which a sidecar counts as silent."""

@@ -14,11 +14,11 @@ from typing import Final
 
 from msgspec import Struct
 
+from lab.raftnodes.expected_states import ABSENT, Expected, World, changes, expected
+from lab.raftnodes.fault_kinds import NODES, SIDECAR_FAULTS, Fault, Kind
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.demo.receiver import Notification
 from tests.chaos.timeline import Span
-from tests.lab.raftnodes.expected_states import ABSENT, Expected, World, changes, expected
-from tests.lab.raftnodes.fault_kinds import NODES, SIDECAR_FAULTS, Fault, Kind
 
 MARGIN: Final = 2.0
 _RETURN: Final = 1.5

@@ -16,10 +16,10 @@ from urllib.parse import urlsplit
 
 import requests
 
+from lab.network import NamespaceThread, Network
+from lab.programs import find
 from raft_exporter.demo.cluster import Process, ProcessGroup
 from tests.deploy.stack import ROOT, Service
-from tests.lab.network import NamespaceThread, Network
-from tests.lab.programs import find
 
 _SCRIPT: Final = Path(__file__).parent / "root.sh"
 

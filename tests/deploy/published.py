@@ -8,7 +8,7 @@ import subprocess
 from pathlib import Path
 from typing import Any, Final
 
-from tests.lab.programs import find
+from lab.programs import find
 
 _COMPOSE: Final = "github.com/compose-spec/compose-go/v2@v2.16.2"
 _COMPOSE_SUM: Final = "h1:pTp1DqQwJzFd85GzlWsSszKA1ABrV/ySqsClujIcWA8="

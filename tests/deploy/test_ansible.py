@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.lab.machines import booted
-from tests.lab.programs import BUILD, find, need
-from tests.lab.waiting import require, within
+from lab.machines import booted
+from lab.programs import BUILD, find, need
+from lab.waiting import require, within
 from tests.systems.test_getting_started import clusters_on, monitoring, scrape_job, set_up
 
 FOLDER = Path(__file__).parents[2] / "deploy" / "ansible"

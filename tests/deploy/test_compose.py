@@ -9,13 +9,13 @@ import jsonschema
 import pytest
 import yaml
 
+from lab.programs import find, need
 from raft_exporter import config
 from raft_exporter.cli import main
 from raft_exporter.cli.flags import with_flags
 from raft_exporter.config import Config
 from tests.deploy.published import compose_schema
 from tests.deploy.stack import COMPOSE, ROOT, Service, document, services
-from tests.lab.programs import find, need
 
 SERVICES = services()
 SIDECARS = {name: service for name, service in SERVICES.items() if name.startswith("sidecar")}

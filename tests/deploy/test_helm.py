@@ -12,11 +12,11 @@ import kubernetes_validate
 import pytest
 import yaml
 
+from lab.programs import find
 from raft_exporter import __version__, config
 from tests.cli.commands import printed
 from tests.deploy.published import operator_schema
 from tests.deploy.restricted import violations
-from tests.lab.programs import find
 
 pytestmark = pytest.mark.slow
 

@@ -11,11 +11,11 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
+from lab.programs import find
 from raft_exporter import __version__, config
 from raft_exporter.cli import main
 from tests.deploy.published import operator_schema
 from tests.deploy.restricted import violations
-from tests.lab.programs import find
 
 pytestmark = pytest.mark.slow
 

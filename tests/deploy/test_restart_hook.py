@@ -10,10 +10,10 @@ import yaml
 from click.testing import CliRunner
 from msgspec.structs import replace
 
+from lab.programs import find
 from raft_exporter.cli import main
 from raft_exporter.health.advice.restart import RestartAdvice
 from tests.cli.conftest import clock
-from tests.lab.programs import find
 from tests.web.fake_sidecar import TOKEN, FakeSidecar, cluster, member
 
 __all__ = ["clock"]

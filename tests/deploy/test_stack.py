@@ -5,10 +5,10 @@ from typing import Any
 
 import pytest
 
+from lab.network import Network
 from raft_exporter.demo.cluster import until
 from tests.deploy.engine import Container, Engine, program_of
 from tests.deploy.stack import services
-from tests.lab.network import Network
 
 RUN = [service for name, service in services().items() if name != "grafana"]
 pytestmark = pytest.mark.slow

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab.programs import find
+from lab.programs import find
 
 FOLDER = Path(__file__).parents[2] / "deploy" / "systemd"
 NAME = "raft-exporter.service"

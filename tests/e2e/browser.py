@@ -21,7 +21,7 @@ from playwright.sync_api import (
 )
 
 from generators.pictures.camera import CHROMIUM_FLAGS
-from tests.lab.programs import find
+from lab.programs import find
 
 CONNECTION_ERRORS: Final = (
     r"ERR_CONNECTION_REFUSED|ERR_INCOMPLETE_CHUNKED_ENCODING|ERR_EMPTY_RESPONSE|ERR_CONNECTION_RESET"

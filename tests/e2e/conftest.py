@@ -1,7 +1,7 @@
 import pytest
 
+from lab.programs import find
 from tests.e2e.browser import browser, visit  # noqa: F401 - fixtures
-from tests.lab.programs import find
 
 
 @pytest.fixture(scope="session")

@@ -10,14 +10,14 @@ from typing import Final
 
 from msgspec import Struct
 
+from lab.alert_log import AlertLog, ReceivedAlert
+from lab.monitoring import Alerting
+from lab.raftnodes.answers import member_states
+from lab.raftnodes.cluster import Cluster, Settings
 from raft_exporter.demo.cluster import DemoNode, until
 from raft_exporter.runtime.errors import DemoError
 from tests.e2e import accelerated_sidecar
 from tests.e2e.accelerated_sidecar import SPEED
-from tests.lab.alert_log import AlertLog, ReceivedAlert
-from tests.lab.monitoring import Alerting
-from tests.lab.raftnodes.answers import member_states
-from tests.lab.raftnodes.cluster import Cluster, Settings
 
 _SOURCES: Final = 'raft_exporter_source_up{source="observer"} == 1'
 

@@ -9,10 +9,10 @@ import time
 
 import pytest
 
+from lab.alert_log import ReceivedAlert
+from lab.raftnodes.cluster import Settings
 from tests.e2e.accelerated_sidecar import SPEED
 from tests.e2e.runner import AT_RISK, Scenario, run_scenarios
-from tests.lab.alert_log import ReceivedAlert
-from tests.lab.raftnodes.cluster import Settings
 
 pytestmark = pytest.mark.slow
 

@@ -7,12 +7,12 @@ import pytest
 import requests
 from msgspec import Struct
 
+from lab.monitoring import Monitoring
+from lab.raftnodes.namespace_cluster import NamespaceCluster
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.monitoring import Watch
 from tests.e2e.runner import TIMEOUT
 from tests.grafana.queries import load, names, queries
-from tests.lab.monitoring import Monitoring
-from tests.lab.raftnodes.namespace_cluster import NamespaceCluster
 
 pytestmark = pytest.mark.part("other")
 

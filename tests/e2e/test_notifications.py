@@ -4,15 +4,15 @@ import pytest
 import requests
 from msgspec.structs import replace
 
+from lab.alert_log import ReceivedAlert
+from lab.home import QUICK
+from lab.monitoring import Alerting
+from lab.raftnodes.cluster import Cluster
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.ports import free_ports
 from tests.e2e.accelerated_sidecar import SPEED
 from tests.e2e.runner import TIMEOUT
 from tests.integration.scrape import until_healthy
-from tests.lab.alert_log import ReceivedAlert
-from tests.lab.home import QUICK
-from tests.lab.monitoring import Alerting
-from tests.lab.raftnodes.cluster import Cluster
 
 pytestmark = pytest.mark.slow
 

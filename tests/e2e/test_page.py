@@ -7,6 +7,7 @@ from contextlib import ExitStack, contextmanager
 import pytest
 from playwright.sync_api import expect
 
+from lab.raftnodes.cluster import Settings
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.cluster import TOKEN, until
 from raft_exporter.web.page import POLICY
@@ -17,7 +18,6 @@ from tests.e2e.browser import (
     set_visibility,
     wait_for_updates,
 )
-from tests.lab.raftnodes.cluster import Settings
 
 pytestmark = pytest.mark.slow
 

@@ -2,10 +2,10 @@
 
 import pytest
 
+from lab.alert_log import ReceivedAlert
+from lab.raftnodes.namespace_cluster import NamespaceCluster
 from raft_exporter.demo.cluster import until
 from tests.e2e.runner import TIMEOUT
-from tests.lab.alert_log import ReceivedAlert
-from tests.lab.raftnodes.namespace_cluster import NamespaceCluster
 
 pytestmark = pytest.mark.slow
 

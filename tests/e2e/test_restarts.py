@@ -2,8 +2,8 @@
 
 import pytest
 
+from lab.raftnodes.cluster import Settings
 from tests.e2e.runner import AT_RISK, Scenario, run_scenarios
-from tests.lab.raftnodes.cluster import Settings
 
 pytestmark = pytest.mark.slow
 

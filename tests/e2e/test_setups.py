@@ -11,14 +11,14 @@ import pytest
 import requests
 import yaml
 
+from lab.monitoring import ADDED_LABEL, Monitoring, with_added_label
+from lab.programs import find
+from lab.raftnodes.answers import metrics_text
+from lab.raftnodes.cluster import Cluster, Settings
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.monitoring import Watch, shipped_rules
 from raft_exporter.demo.receiver import Receiver
 from tests.e2e.runner import TIMEOUT
-from tests.lab.monitoring import ADDED_LABEL, Monitoring, with_added_label
-from tests.lab.programs import find
-from tests.lab.raftnodes.answers import metrics_text
-from tests.lab.raftnodes.cluster import Cluster, Settings
 
 pytestmark = pytest.mark.slow
 

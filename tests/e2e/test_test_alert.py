@@ -4,6 +4,11 @@ import pytest
 import requests
 import yaml
 
+from lab.acceleration import accelerated
+from lab.home import QUICK
+from lab.programs import find
+from lab.raftnodes.answers import member_states
+from lab.raftnodes.cluster import Cluster
 from raft_exporter.demo.cluster import TOKEN, Process, until
 from raft_exporter.demo.monitoring import Watch, prometheus_config, shipped_rules
 from raft_exporter.demo.ports import free_ports
@@ -12,11 +17,6 @@ from tests.cli.commands import run
 from tests.e2e.accelerated_sidecar import SPEED
 from tests.e2e.runner import TIMEOUT
 from tests.integration.scrape import until_healthy
-from tests.lab.acceleration import accelerated
-from tests.lab.home import QUICK
-from tests.lab.programs import find
-from tests.lab.raftnodes.answers import member_states
-from tests.lab.raftnodes.cluster import Cluster
 
 pytestmark = pytest.mark.slow
 

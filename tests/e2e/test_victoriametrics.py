@@ -13,13 +13,13 @@ import yaml
 from click.testing import CliRunner
 from prometheus_client.parser import text_string_to_metric_families
 
+from lab.programs import find
 from raft_exporter.cli import main
 from raft_exporter.demo.cluster import Process, ProcessGroup, until
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.views.exposition import Exposition
 from tests.cluster.story import N1, N2, N3, Story, answered, leading, probe, refused, status
-from tests.lab.programs import find
 
 pytestmark = pytest.mark.slow
 

@@ -17,23 +17,24 @@ from pathlib import Path
 import click
 from msgspec.structs import replace
 
+from lab.judges import judge
+from lab.judges.history import RESTART_TIME, History, Step
+from lab.programs import MissingError, find
+from lab.servers.cluster import THIS_CHECKOUT, on_own_hosts
+from lab.servers.systems import SYSTEMS
+from lab.servers.variants import VARIANTS, chosen_variant, variants_of
+from lab.timeline import Timeline
+from lab.writer import Writer
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.runtime.errors import DemoError
-from tests.exam import judge, month, shapes, steps
+from tests.exam import month, shapes, steps
 from tests.exam.examination import Examination, require_examination
-from tests.exam.history import RESTART_TIME, History, Step
 from tests.exam.monitor import Monitor
 from tests.exam.other_rules.cases import INCIDENTS
 from tests.exam.other_rules.server_metrics import CONSUL_EXPORTER
 from tests.exam.other_rules.trial import Trial
 from tests.exam.post_mortem import compare_report
 from tests.exam.recovery import UnrecoveredError
-from tests.lab.programs import MissingError, find
-from tests.lab.servers.cluster import THIS_CHECKOUT, on_own_hosts
-from tests.lab.servers.systems import SYSTEMS
-from tests.lab.servers.variants import VARIANTS, chosen_variant, variants_of
-from tests.lab.timeline import Timeline
-from tests.lab.writer import Writer
 
 _STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 _STEP_ERRORS = (DemoError, OSError, subprocess.SubprocessError)

@@ -3,12 +3,13 @@
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.exam import faults, judge
+from lab.faults import RESET, closed_ports, firewall, hung_api
+from lab.judges import judge
+from lab.network import SIDECAR_PORT
+from lab.waiting import require, within
+from tests.exam import faults
 from tests.exam.examination import names
 from tests.exam.outages import outage, shrink_to_one
-from tests.lab.faults import RESET, closed_ports, firewall, hung_api
-from tests.lab.network import SIDECAR_PORT
-from tests.lab.waiting import require, within
 
 _NOTICED = 25.0
 """Seconds after which the sidecars have confirmed a fault."""

@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 
 import requests
 
+from lab.servers.server import host_of
 from raft_exporter.runtime.errors import DemoError
-from tests.lab.servers.server import host_of
 
 _PATIENCE = 2.0
 _INDEXES = ("term", "last_log_index", "commit_index", "applied_index", "last_snapshot_index")

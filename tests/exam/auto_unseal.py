@@ -2,9 +2,9 @@
 
 import time
 
+from lab.faults import RESET, seal
+from lab.waiting import within
 from tests.exam.outages import outage
-from tests.lab.faults import RESET, seal
-from tests.lab.waiting import within
 
 _NOTICED = 40.0
 """Seconds from a failed use of the seal until all sidecars know of it. OpenBao's gauge is read every 30 s."""

@@ -5,13 +5,13 @@ import re
 import time
 from contextlib import contextmanager
 
+from lab.faults import FROM_SERVERS, RESET, firewall, together
+from lab.judges import judge
+from lab.timeline import Span
+from lab.waiting import require
 from raft_exporter.demo.openbao import start_together
-from tests.exam import judge
 from tests.exam.examination import names
 from tests.exam.outages import outage, rejoin
-from tests.lab.faults import FROM_SERVERS, RESET, firewall, together
-from tests.lab.timeline import Span
-from tests.lab.waiting import require
 
 _MOST = "Most servers can't forward requests.*The leader itself works"
 _CLOSED_PORT = 8199

@@ -6,11 +6,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 from prometheus_client.parser import text_string_to_metric_families
 
+from lab.timeline import Span
 from raft_exporter.sources.node_api.adapter import Condition
 from tests.exam import answers
 from tests.exam.claimed import adapter_of, is_met
 from tests.exam.numbers import Look, Moment, Scrape, untrue
-from tests.lab.timeline import Span
 
 LATE = 45.0
 """Seconds for which a number may be late. The sidecar sends its rarest request every 30 s."""

@@ -2,13 +2,13 @@
 
 import time
 
+from lab.faults import failing_snapshots, raft_ports_cut, slow_entries
+from lab.timeline import Span
+from lab.waiting import require
+from lab.writer import importing
 from tests.exam import faults
 from tests.exam.outages import outage
 from tests.exam.recovery import UnrecoveredError
-from tests.lab.faults import failing_snapshots, raft_ports_cut, slow_entries
-from tests.lab.timeline import Span
-from tests.lab.waiting import require
-from tests.lab.writer import importing
 
 _USUAL_COMMITS = 330.0
 """Seconds after which a sidecar knows the usual time of a commit."""

@@ -3,9 +3,9 @@
 import time
 from contextlib import contextmanager
 
-from tests.exam import emergencies
+from lab.judges import emergencies
+from lab.waiting import require
 from tests.exam.examination import recorded
-from tests.lab.waiting import require
 
 _WATCHED_FOR = 70.0
 """Seconds. A page that loses its reason keeps firing for up to a minute."""

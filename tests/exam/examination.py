@@ -6,15 +6,15 @@ import time
 from contextlib import contextmanager
 from math import inf
 
-from tests.exam import emergencies, judge
+from lab.judges import emergencies, judge
+from lab.judges.history import Promise, Readback, Rule
+from lab.programs import find
+from lab.servers.cluster import require_hosts
+from lab.timeline import Span
+from lab.waiting import PATIENCE, require, within
 from tests.exam.claimed import checks_of
 from tests.exam.comparison import Comparison
-from tests.exam.history import Promise, Readback, Rule
 from tests.exam.plan import read_plan
-from tests.lab.programs import find
-from tests.lab.servers.cluster import require_hosts
-from tests.lab.timeline import Span
-from tests.lab.waiting import PATIENCE, require, within
 
 _LAST_WRITES = 40
 _ALERT_LATENCY = 12.0

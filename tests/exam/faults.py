@@ -6,13 +6,7 @@ import signal
 import time
 from contextlib import ExitStack
 
-from raft_exporter.cluster.quorum import majority
-from tests.exam import judge
-from tests.exam.disturbances import disturb
-from tests.exam.examination import names, recorded
-from tests.exam.history import Rule
-from tests.exam.routine import replace_hosts
-from tests.lab.faults import (
+from lab.faults import (
     cut_between,
     entries_lost,
     failing_snapshots,
@@ -27,9 +21,15 @@ from tests.lab.faults import (
     token_expiring,
     token_revoked,
 )
-from tests.lab.network import SIDECAR_PORT
-from tests.lab.timeline import Span
-from tests.lab.waiting import require, within
+from lab.judges import judge
+from lab.judges.history import Rule
+from lab.network import SIDECAR_PORT
+from lab.timeline import Span
+from lab.waiting import require, within
+from raft_exporter.cluster.quorum import majority
+from tests.exam.disturbances import disturb
+from tests.exam.examination import names, recorded
+from tests.exam.routine import replace_hosts
 
 _NOTIFIED_WITHIN = 150.0
 """Seconds. The slowest alerts of these faults need a minute."""

@@ -9,10 +9,10 @@ import uuid
 from contextlib import contextmanager
 from datetime import timedelta
 
-from tests.exam import judge
+from lab.faults import SERVERS_GROUP
+from lab.judges import judge
+from lab.waiting import PATIENCE, require
 from tests.exam.outages import outage, rejoin
-from tests.lab.faults import SERVERS_GROUP
-from tests.lab.waiting import PATIENCE, require
 
 
 def _renew(exam, server):

@@ -3,11 +3,12 @@
 import time
 from contextlib import contextmanager
 
-from tests.exam import disturbances, judge
-from tests.exam.emergencies import AT_RISK, DELIVERY, ongoing
+from lab.faults import closed_ports
+from lab.judges import judge
+from lab.judges.emergencies import AT_RISK, DELIVERY, ongoing
+from lab.waiting import require
+from tests.exam import disturbances
 from tests.exam.examination import names, recorded
-from tests.lab.faults import closed_ports
-from tests.lab.waiting import require
 
 _FORGOTTEN_WITHIN = 130.0
 """Seconds in which the last report of a dead sidecar expires, and an alert without a reason ends."""

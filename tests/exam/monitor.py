@@ -13,16 +13,16 @@ from math import inf
 import requests
 import yaml
 
+from lab.judges.claims import contradictions, denies_writes
+from lab.judges.history import Alert, Message, Poll
+from lab.monitoring import Alerting
+from lab.programs import ENDS_WITH_PARENT
+from lab.servers.variants import EXAMPLES
+from lab.timeline import Span
+from lab.waiting import require
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.runtime.errors import DemoError
-from tests.exam.claims import contradictions, denies_writes
-from tests.exam.history import Alert, Message, Poll
 from tests.exam.raft_logs import RaftLogs
-from tests.lab.monitoring import Alerting
-from tests.lab.programs import ENDS_WITH_PARENT
-from tests.lab.servers.variants import EXAMPLES
-from tests.lab.timeline import Span
-from tests.lab.waiting import require
 
 _INTERVAL = 2.0
 

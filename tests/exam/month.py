@@ -1,7 +1,7 @@
 """A month in an hour, or a day: routine work sends nothing, and each incident sends one notification."""
 
+from lab.judges.needed import COUNTING, PAUSE
 from tests.exam.examination import Examination
-from tests.exam.needed import COUNTING, PAUSE
 
 _ROUTINE = (
     "unannounced-restarts",

@@ -3,10 +3,11 @@
 import time
 from contextlib import contextmanager
 
-from tests.exam import faults, judge, unannounced
+from lab.judges import judge
+from lab.timeline import Span
+from lab.waiting import PATIENCE, require, within
+from tests.exam import faults, unannounced
 from tests.exam.examination import recorded
-from tests.lab.timeline import Span
-from tests.lab.waiting import PATIENCE, require, within
 
 _WATCHED_FOR = 70.0
 """Seconds after the work. A ticket that loses its reason keeps firing for a minute."""

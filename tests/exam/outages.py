@@ -10,17 +10,18 @@ from math import inf
 
 import yaml
 
+from lab import stepped_clock
+from lab.faults import FROM_SERVERS, entries_lost, firewall, slow_entries, together
+from lab.judges import judge
+from lab.judges.history import Rule
+from lab.servers.openbao import AUDIT_LOG
+from lab.timeline import Span
+from lab.waiting import require, within
+from lab.writer import fill, importing
 from raft_exporter.demo.cluster import Process
 from raft_exporter.demo.openbao import start_together
-from tests.exam import faults, judge, routine
+from tests.exam import faults, routine
 from tests.exam.examination import names
-from tests.exam.history import Rule
-from tests.lab import stepped_clock
-from tests.lab.faults import FROM_SERVERS, entries_lost, firewall, slow_entries, together
-from tests.lab.servers.openbao import AUDIT_LOG
-from tests.lab.timeline import Span
-from tests.lab.waiting import require, within
-from tests.lab.writer import fill, importing
 
 _NAMED_WITHIN = 200.0
 """Seconds. A member gets 90 s to catch up, and some causes must last for a minute."""

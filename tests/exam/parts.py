@@ -7,11 +7,11 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from lab.judges.judge import FLAPS
+from lab.servers.systems import SYSTEMS
+from lab.servers.variants import VARIANTS, variants_of
 from tests.exam import claimed, shapes
-from tests.exam.judge import FLAPS
 from tests.exam.steps import STEPS
-from tests.lab.servers.systems import SYSTEMS
-from tests.lab.servers.variants import VARIANTS, variants_of
 
 PER_CLUSTER = 3
 """A step takes about four minutes, and the start of a cluster one more."""

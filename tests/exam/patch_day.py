@@ -5,9 +5,9 @@ import shlex
 import time
 from pathlib import Path
 
-from tests.exam import judge
-from tests.lab.timeline import Span
-from tests.lab.waiting import within
+from lab.judges import judge
+from lab.timeline import Span
+from lab.waiting import within
 
 _PAGE = Path(__file__).parents[2] / "docs" / "operations.md"
 _BOOT = 25.0

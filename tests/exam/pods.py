@@ -5,12 +5,12 @@ import shutil
 import time
 from contextlib import ExitStack, contextmanager
 
-from tests.exam import judge
+from lab.judges import judge
+from lab.network import SIDECAR_PORT
+from lab.programs import with_host_name
+from lab.waiting import require, within
 from tests.exam.half_working import hosts_file
 from tests.exam.outages import rejoin
-from tests.lab.network import SIDECAR_PORT
-from tests.lab.programs import with_host_name
-from tests.lab.waiting import require, within
 
 _PENDING = 12.0
 _SEALED = 5.0

@@ -4,8 +4,8 @@ import re
 from datetime import datetime
 from math import inf
 
+from lab.judges.emergencies import RESOLUTION
 from raft_exporter.health.verdict.write_history import union, without
-from tests.exam.emergencies import RESOLUTION
 
 _LONG_PAUSE = 10.0
 _ROUNDING = 2.0

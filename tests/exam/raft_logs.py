@@ -8,8 +8,8 @@ import time
 from collections import defaultdict, deque
 from contextlib import suppress
 
+from lab.judges.history import Replication
 from raft_exporter.runtime.errors import DemoError
-from tests.exam.history import Replication
 
 _LOG_FILES = ("**/raft.db", "**/wal/*.wal")
 _PARTIAL_SNAPSHOTS = "**/*snapshots/*.tmp"

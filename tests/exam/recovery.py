@@ -4,12 +4,12 @@ import json
 import time
 from pathlib import Path
 
+from lab.judges.history import Rule
+from lab.timeline import Span
+from lab.waiting import within
 from tests.exam import faults
 from tests.exam.examination import names
-from tests.exam.history import Rule
 from tests.exam.plan import read_plan
-from tests.lab.timeline import Span
-from tests.lab.waiting import within
 
 
 class UnrecoveredError(Exception):

@@ -10,8 +10,8 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
+from lab.timeline import Span
 from raft_exporter.runtime.errors import DemoError
-from tests.lab.timeline import Span
 
 _PAGE = Path(__file__).parents[2] / "docs" / "operations.md"
 _LONGEST_WAIT = 120.0

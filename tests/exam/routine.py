@@ -6,16 +6,16 @@ import threading
 import time
 from contextlib import ExitStack, contextmanager, suppress
 
+from lab.faults import slow_entries
+from lab.judges.history import Rule
+from lab.judges.judge import ALERT_DELAY, CATCH_UP, GRACE
+from lab.servers.openbao import AUDIT_LOG
+from lab.servers.server import SNAPSHOT_INTERVAL, SNAPSHOT_THRESHOLD, TRAILING_LOGS
+from lab.timeline import Span
+from lab.waiting import require, within
+from lab.writer import fill, importing
 from raft_exporter.runtime.errors import DemoError
 from tests.exam.examination import names
-from tests.exam.history import Rule
-from tests.exam.judge import ALERT_DELAY, CATCH_UP, GRACE
-from tests.lab.faults import slow_entries
-from tests.lab.servers.openbao import AUDIT_LOG
-from tests.lab.servers.server import SNAPSHOT_INTERVAL, SNAPSHOT_THRESHOLD, TRAILING_LOGS
-from tests.lab.timeline import Span
-from tests.lab.waiting import require, within
-from tests.lab.writer import fill, importing
 
 _LARGE = 50_000
 """Bytes of a large value. Nomad allows 64 KiB."""

@@ -6,10 +6,10 @@ from itertools import product
 import msgspec
 from msgspec.structs import asdict, replace
 
+from lab.judges.history import SCRAPE_INTERVAL
+from lab.servers.systems import OLDEST, SYSTEMS, server_class
+from lab.servers.variants import VARIANTS
 from tests.exam import steps
-from tests.exam.history import SCRAPE_INTERVAL
-from tests.lab.servers.systems import OLDEST, SYSTEMS, server_class
-from tests.lab.servers.variants import VARIANTS
 
 _VOTERS = (3, 3, 3, 4, 5, 6)
 _SCRAPE_INTERVALS = (5, 5, 5, 15, 15, 60)

@@ -5,6 +5,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import zip_longest
 
+from lab.judges import judge
 from tests.exam import (
     advice,
     auto_unseal,
@@ -14,7 +15,6 @@ from tests.exam import (
     faults,
     half_working,
     incidents,
-    judge,
     open_tickets,
     outages,
     pods,

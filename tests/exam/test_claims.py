@@ -1,10 +1,10 @@
 """The rule that no text contradicts the evidence, and the page for writes that fail through most servers."""
 
+from lab.judges.claims import contradictions, denies_writes
+from lab.judges.history import Replication, Rule
+from lab.timeline import Span
 from tests.cluster.story import examples
-from tests.exam.claims import contradictions, denies_writes
-from tests.exam.history import Replication, Rule
 from tests.exam.test_judge import SERVERS, broken, history, page
-from tests.lab.timeline import Span
 
 NO_LEADER = "The cluster has no leader. No writes are possible."
 LOST = "The cluster needs 2 of its 3 voters, and has 1."

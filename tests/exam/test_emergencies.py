@@ -5,12 +5,12 @@ from types import SimpleNamespace
 
 import pytest
 
-from tests.exam.emergencies import ongoing
-from tests.exam.history import Alert, Poll, Replication, Rule
-from tests.exam.judge import violations
+from lab.judges.emergencies import ongoing
+from lab.judges.history import Alert, Poll, Replication, Rule
+from lab.judges.judge import violations
+from lab.timeline import Span
 from tests.exam.raft_logs import RaftLogs
 from tests.exam.test_judge import END, SERVERS, broken, history, page, ticket
-from tests.lab.timeline import Span
 
 FIVE = (*SERVERS, "n4", "n5")
 NO_PAGE, GAP = [Rule.PAGE_FOLLOWS], [Rule.PAGE_STAYS]

@@ -8,9 +8,9 @@ import sys
 
 import pytest
 
+from lab.programs import ENDS_WITH_PARENT
 from tests.exam.examination import require_examination
 from tests.exam.parts import PARTS
-from tests.lab.programs import ENDS_WITH_PARENT
 
 CASES = [pytest.param(case, marks=pytest.mark.part(name)) for name, cases in PARTS.items() for case in cases]
 

@@ -5,11 +5,11 @@ from pathlib import Path
 
 import pytest
 
+from lab.judges.history import Alert, History, Promise, Readback, Replication, Rule, Step
+from lab.judges.judge import CLAIMS_OF_NO_WRITES, violations
+from lab.timeline import Span
+from lab.writer import Write
 from raft_exporter.health.checks.check import NO_WRITES
-from tests.exam.history import Alert, History, Promise, Readback, Replication, Rule, Step
-from tests.exam.judge import CLAIMS_OF_NO_WRITES, violations
-from tests.lab.timeline import Span
-from tests.lab.writer import Write
 
 SERVERS = ("n1", "n2", "n3")
 END = 1500

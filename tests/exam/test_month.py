@@ -5,11 +5,11 @@ import random
 import pytest
 from msgspec.structs import replace
 
+from lab.judges.history import History, Message, Step
+from lab.servers.systems import OLDEST, SYSTEMS
+from lab.servers.variants import VARIANTS
 from tests.exam import month
-from tests.exam.history import History, Message, Step
 from tests.exam.steps import STEPS, possible
-from tests.lab.servers.systems import OLDEST, SYSTEMS
-from tests.lab.servers.variants import VARIANTS
 
 
 @pytest.mark.parametrize("system", ["vault", "consul", "nomad"])

@@ -3,11 +3,11 @@
 from dataclasses import replace
 from math import inf
 
+from lab.judges.history import Alert, Poll, Rule
+from lab.judges.judge import violations
+from lab.timeline import Span
 from tests.cluster.story import examples
-from tests.exam.history import Alert, Poll, Rule
-from tests.exam.judge import violations
 from tests.exam.test_judge import history, page, ticket
-from tests.lab.timeline import Span
 
 AT_RISK, LOST, OFFLINE = "RaftQuorumAtRisk", "RaftQuorumLost", "RaftPeerOffline"
 DOWN = [Span("n1", 60, 190)]

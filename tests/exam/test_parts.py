@@ -6,11 +6,11 @@ from pathlib import Path
 import pytest
 
 from generators.reference.checks_table import PAGE, table
+from lab.servers.systems import SYSTEMS
 from raft_exporter.sources.node_api.adapter import Condition
 from tests.exam import claimed, shapes
 from tests.exam.parts import PARTS, SHORT
 from tests.exam.steps import STEPS
-from tests.lab.servers.systems import SYSTEMS
 
 CASES = [case for cases in PARTS.values() for case in cases]
 README = " ".join((Path(__file__).parents[2] / "README.md").read_text().split())

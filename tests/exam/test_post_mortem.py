@@ -2,11 +2,11 @@
 
 import pytest
 
+from lab.judges.history import History
+from lab.writer import Write
 from raft_exporter.health.verdict.write_history import WritePeriod
 from raft_exporter.views.incident import report
-from tests.exam.history import History
 from tests.exam.post_mortem import mistakes
-from tests.lab.writer import Write
 
 
 @pytest.mark.parametrize(

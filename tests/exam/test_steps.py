@@ -6,13 +6,13 @@ from types import SimpleNamespace
 import pytest
 import yaml
 
-from tests.exam.history import History
+from lab.judges.history import History
+from lab.servers import getting_started
+from lab.servers.systems import SYSTEMS
+from lab.servers.variants import VARIANTS, variants_of
+from lab.timeline import Span
 from tests.exam.rolling_restart import script
 from tests.exam.steps import STEPS, possible, shuffled, take_next
-from tests.lab.servers import getting_started
-from tests.lab.servers.systems import SYSTEMS
-from tests.lab.servers.variants import VARIANTS, variants_of
-from tests.lab.timeline import Span
 
 
 def order(seed):

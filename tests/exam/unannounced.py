@@ -2,8 +2,8 @@
 
 import time
 
-from tests.exam.judge import CATCH_UP
-from tests.lab.faults import isolated
+from lab.faults import isolated
+from lab.judges.judge import CATCH_UP
 
 _AWAY = 22
 """Seconds. Without a restart time, this pages."""

@@ -10,9 +10,9 @@ from typing import NamedTuple
 import pytest
 
 from grafana.states import ALL_ONLINE, CRITICAL_TOLERANCE, ISOLATED, NO_DATA, STATE_NUMBERS, UNKNOWN_WRITES
+from lab.programs import find
 from raft_exporter.health.checks import BY_NAME
 from tests.grafana.queries import load, queries
-from tests.lab.programs import find
 
 pytestmark = pytest.mark.slow  # they need promtool
 

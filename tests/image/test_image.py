@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 import requests
 
+from lab.programs import find
 from raft_exporter import __version__
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.ports import free_ports
 from tests.image.engine import IMAGE, Engine, create_base
-from tests.lab.programs import find
 
 pytestmark = pytest.mark.slow
 

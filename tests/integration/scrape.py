@@ -11,11 +11,11 @@ import requests
 from prometheus_client.parser import text_string_to_metric_families
 from prometheus_client.samples import Sample
 
+from lab.raftnodes.answers import metrics_text
+from lab.raftnodes.cluster import Cluster
 from raft_exporter.demo.cluster import SidecarProcess, until
 from raft_exporter.runtime.errors import DemoError
 from raft_exporter.views.cluster_view import ClusterView, MemberView
-from tests.lab.raftnodes.answers import metrics_text
-from tests.lab.raftnodes.cluster import Cluster
 
 _K = TypeVar("_K")
 _T = TypeVar("_T")

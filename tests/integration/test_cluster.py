@@ -2,9 +2,9 @@
 
 import pytest
 
+from lab.raftnodes.cluster import Settings
 from raft_exporter.demo.cluster import until
 from tests.integration.scrape import PATIENCE, scrape, until_healthy, until_probed, until_quorum
-from tests.lab.raftnodes.cluster import Settings
 
 
 @pytest.fixture(scope="module")

@@ -11,10 +11,10 @@ import requests
 from playwright.sync_api import expect
 
 import raft_exporter
+from lab.programs import find
 from raft_exporter.demo.cluster import until
 from tests.e2e.browser import browser, visit  # noqa: F401 - fixtures
 from tests.integration.running_demo import IDS, PATIENCE, Demo, timeline
-from tests.lab.programs import find
 
 ROOT = Path(__file__).parents[2]
 

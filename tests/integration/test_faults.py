@@ -2,8 +2,8 @@
 
 import pytest
 
+from lab.raftnodes.answers import observations_of
 from tests.integration.scrape import scrape, until_healthy, until_probed, until_reason, until_state
-from tests.lab.raftnodes.answers import observations_of
 
 pytestmark = pytest.mark.slow
 

@@ -4,9 +4,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from lab.raftnodes.answers import member_states
+from lab.raftnodes.cluster import Settings
 from tests.integration.scrape import problems, until_each, until_healthy
-from tests.lab.raftnodes.answers import member_states
-from tests.lab.raftnodes.cluster import Settings
 
 
 def until_problems(cluster, **expected):

@@ -2,9 +2,9 @@
 
 import pytest
 
+from lab.raftnodes.cluster import Settings
 from raft_exporter.cluster.reports import MAX_REPORTERS
 from tests.integration.scrape import until_healthy, until_reason, until_state
-from tests.lab.raftnodes.cluster import Settings
 
 _SIZE = MAX_REPORTERS + 2
 

@@ -5,12 +5,12 @@ import socket
 import pytest
 from msgspec.structs import replace
 
+from lab.home import QUICK
+from lab.raftnodes.cluster import Settings
 from raft_exporter.demo.cluster import until
 from tests.integration.kernel import connections, connections_of
 from tests.integration.observer_lines import hello, observation
 from tests.integration.scrape import PATIENCE, scrape, try_scrape, until_healthy, until_probed, until_state
-from tests.lab.home import QUICK
-from tests.lab.raftnodes.cluster import Settings
 
 pytestmark = pytest.mark.slow
 

@@ -13,6 +13,7 @@ import msgpack
 import pytest
 from click.testing import CliRunner
 
+from lab.programs import find, need
 from raft_exporter.cli import main
 from raft_exporter.demo.cluster import until
 from raft_exporter.sources.probe.wire import PROBE
@@ -20,7 +21,6 @@ from tests.integration.kernel import open_files
 from tests.integration.observer_lines import hello
 from tests.integration.scrape import PATIENCE, Scrape
 from tests.integration.standalone_sidecar import StandaloneSidecar
-from tests.lab.programs import find, need
 
 WRONG_CLOCK = """
 import signal, time

@@ -15,14 +15,14 @@ from contextlib import contextmanager, suppress
 import pytest
 from click.testing import CliRunner
 
+from lab.faults import seal
+from lab.raftnodes.cluster import Settings
 from raft_exporter.cli import main
 from raft_exporter.demo.cluster import TOKEN, SidecarProcess, until
 from raft_exporter.demo.openbao import OpenBaoWithSidecars
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import ClientError, DemoError
 from tests.integration.scrape import PATIENCE, until_state
-from tests.lab.faults import seal
-from tests.lab.raftnodes.cluster import Settings
 
 pytestmark = pytest.mark.slow
 

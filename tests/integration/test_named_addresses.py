@@ -5,9 +5,9 @@ from contextlib import closing
 import pytest
 from msgspec.structs import replace
 
+from lab.home import QUICK, Home
 from raft_exporter.demo.cluster import until
 from tests.integration.scrape import PATIENCE, problems, until_each, until_healthy, until_reason
-from tests.lab.home import QUICK, Home
 
 pytestmark = pytest.mark.slow
 

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 import requests
 
+from lab.programs import find
 from raft_exporter import config
 from raft_exporter.demo.cluster import TOKEN, Process, until
 from raft_exporter.demo.ports import free_ports
@@ -19,7 +20,6 @@ from raft_exporter.views.metrics import METRICS
 from raft_exporter.web.client import SidecarClient
 from tests.integration.running_demo import Demo, timeline
 from tests.integration.scrape import PATIENCE, until_healthy
-from tests.lab.programs import find
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGES = ("README.md", "docs/troubleshooting.md", "docs/configuration.md")

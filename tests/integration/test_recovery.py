@@ -8,11 +8,11 @@ import sys
 
 import pytest
 
+from lab.raftnodes.answers import member_states
+from lab.raftnodes.cluster import Settings
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.openbao import OpenBaoWithSidecars
 from tests.integration.scrape import until_healthy
-from tests.lab.raftnodes.answers import member_states
-from tests.lab.raftnodes.cluster import Settings
 
 
 def plan(sidecar):

@@ -8,9 +8,9 @@ from contextlib import closing
 import msgspec
 import pytest
 
+from lab.raftnodes.answers import member_states
 from raft_exporter.demo.cluster import until
 from tests.integration.scrape import PATIENCE, member, scrape, until_healthy, until_state
-from tests.lab.raftnodes.answers import member_states
 
 pytestmark = pytest.mark.slow
 

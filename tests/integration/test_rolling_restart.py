@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
+from lab.raftnodes.cluster import Settings
 from raft_exporter.cli.safe_to_restart import next_advice, wait_until_safe
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.writer import Writer
 from tests.integration.scrape import PATIENCE, until_healthy, until_state
-from tests.lab.raftnodes.cluster import Settings
 
 pytestmark = pytest.mark.slow
 

@@ -11,6 +11,9 @@ import msgpack
 import pytest
 from msgspec.structs import replace
 
+from lab.home import QUICK
+from lab.raftnodes.answers import observations_of
+from lab.raftnodes.cluster import Settings
 from raft_exporter.cluster.evidence import Outcome
 from raft_exporter.demo.cluster import until
 from raft_exporter.sources.probe.raft_probe import RaftConnection, RaftProber
@@ -19,9 +22,6 @@ from raft_exporter.sources.probe.wire import PROBE
 from tests import waiting
 from tests.integration.scrape import PATIENCE, scrape, until_healthy
 from tests.integration.standalone_sidecar import StandaloneSidecar
-from tests.lab.home import QUICK
-from tests.lab.raftnodes.answers import observations_of
-from tests.lab.raftnodes.cluster import Settings
 
 pytestmark = pytest.mark.slow
 

@@ -6,11 +6,11 @@ import pytest
 import requests
 import yaml
 
+from lab.monitoring import Monitoring
+from lab.programs import find
 from raft_exporter.demo.cluster import SidecarProcess, until
 from raft_exporter.demo.monitoring import Watch
 from tests.integration.scrape import PATIENCE, Scrape
-from tests.lab.monitoring import Monitoring
-from tests.lab.programs import find
 
 pytestmark = pytest.mark.slow
 

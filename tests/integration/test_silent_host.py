@@ -2,11 +2,11 @@
 
 import pytest
 
+from lab.network import Network, inside
+from lab.raftnodes.switched_network import SwitchedNetwork
 from raft_exporter.demo.cluster import DemoNode
 from tests.integration.scrape import until_probed, until_reason, until_state
 from tests.integration.standalone_sidecar import StandaloneSidecar
-from tests.lab.network import Network, inside
-from tests.lab.raftnodes.switched_network import SwitchedNetwork
 
 pytestmark = pytest.mark.slow
 

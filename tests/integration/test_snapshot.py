@@ -3,9 +3,9 @@
 import pytest
 from msgspec.structs import replace
 
+from lab.home import QUICK
 from raft_exporter.demo.cluster import until
 from tests.integration.scrape import PATIENCE, member, until_each, until_healthy, until_probed, until_reason
-from tests.lab.home import QUICK
 
 pytestmark = pytest.mark.slow
 

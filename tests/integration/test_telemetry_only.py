@@ -7,10 +7,10 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from lab.home import QUICK
 from raft_exporter.demo.cluster import SidecarProcess, until
 from raft_exporter.demo.ports import free_ports
 from tests.integration.scrape import PATIENCE, problems, scrape, until_each, until_probed, until_state
-from tests.lab.home import QUICK
 
 pytestmark = pytest.mark.slow
 

@@ -4,11 +4,11 @@ import math
 
 import pytest
 
+from lab.home import QUICK
+from lab.raftnodes.cluster import Cluster
 from raft_exporter.demo.cluster import SidecarProcess
 from raft_exporter.demo.ports import free_ports
 from tests.integration.scrape import try_scrape, until_each, until_quorum, until_state
-from tests.lab.home import QUICK
-from tests.lab.raftnodes.cluster import Cluster
 
 
 @pytest.fixture(scope="module")

@@ -9,13 +9,13 @@ from pathlib import Path
 
 import pytest
 
+from lab.disk import Disk, require_disks
 from raft_exporter.demo.cluster import until
-from tests.lab.disk import Disk, require_disks
 
 FREEZE = """
 import signal, sys
 from pathlib import Path
-from tests.lab.disk import Disk
+from lab.disk import Disk
 
 disk = Disk(Path(sys.argv[1]), mebibytes=16)
 disk.mount()

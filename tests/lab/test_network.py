@@ -5,8 +5,8 @@ from contextlib import ExitStack, suppress
 
 import pytest
 
-from tests.lab.network import Network, inside
-from tests.lab.programs import find
+from lab.network import Network, inside
+from lab.programs import find
 
 pytestmark = pytest.mark.slow
 PORT = 7000

@@ -2,7 +2,7 @@ import time
 
 import pytest
 
-from tests.lab import stepped_clock
+from lab import stepped_clock
 
 
 def test_a_step_changes_only_the_wall_clock_of_the_process(tmp_path, monkeypatch):

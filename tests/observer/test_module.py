@@ -5,8 +5,8 @@ import re
 
 import pytest
 
+from lab.programs import find
 from raft_exporter.cluster.states import Reason
-from tests.lab.programs import find
 from tests.observer.go_module import OBSERVER, ROOT, SERVICE, TAG, heartbeats, run
 
 README = (ROOT / "observer/README.md").read_text()

@@ -1,6 +1,6 @@
 import pytest
 
-from tests.lab.programs import BUILD, find
+from lab.programs import BUILD, find
 from tests.rules.scenario import OLDER, Scenario
 
 SITES = {

@@ -7,12 +7,12 @@ from collections.abc import Mapping
 
 import yaml
 
+from lab.monitoring import ADDED_LABEL, with_added_label
 from raft_exporter import __version__
 from raft_exporter.health.alerts.prometheus_series import Witness
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.runtime.packaged_files import ALERT_FILE, rule_texts
-from tests.lab.monitoring import ADDED_LABEL, with_added_label
 
 OLDER = "0.2.0"
 WITHOUT_DETAILS = "Run raft-exporter health on a host of the cluster."

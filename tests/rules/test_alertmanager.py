@@ -4,10 +4,10 @@ import subprocess
 
 import pytest
 
+from lab.alertmanager_example import CONFIG, MATCHER, SETTINGS, inhibits, matches
+from lab.programs import find
 from raft_exporter.health.alerts.prometheus_series import HELD, OUTAGE_HELD
 from raft_exporter.health.checks import BY_NAME
-from tests.lab.alertmanager_example import CONFIG, MATCHER, SETTINGS, inhibits, matches
-from tests.lab.programs import find
 from tests.rules import rulebook
 
 RECEIVERS = {"critical": "pager", "warning": "ticket", "info": "none"}

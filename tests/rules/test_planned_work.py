@@ -4,13 +4,13 @@ from contextlib import ExitStack
 
 import pytest
 
+from lab.monitoring import WHOLE, Monitoring
+from lab.programs import find
+from lab.raftnodes.cluster import Cluster
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.monitoring import Watch, shipped_rules
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.web.client import Credentials, SidecarClient
-from tests.lab.monitoring import WHOLE, Monitoring
-from tests.lab.programs import find
-from tests.lab.raftnodes.cluster import Cluster
 
 pytestmark = pytest.mark.slow
 

@@ -12,11 +12,11 @@ import pytest
 import requests
 import yaml
 
+from lab.monitoring import Monitoring
+from lab.programs import find
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.monitoring import Watch
 from raft_exporter.runtime.packaged_files import alertmanager_text
-from tests.lab.monitoring import Monitoring
-from tests.lab.programs import find
 
 PATIENCE = 120.0
 RUNBOOK = "http://10.0.0.1:19641/page/runbook.html#raftpeeroffline"

@@ -17,6 +17,7 @@ from pathlib import Path
 
 import pytest
 
+from lab.programs import need
 from raft_exporter.cluster.evidence import Seat
 from raft_exporter.cluster.roster import StoredRoster
 from raft_exporter.config import StoreConfig
@@ -26,7 +27,6 @@ from raft_exporter.storage import database
 from raft_exporter.storage import store as store_module
 from raft_exporter.storage.database import APPLICATION_ID, SCHEMA_VERSION, Stored
 from raft_exporter.storage.store import Store
-from tests.lab.programs import need
 from tests.storage.sidecar import WALL, Sidecar, entry, memory, override, running
 from tests.waiting import until
 

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 from msgspec.structs import astuple
 
+from lab.programs import find
 from raft_exporter.cli import main
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.checks import CHECKS
-from tests.lab.programs import find
 
 ROOT = Path(__file__).parents[2]
 STEPS = [each.step for check in CHECKS for each in (check, *check.causes)]

@@ -8,11 +8,11 @@ from pathlib import Path
 import pytest
 import yaml
 
+from lab.machines import UnitCluster, booted, on_workstation
+from lab.network import inside
+from lab.programs import find
+from lab.waiting import require
 from raft_exporter.demo.receiver import Receiver
-from tests.lab.machines import UnitCluster, booted, on_workstation
-from tests.lab.network import inside
-from tests.lab.programs import find
-from tests.lab.waiting import require
 
 PAGE = (Path(__file__).parents[2] / "docs" / "getting-started.md").read_text()
 INSTALL, SETUP, JOIN, DOCTOR, RULES, RELOAD, TEST_ALERT = re.findall(r"(?ms)^```sh\n(.*?)^```$", PAGE)

@@ -2,15 +2,15 @@
 
 import pytest
 
+from lab.alert_log import FIRED_ONCE
+from lab.monitoring import Alerting
+from lab.servers.cluster import Cluster
+from lab.servers.systems import SYSTEMS
+from lab.servers.variants import EXAMPLE, ONE_LINE
 from raft_exporter.demo.cluster import until
 from raft_exporter.web.client import Credentials, SidecarClient
 from tests.e2e.accelerated_sidecar import SPEED
 from tests.e2e.runner import AT_RISK, TIMEOUT
-from tests.lab.alert_log import FIRED_ONCE
-from tests.lab.monitoring import Alerting
-from tests.lab.servers.cluster import Cluster
-from tests.lab.servers.systems import SYSTEMS
-from tests.lab.servers.variants import EXAMPLE, ONE_LINE
 
 
 @pytest.mark.slow

@@ -9,6 +9,8 @@ from functools import partial
 
 import pytest
 
+from lab.faults import seal
+from lab.raftnodes.answers import member_states
 from raft_exporter.cluster.evidence import NodeIdentity, Role, Suffrage
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.demo.cluster import until
@@ -19,8 +21,6 @@ from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.runtime.packaged_files import openbao_policy
 from raft_exporter.sources.node_api.registry import detect_system
 from tests.integration.scrape import PATIENCE, member, scrape, until_each, until_reason
-from tests.lab.faults import seal
-from tests.lab.raftnodes.answers import member_states
 from tests.systems.openbao_readers import (
     H,
     Reader,

@@ -7,16 +7,16 @@ from contextlib import AsyncExitStack, ExitStack, asynccontextmanager
 import pytest
 from msgspec.structs import replace
 
+from lab.network import Loopback
+from lab.servers.nomad import NomadServer
+from lab.servers.variants import ONE_LINE
+from lab.waiting import PATIENCE
 from raft_exporter.cluster.evidence import Outcome
 from raft_exporter.demo.cluster import until
 from raft_exporter.sources.probe.raft_port import PortProtocol
 from raft_exporter.sources.probe.raft_probe import RaftProber
 from raft_exporter.sources.probe.timing import Timing
 from tests import waiting
-from tests.lab.network import Loopback
-from tests.lab.servers.nomad import NomadServer
-from tests.lab.servers.variants import ONE_LINE
-from tests.lab.waiting import PATIENCE
 from tests.sources.fakes import in_background
 
 pytestmark = pytest.mark.slow

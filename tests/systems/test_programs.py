@@ -12,12 +12,12 @@ from pathlib import Path
 
 import pytest
 
+from lab.disk import Disk, require_disks
+from lab.network import SIDECAR_PORT, Network, inside
+from lab.programs import find
+from lab.servers.described import PROGRAMS, Host
 from raft_exporter.config.programs import PROGRAMS as DESCRIBED
 from raft_exporter.demo.cluster import Process, SidecarProcess, until
-from tests.lab.disk import Disk, require_disks
-from tests.lab.network import SIDECAR_PORT, Network, inside
-from tests.lab.programs import find
-from tests.lab.servers.described import PROGRAMS, Host
 
 PAGE = (Path(__file__).parents[2] / "docs" / "systems.md").read_text()
 COMMANDS = dict(re.findall(r"^raft-exporter run --system (\w+)(.*)", PAGE, re.MULTILINE))

@@ -9,8 +9,8 @@ import pytest
 import trustme
 import yaml
 
-from tests.lab.machines import booted
-from tests.lab.waiting import require
+from lab.machines import booted
+from lab.waiting import require
 from tests.systems.test_getting_started import (
     DOCTOR,
     INSTALL,

@@ -16,15 +16,15 @@ import pytest
 import yaml
 from msgspec.structs import replace
 
+from lab.certificates import Certificates
+from lab.home import Home
+from lab.network import Network, inside
+from lab.programs import find
+from lab.servers.systems import SYSTEMS
+from lab.servers.variants import EXAMPLE, EXAMPLES
 from raft_exporter.demo.cluster import Process, until
 from raft_exporter.demo.receiver import Receiver
 from tests.deploy.test_packages import PACKAGE
-from tests.lab.certificates import Certificates
-from tests.lab.home import Home
-from tests.lab.network import Network, inside
-from tests.lab.programs import find
-from tests.lab.servers.systems import SYSTEMS
-from tests.lab.servers.variants import EXAMPLE, EXAMPLES
 
 ROOT = Path(__file__).parents[2]
 PAGE = (ROOT / "docs" / "getting-started.md").read_text()

@@ -7,11 +7,11 @@ from contextlib import ExitStack, closing
 
 import pytest
 
+from lab.machines import booted, on_workstation, released_package
+from lab.timeline import Timeline
+from lab.waiting import require, within
+from lab.writer import Writer
 from raft_exporter import __version__
-from tests.lab.machines import booted, on_workstation, released_package
-from tests.lab.timeline import Timeline
-from tests.lab.waiting import require, within
-from tests.lab.writer import Writer
 from tests.systems.test_getting_started import (
     INSTALL,
     RELOAD,

@@ -3,8 +3,8 @@ import subprocess
 
 import pytest
 
-from tests.lab.programs import need
-from tests.upgrade.releases import extract
+from lab.commits import extract
+from lab.programs import need
 from tests.upgrade.sidecars import ROOT
 
 

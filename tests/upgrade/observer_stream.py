@@ -10,9 +10,9 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Final
 
+from lab.programs import find
 from raft_exporter.demo.cluster import Process
 from raft_exporter.demo.ports import free_ports
-from tests.lab.programs import find
 
 _NODES: Final = ("n1", "n2", "n3")
 _TIMEOUT: Final = 30.0

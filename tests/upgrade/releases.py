@@ -15,11 +15,12 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
+from lab.commits import extract
 from tests.upgrade import surface
 from tests.upgrade.fake_cluster import LONG, fake_cluster
 from tests.upgrade.observer_stream import record_observer
 from tests.upgrade.raft_ports import PortState
-from tests.upgrade.sidecars import ROOT, H
+from tests.upgrade.sidecars import H
 
 RECORDED: Final = Path(__file__).with_name("released")
 """A folder for each release: its names, its configuration with every key, and files of its sidecar."""
@@ -28,16 +29,6 @@ ANSWERS: Final = ("checkup", "cluster", "events", "health", "overrides")
 """The recorded answers of the API."""
 
 RELEASES: Final = sorted(path.name for path in RECORDED.iterdir())
-
-
-def extract(commit: str, home: Path) -> Path:
-    """Extract all files of a commit. Raise OSError if the repository does not have it."""
-    archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True, check=False)
-    if archive.returncode:
-        raise OSError(archive.stderr.decode().strip())
-    home.mkdir(parents=True, exist_ok=True)
-    subprocess.run(["tar", "-x", "-f", "-", "-C", home], input=archive.stdout, check=True)
-    return home
 
 
 async def record_sidecar(package: Path, home: Path, to: Path) -> None:

@@ -12,9 +12,9 @@ from pathlib import Path
 import requests
 from prometheus_client.parser import text_string_to_metric_families
 
+from lab.raftnodes.answers import metrics_text
 from raft_exporter.demo.cluster import TOKEN, SidecarProcess
 from raft_exporter.demo.ports import free_ports
-from tests.lab.raftnodes.answers import metrics_text
 
 WATCHED = ("n1", "n2")
 """The nodes that have sidecars."""

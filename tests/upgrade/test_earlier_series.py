@@ -8,9 +8,9 @@ import pytest
 import yaml
 
 from bench.fleet.cluster import NODES, SyntheticCluster
+from lab.programs import find
 from raft_exporter.runtime.packaged_files import EARLIER_RULE_FILE, RULE_FILES, rule_texts
 from tests.cli.commands import printed
-from tests.lab.programs import find
 
 RECORD = re.compile(r"(?<=record: )\S+")
 ONLY_IN_OTHER_FAULTS = {

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.lab.programs import find
+from lab.programs import find
 from tests.observer.go_module import SERVICE, TAG, heartbeats, service_with
 from tests.upgrade.releases import RELEASES
 

@@ -6,10 +6,10 @@ from contextlib import suppress
 import pytest
 import requests
 
+from lab.raftnodes.cluster import Settings
 from raft_exporter.demo.cluster import until
 from raft_exporter.runtime.errors import DemoError
 from tests.integration.scrape import PATIENCE
-from tests.lab.raftnodes.cluster import Settings
 from tests.upgrade.releases import RELEASES
 from tests.upgrade.side_by_side import WATCHED, Tee, Version
 from tests.upgrade.sidecars import ROOT

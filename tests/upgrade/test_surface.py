@@ -2,11 +2,11 @@
 
 import pytest
 
+from lab.programs import find
 from raft_exporter import config
 from raft_exporter.cli import main
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
-from tests.lab.programs import find
 from tests.upgrade.releases import RECORDED, RELEASES
 from tests.upgrade.sidecars import ROOT
 from tests.upgrade.surface import go, surface

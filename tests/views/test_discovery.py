@@ -8,12 +8,12 @@ import pytest
 import yaml
 from aiohttp import UnixConnector
 
+from lab.programs import find
 from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Report, Server, Suffrage
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config import Config, ReportsConfig, SidecarConfig, WebConfig
 from raft_exporter.views.discovery import TargetGroup, own_url, target_groups, with_own_address
-from tests.lab.programs import find
 from tests.web.fake_sidecar import FakeSidecar
 
 ROOT = Path(__file__).parents[2]

@@ -8,11 +8,11 @@ from pathlib import Path
 import click
 import msgspec
 
+from lab.programs import ENDS_WITH_PARENT
 from tests.exam.other_rules import score
 from tests.exam.other_rules.cases import INCIDENTS, ROUTINE
 from tests.exam.other_rules.trial import RESTART_TIME, RESULT
 from tests.exam.shapes import usual
-from tests.lab.programs import ENDS_WITH_PARENT
 
 
 def _result(system, step, published, home):

@@ -4,7 +4,7 @@ from statistics import median
 
 from msgspec import Struct
 
-from tests.exam.emergencies import NO_WRITES, emergencies
+from lab.judges.emergencies import NO_WRITES, emergencies
 
 OURS = "raft-exporter"
 

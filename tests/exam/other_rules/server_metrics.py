@@ -3,16 +3,16 @@
 import yaml
 from msgspec.structs import asdict
 
+from lab.monitoring import Monitoring
+from lab.programs import ENDS_WITH_PARENT, find
+from lab.servers.agent import MANAGEMENT_TOKEN
+from lab.waiting import require
 from raft_exporter.demo.cluster import Process
 from raft_exporter.demo.monitoring import Watch
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import DemoError
 from tests.exam.other_rules.rule_sets import LABEL, rule_file
 from tests.exam.other_rules.score import Page
-from tests.lab.monitoring import Monitoring
-from tests.lab.programs import ENDS_WITH_PARENT, find
-from tests.lab.servers.agent import MANAGEMENT_TOKEN
-from tests.lab.waiting import require
 
 CONSUL_EXPORTER = "consul_exporter"
 """The published rules for Consul read the metrics of this program."""

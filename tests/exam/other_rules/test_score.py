@@ -3,17 +3,17 @@
 import pytest
 import yaml
 
+from lab.judges.history import History, Message
+from lab.servers.systems import SYSTEMS
+from lab.servers.variants import VARIANTS
+from lab.timeline import Span
 from tests.exam import steps
-from tests.exam.history import History, Message
 from tests.exam.other_rules import score
 from tests.exam.other_rules.cases import INCIDENTS, ROUTINE
 from tests.exam.other_rules.rule_sets import LABEL, rule_file, rule_sets
 from tests.exam.other_rules.score import OURS, Page, Result
 from tests.exam.test_emergencies import outage, readings
 from tests.exam.test_judge import history
-from tests.lab.servers.systems import SYSTEMS
-from tests.lab.servers.variants import VARIANTS
-from tests.lab.timeline import Span
 
 STEP = Span("step", 100, 280)
 

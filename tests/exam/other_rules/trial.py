@@ -4,11 +4,11 @@ import time
 
 import msgspec
 
+from lab.timeline import Span
 from tests.exam.examination import Examination
 from tests.exam.other_rules import score
 from tests.exam.other_rules.rule_sets import rule_sets
 from tests.exam.other_rules.server_metrics import ServerMetrics
-from tests.lab.timeline import Span
 
 RESULT = "pages.json"
 RESTART_TIME = 300.0

@@ -4,6 +4,7 @@ import msgspec
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
+from lab.judges.claims import contradictions
 from raft_exporter.cluster.evidence import (
     LeaderHeard,
     MainLoopWorked,
@@ -24,7 +25,6 @@ from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.exposition import Exposition
 from tests.cluster.story import Story, greeted, leading, probe, refused, report, row, status
-from tests.exam.claims import contradictions
 from tests.exam.numbers import Scrape
 from tests.health.sidecars import Sidecars
 

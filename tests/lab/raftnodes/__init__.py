@@ -1,1 +1,0 @@
-"""Clusters of raftnode, the example service with the observer."""

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.lab.raftnodes.expected_states import ABSENT, ANY, NOT_OFFLINE, World, expected
-from tests.lab.raftnodes.fault_kinds import Fault, Kind
+from lab.raftnodes.expected_states import ABSENT, ANY, NOT_OFFLINE, World, expected
+from lab.raftnodes.fault_kinds import Fault, Kind
 
 
 def states(reporter: str, member: str, *faults: tuple[Kind, str, str], age: float = 1.0) -> frozenset[str]:

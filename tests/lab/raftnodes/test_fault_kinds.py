@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 
-from tests.lab.raftnodes.fault_kinds import NODE_FAULTS, SIDECAR_FAULTS, Kind, planned_round
+from lab.raftnodes.fault_kinds import NODE_FAULTS, SIDECAR_FAULTS, Kind, planned_round
 
 ROUNDS = [planned_round(1, number) for number in range(1, 201)]
 

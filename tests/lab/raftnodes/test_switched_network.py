@@ -7,8 +7,8 @@ from contextlib import ExitStack, closing, suppress
 
 import pytest
 
-from tests.lab.network import NamespaceThread
-from tests.lab.raftnodes.switched_network import SwitchedNetwork
+from lab.network import NamespaceThread
+from lab.raftnodes.switched_network import SwitchedNetwork
 
 pytestmark = pytest.mark.slow
 

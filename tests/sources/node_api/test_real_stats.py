@@ -3,12 +3,12 @@
 import msgspec
 import pytest
 
+from lab.programs import find
 from raft_exporter.cluster.evidence import Configuration, Role, Server
 from raft_exporter.config.schema import JsonFieldsConfig
 from raft_exporter.demo.cluster import DemoNode, until
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.sources.raft_stats import RaftStats
-from tests.lab.programs import find
 from tests.sources.node_api.fake import client, json_adapter
 
 FIELDS = JsonFieldsConfig(

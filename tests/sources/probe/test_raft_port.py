@@ -10,6 +10,8 @@ from itertools import product
 import pytest
 from msgspec.structs import replace
 
+from lab.programs import find
+from lab.raftnodes.cluster import Cluster
 from raft_exporter.cluster.evidence import Outcome
 from raft_exporter.config.addresses import parse_address
 from raft_exporter.config.schema import TlsConfig
@@ -19,8 +21,6 @@ from raft_exporter.sources.probe.raft_port import RAFT_PORTS, PortProtocol
 from raft_exporter.sources.probe.raft_probe import RaftConnection
 from raft_exporter.sources.probe.wire import PROBE
 from raft_exporter.sources.tls import TlsLayer
-from tests.lab.programs import find
-from tests.lab.raftnodes.cluster import Cluster
 from tests.serving import serving
 from tests.sources.fake_tls import OTHER_CA, Front, certificate, client_config, server_context
 from tests.sources.fakes import Script, always, in_background, once

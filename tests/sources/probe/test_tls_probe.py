@@ -9,6 +9,8 @@ from contextlib import suppress
 
 import pytest
 
+from lab.faults import seal
+from lab.programs import find
 from raft_exporter.cluster.evidence import Outcome, ProbeKind
 from raft_exporter.config.addresses import parse_address
 from raft_exporter.demo.cluster import until as until_answer
@@ -17,8 +19,6 @@ from raft_exporter.runtime.errors import DemoError, WireError
 from raft_exporter.sources.probe.connection import connect
 from raft_exporter.sources.probe.timing import Timing
 from raft_exporter.sources.probe.tls_probe import SERVES_RAFT, HelloConnection, TlsProber
-from tests.lab.faults import seal
-from tests.lab.programs import find
 from tests.serving import serving
 from tests.sources.fake_tls import Front, server_context
 from tests.sources.fakes import Script, always, once

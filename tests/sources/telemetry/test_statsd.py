@@ -10,12 +10,12 @@ from unittest.mock import Mock
 
 import pytest
 
+from lab.programs import need
 from raft_exporter.cluster.evidence import HeartbeatsAnswered, NodeStatus, Role, Timed, Timer
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.sources.telemetry import statsd
 from raft_exporter.sources.telemetry.heartbeats import SOURCE
-from tests.lab.programs import need
 from tests.sources.fakes import advance
 from tests.sources.telemetry.captured import RAFT, packets
 from tests.sources.telemetry.listener import Listener

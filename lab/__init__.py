@@ -1,0 +1,15 @@
+"""The lab: real clusters for the tests, the examination, the benchmarks and the pictures.
+
+| to | use |
+|---|---|
+| find a program | ``programs`` |
+| start Vault, OpenBao, Consul, Nomad or rqlite | ``servers.cluster`` |
+| start nodes of the demo, which need only milliseconds | ``raftnodes.cluster`` |
+| run the package and servers under a real systemd | ``machines`` |
+| cause a fault | ``faults`` |
+| write through each server | ``writer`` |
+| receive notifications | ``monitoring.Alerting`` |
+| ask what the example for Alertmanager inhibits | ``alertmanager_example`` |
+| judge what happened | ``judges`` |
+| get the files of a release | ``commits`` |
+"""

@@ -1,0 +1,30 @@
+"""The shipped example for Alertmanager, and what its matchers and inhibit rules do."""
+
+import re
+from pathlib import Path
+
+import yaml
+
+CONFIG = Path(__file__).parents[1] / "deploy" / "alertmanager" / "alertmanager.yml"
+SETTINGS = yaml.safe_load(CONFIG.read_text())
+MATCHER = re.compile(r'(\w+) (=~|!~|=) "?([^"]*)"?')
+
+
+def matches(matchers, labels):
+    found = [MATCHER.fullmatch(matcher) for matcher in matchers]
+    assert all(found), matchers
+    return all(
+        bool(re.fullmatch(re.escape(value) if sign == "=" else value, labels.get(label, "")))
+        != (sign == "!~")
+        for label, sign, value in (match.groups() for match in found if match)
+    )
+
+
+def inhibits(source, target):
+    """Return whether the first alert inhibits the second (Alertmanager's inhibit.go)."""
+    return any(
+        matches(rule["source_matchers"], source)
+        and matches(rule["target_matchers"], target)
+        and all(source.get(label, "") == target.get(label, "") for label in rule["equal"])
+        for rule in SETTINGS["inhibit_rules"]
+    )

@@ -1,0 +1,1 @@
+"""The rules that the examination, the simulation and the chaos campaign share."""

@@ -1,0 +1,95 @@
+"""The rules about the notifications at the receiver: each one must need a person."""
+
+from itertools import permutations
+from math import inf
+
+from lab.judges.history import Rule, Step
+from raft_exporter.health.checks import CHECKS
+
+PAUSE = 15.0
+"""Seconds for which writes can pause in routine work."""
+LATE = 20.0
+"""Seconds after a repair: until the sidecars trust it, a scrape, and an evaluation."""
+_CATCHING_UP = 15.0
+"""Seconds between the start of a server and the end of its absence for the sidecars."""
+_APART = 10.0
+"""Seconds between two faults that are not one incident."""
+
+_OUTAGES = {check.alert for check in CHECKS if check.affects_writes}
+_BLAMING = {check.alert for check in CHECKS if check.lowers_tolerance} | {"RaftStateUnknown"}
+_TOKEN_EXPIRES = "RaftTokenExpiring", "RaftTokenRefused"
+"""A warning, and the failure that it announces. The step shortens the days between them to a minute."""
+COUNTING = {"RaftLeaderChurn", "RaftPeerFlapping"}
+"""These count the events of several steps. "Everything ends" judges them."""
+
+
+def needless(history, away):
+    """Yield the rule, the alert and the reason for each needless notification.
+
+    ``away`` are the times in which a server was stopped or impaired, or in which writes through it failed.
+    """
+    sent = [each for each in history.alerts if each.notified < inf and each.name not in COUNTING]
+    for alert in sent:
+        step = history.step_at(alert.began)
+        spans = (*away, *history.broken_links, *history.unreachable)
+        faults = [each for each in spans if each.overlaps(step.began, alert.notified)]
+        late = max((each.ended for each in faults), default=inf) + LATE + history.longer_scrape
+        if _is_of_routine_work(history, step, alert, faults):
+            yield Rule.NEEDS_A_PERSON, alert, "this is routine work"
+        elif alert.notified > late and _is_of_absence(alert):
+            yield Rule.NOT_AFTER_THE_REPAIR, alert, "all servers were back"
+        elif _blames(alert) and alert.member not in {each.name for each in faults}:
+            yield Rule.NEEDS_A_PERSON, alert, f"{alert.member} works"
+    for first, second in permutations(sent, 2):
+        if not second.is_resumed and _repeats(history, first, second):
+            yield Rule.ONLY_ONCE, second, f"{first.name} had notified about the same fault"
+
+
+def _is_of_routine_work(history, step, alert, faults):
+    """The fault of an open ticket is no reason for another notification."""
+    for work in history.beside_tickets:
+        if work.overlaps(alert.began, alert.began):
+            step, faults = Step(step.name, work.began), [each for each in faults if each.name != work.name]
+    return step.routine and not _exceeds_routine(history, step, alert, faults)
+
+
+def _exceeds_routine(history, step, alert, faults):
+    blocked = [each for each in history.blocked() if each.overlaps(step.began, alert.notified)]
+    return any(each.ended - each.began > history.restart_time - _CATCHING_UP for each in faults) or any(
+        each.ended - each.began > PAUSE for each in blocked
+    )
+
+
+def _is_of_absence(alert):
+    return alert.name in {*_OUTAGES, *_BLAMING, "RaftQuorumAtRisk"}
+
+
+def _blames(alert):
+    return alert.name in _BLAMING and bool(alert.member)
+
+
+def _effect(alert):
+    """A lost quorum is worse than any other outage: no election can end it."""
+    return (alert.severity == "critical") + (alert.name in _OUTAGES) + (alert.name == "RaftQuorumLost")
+
+
+def _is_of_stopped_sidecar(history, first, second):
+    stopped = {each.name for each in history.stopped_sidecars if first.began < each.began < second.began}
+    return second.name == "RaftExporterDown" and second.member in stopped
+
+
+def _repeats(history, first, second):
+    """Return whether the second alert notified beside the first, with no new fault or worse effect."""
+    if not first.notified <= second.notified < first.ended or _effect(second) > _effect(first):
+        return False
+    if (first.name, second.name) == _TOKEN_EXPIRES or _is_of_stopped_sidecar(history, first, second):
+        return False
+    if first.notified == second.notified and (_effect(first), first.name) <= (_effect(second), second.name):
+        return False
+    is_same_step = history.step_at(first.began) is history.step_at(second.began)
+    is_same_member = not first.peer or set(second.peer.split(",")) <= {"", *first.peer.split(",")}
+    # A further fault just before the first alert is too young to be its cause.
+    began = [each.began for each in history.absences if each.overlaps(first.began, second.notified)]
+    since = max(first.began - PAUSE, min(began, default=inf) + _APART)
+    new_faults = [at for at in began if min(since, first.began) < at < second.notified]
+    return is_same_step and is_same_member and not new_faults

@@ -1,0 +1,1 @@
+"""Clusters of raftnode, the example service with the observer."""

@@ -1,0 +1,89 @@
+"""The sidecar of a server."""
+
+import requests
+import yaml
+from msgspec.structs import asdict
+
+from lab.network import SIDECAR_PORT
+from lab.servers import getting_started
+from raft_exporter.demo.cluster import Process
+
+
+class Sidecar(Process):
+    """A sidecar of any release, so its API is read as plain JSON. ``program`` runs raft-exporter."""
+
+    def __init__(self, server, program, flags):
+        self.with_program = lambda other: Sidecar(server, other, flags)
+        """Returns the same sidecar with another command for raft-exporter."""
+        self.config = _file_of(server)
+        command = [*server.on_host, *program, "run", *flags]
+        super().__init__(f"sidecar of {server.name}", command, server.home / f"{server.name}.sidecar.log")
+        self.address = f"{server.host}:{SIDECAR_PORT}"
+        self.url = f"http://{self.address}"
+        self._session = requests.Session()
+        self._session.trust_env = False
+
+    @classmethod
+    def of(cls, server, program):
+        """Write the configuration that the docs give for the variant of a server, and return its sidecar."""
+        server.store.mkdir()
+        variant, file = server.variant, _file_of(server)
+        if variant.one_line:
+            flags = _one_line(server)
+        else:
+            text = getting_started.configuration_for(server) if variant.getting_started else _example(server)
+            file.write_text(_with_restart_time(text, variant.restart_time))
+            flags = ["--config", str(file)]
+        if not server.on_host:
+            flags += ["--listen", f"{server.host}:{SIDECAR_PORT}"]
+        return cls(server, program, flags)
+
+    def view(self):
+        """Return the cluster state, None if the sidecar does not answer."""
+        try:
+            return self._session.get(f"{self.url}/api/v1/cluster", timeout=3).json() if self.running else None
+        except requests.RequestException:
+            return None
+
+    def metrics(self):
+        """Return the text of a scrape, None if the sidecar does not answer."""
+        try:
+            return self._session.get(f"{self.url}/metrics", timeout=3).text if self.running else None
+        except requests.RequestException:
+            return None
+
+
+def _file_of(server):
+    return server.home / f"{server.name}.sidecar.yml"
+
+
+def _with_restart_time(text, seconds):
+    """Return a file of the docs with another restart time, or without the key, which 0.4.0 refuses."""
+    config = yaml.safe_load(text)
+    del config["cluster"]["restart_time"]
+    config["cluster"] |= {"restart_time": f"{seconds:g}s"} if seconds else {}
+    return yaml.safe_dump(config)
+
+
+def _one_line(server):
+    return [
+        *("--node", f"http://{server.local}:{server.api_port}"),
+        *(("--node-token-file", str(server.token_path)) if server.variant.token else ()),
+        *(("--restart-time", f"{server.variant.restart_time:g}s") if server.variant.restart_time else ()),
+        *(() if server.reports_data_dir else ("--data-dir", str(server.data))),
+    ]
+
+
+def _example(server):
+    """Return the example configuration, with what the docs add for TLS."""
+    config = yaml.safe_load(server.example("raft-exporter.yml"))
+    api, client = config["node"]["api"], server.certificates.client
+    api["url"] = api["url"].replace("http://", "https://")
+    api["tls"] = asdict(client) if server.requires_client_certificate else {"ca_file": client.ca_file}
+    if not server.variant.token:
+        del api["token_file"]
+    if not server.variant.telemetry:
+        del config["telemetry"]
+    if server.variant.probe_tls:
+        config["probe"] = {"tls": asdict(server.tls) | {"server_name": server.tls_name}}
+    return yaml.safe_dump(config)
