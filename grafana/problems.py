@@ -14,6 +14,7 @@ from grafana.panels import Size, Words
 from grafana.promql import ANSWERING, KNOWN, SINCE, WITNESS, alerts, copied, label, of
 from grafana.tables import Column
 from raft_exporter.cli.site_dashboards import RUNBOOK_LINK
+from raft_exporter.health.alerts.prometheus_series import LAST_STEP
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Severity
 
@@ -58,10 +59,11 @@ def _of_verdict() -> str:
     rows = _classified(f"topk by (cluster, raft_check, raft_peer) (1, {main})")
     rows = copied(f'label_join({rows}, "problem", " ", "raft_check", "member")', "raft_text", "problem")
     rows = copied(rows, "raft_title", "problem")  # older sidecars have only the text
+    rows = f'label_replace({rows}, "ended", "Ended: ", "raft_step", "{LAST_STEP}")'
     # One column: Grafana measures only one wrapped cell of a row, and cuts off the others.
     rows = f'label_join({rows}, "step", " ", "raft_step", "raft_more")'
     rows = rf'label_replace({rows}, "advice", "\nFirst step: $1", "step", "([^ ].*?) *")'
-    return f'label_join({rows}, "problem", "", "problem", "advice")'
+    return f'label_join({rows}, "problem", "", "ended", "problem", "advice")'
 
 
 def _sidecars_down() -> str:

@@ -61,7 +61,7 @@ from raft_exporter.web.alertmanager import (
     Alertmanager,
     Origin,
     RecentErrors,
-    alert,
+    alerts_of,
     internal_error_alert,
 )
 from raft_exporter.web.api import Parts
@@ -306,14 +306,14 @@ class Sidecar:
         self._events.raised(began)
         self._events.cleared(ended)
 
-    def _alerts(self) -> list[dict[str, Any]]:
-        """Return the alerts for Alertmanager."""
-        now, wall, alerts = self._now(), self._wall(), []
+    def _alerts(self, wall: float) -> list[dict[str, Any]]:
+        """Return the alerts for an Alertmanager whose clock shows ``wall``."""
+        now, alerts = self._now(), []
         with INTERNAL_ERRORS.caught("alerts"):
-            if self.health.active or self.health.ledger.open:
-                notices = self.health.notices(self.state, self.health.verdict(self.state, now), now)
-                problems, origin = notices.for_alertmanager(self.state), self._origin(self._own_url())
-                alerts = [alert(problem, origin, now - problem.since, wall) for problem in problems]
+            if self.health.published.series:
+                alerts = alerts_of(
+                    self.health.published, self.state, self._origin(self._own_url()), now, wall
+                )
         if self._recent_errors.is_active(self._real()):  # without the URL, which depends on the state
             alerts.append(internal_error_alert(self._origin(""), self._host, wall))
         return alerts

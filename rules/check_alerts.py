@@ -6,6 +6,7 @@ import textwrap
 from typing import Final
 
 from raft_exporter.cli.site_rules import EXTERNAL, PLACE, TEXT_LABELS
+from raft_exporter.health.alerts.repair import PAGE_RANGE, ending_repair
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
 from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
@@ -24,7 +25,18 @@ last_over_time({problem}[150s]) >= 2"""
 _PAGE: Final = """\
 # 2 or more: the sidecar is neither alone nor outvoted.
 # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
-last_over_time({problem}[210s]) >= 2"""
+last_over_time({problem}[{page_range}s]) >= 2"""
+
+_UNLESS_REPAIRED: Final = """
+# After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+unless on (cluster, namespace) raft_cluster_repair >= {repair}
+or
+({problem} >= 2 and time() - timestamp({problem}) < 75)"""
+
+_WITH_RESOLUTION: Final = """
+or
+# A suspicion that has ended raises nothing. It gives a firing alert the text for its end.
+({resolution} > 0 and on (cluster, namespace) {firing})"""
 
 _QUORUM_LOST: Final = """\
 # 2 or more: the loss is proven.
@@ -47,6 +59,7 @@ unless on (cluster, namespace)
 
 _NO_LEADER: Final = (
     _PAGE
+    + _UNLESS_REPAIRED
     + """
 or
 (
@@ -69,22 +82,23 @@ _WRITES_UNKNOWN: Final = """\
 or
 (
   # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires. 0 means solved.
-  (last_over_time({problem}[210s]) > 0 unless time() - timestamp({problem}) < 75)
+  (last_over_time({problem}[{page_range}s]) > 0 unless time() - timestamp({problem}) < 75)
   and on (cluster, namespace)
   {firing}
+  unless on (cluster, namespace) raft_cluster_repair >= {repair}
 )"""
 
 _STATE_UNKNOWN: Final = (
-    _TICKET
-    + """
+    f"(\n{textwrap.indent(_TICKET + _UNLESS_REPAIRED, '  ')}\n)"
+    """
 # If a sidecar is down, the others miss its reports. Its own alert names the host to repair.
 unless on (cluster, namespace) ALERTS{{alertname="RaftExporterDown"}}"""
 )
 
 _WITH_SUSPICION: Final = {
-    QUORUM_LOST: _QUORUM_LOST,
-    NO_LEADER: _NO_LEADER,
-    WRITES_UNKNOWN: _WRITES_UNKNOWN,
+    QUORUM_LOST: _QUORUM_LOST + _WITH_RESOLUTION,
+    NO_LEADER: _NO_LEADER + _WITH_RESOLUTION,
+    WRITES_UNKNOWN: _WRITES_UNKNOWN + _WITH_RESOLUTION,
     STATE_UNKNOWN: _STATE_UNKNOWN,
 }
 """A sidecar can't distinguish "I am cut off" from "the others are dead". Prometheus can."""
@@ -139,6 +153,7 @@ def _alert(check: HealthCheck) -> str:
     annotations = {
         "summary": f"{EXTERNAL}{PLACE}: {{{{or $labels.raft_title {_usual_title(check)}}}}}",
         "description": _DESCRIPTION,
+        "resolution": "{{with $labels.raft_resolution}}" + EXTERNAL + PLACE + ": {{.}}{{end}}",
         "runbook_url": _link(f"{RUNBOOK_PATH}#{check.alert.lower()}"),
         "dashboard_url": _link("/"),
     }
@@ -155,7 +170,12 @@ def _alert(check: HealthCheck) -> str:
 
 def _condition(check: HealthCheck) -> str:
     is_page = check.severity is Severity.CRITICAL and check is not TEST_ALERT
-    return _WITH_SUSPICION.get(check, _PAGE if is_page else _TICKET).format(
+    repair = ending_repair(check)
+    usual = (_PAGE if is_page else _TICKET) + (_UNLESS_REPAIRED if repair else "")
+    return _WITH_SUSPICION.get(check, usual).format(
+        repair=repair,
+        page_range=PAGE_RANGE,
+        resolution=f'raft_cluster_alert{{raft_check="{check.name}", raft_resolution!=""}}',
         problem=f'raft_cluster_alert{{raft_check="{check.name}"}}',
         firing=f'ALERTS{{alertname="{check.alert}", alertstate="firing"}}',
     )

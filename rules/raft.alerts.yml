@@ -357,7 +357,7 @@ groups:
   - alert: RaftQuorumLost
     expr: |
       topk by (cluster, namespace) (1,
-        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the loss is proven.
           raft_cluster_alert{raft_check="quorum_lost"} >= 2
           or
@@ -375,6 +375,9 @@ groups:
           # 3 or more: a sidecar that is not alone overrules both, until its sample is 90 s old.
           unless on (cluster, namespace)
           (raft_cluster_witness >= 3 and time() - timestamp(raft_cluster_witness) < 90)
+          or
+          # A suspicion that has ended raises nothing. It gives a firing alert the text for its end.
+          (raft_cluster_alert{raft_check="quorum_lost", raft_resolution!=""} > 0 and on (cluster, namespace) ALERTS{alertname="RaftQuorumLost", alertstate="firing"})
         )
       )
     keep_firing_for: 15s
@@ -386,23 +389,24 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The quorum is lost. No writes are possible.`}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumlost{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftTwoClusters
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
           last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2
         )
       )
-    keep_firing_for: 45s
     labels:
       severity: critical
       check: two_clusters
@@ -415,20 +419,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is in a separate cluster, and the data diverges.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttwoclusters{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftNoLeader
     expr: |
       topk by (cluster, namespace) (1,
-        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
           last_over_time(raft_cluster_alert{raft_check="no_leader"}[210s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 1
+          or
+          (raft_cluster_alert{raft_check="no_leader"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="no_leader"}) < 75)
           or
           (
             # Above 1: a sidecar that is alone suspects it. After 75 s, a sample is too old.
@@ -437,6 +447,9 @@ groups:
             unless on (cluster, namespace)
             (raft_cluster_witness >= 3 and time() - timestamp(raft_cluster_witness) < 90)
           )
+          or
+          # A suspicion that has ended raises nothing. It gives a firing alert the text for its end.
+          (raft_cluster_alert{raft_check="no_leader", raft_resolution!=""} > 0 and on (cluster, namespace) ALERTS{alertname="RaftNoLeader", alertstate="firing"})
         )
       )
     labels:
@@ -447,20 +460,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The cluster has no leader. No writes are possible.`}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnoleader{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftLeaderStalled
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
           last_over_time(raft_cluster_alert{raft_check="leader_stalled"}[210s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 1
+          or
+          (raft_cluster_alert{raft_check="leader_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_stalled"}) < 75)
         )
       )
     labels:
@@ -475,20 +494,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is stalled. No writes are possible.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderstalled{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftLeaderUnresponsive
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
           last_over_time(raft_cluster_alert{raft_check="leader_unresponsive"}[210s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 1
+          or
+          (raft_cluster_alert{raft_check="leader_unresponsive"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_unresponsive"}) < 75)
         )
       )
     labels:
@@ -503,20 +528,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is not serving requests. Writes may be blocked.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderunresponsive{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftApplyStalled
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
           last_over_time(raft_cluster_alert{raft_check="apply_stalled"}[210s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 1
+          or
+          (raft_cluster_alert{raft_check="apply_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="apply_stalled"}) < 75)
         )
       )
     labels:
@@ -531,20 +562,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is not applying entries. Writes hang.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftapplystalled{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftLeaderDeposed
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
           last_over_time(raft_cluster_alert{raft_check="leader_deposed"}[210s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="leader_deposed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_deposed"}) < 75)
         )
       )
     labels:
@@ -559,20 +596,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` wrongly claims to be active. Writes to it fail.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderdeposed{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftQuorumAtRisk
     expr: |
       topk by (cluster, namespace, raft_missing) (1,
-        max by (cluster, namespace, raft_missing, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_missing, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
           last_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[210s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="quorum_at_risk"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="quorum_at_risk"}) < 75)
         )
       )
     labels:
@@ -585,17 +628,19 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `One more failure stops writes.`}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumatrisk{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftWritesUnknown
     expr: |
       topk by (cluster, namespace) (1,
-        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           (
             # A sidecar sees no leader. After 75 s, a sample is too old.
             (raft_cluster_alert{raft_check="writes_unknown"} and time() - timestamp(raft_cluster_alert{raft_check="writes_unknown"}) < 75)
@@ -609,7 +654,11 @@ groups:
             (last_over_time(raft_cluster_alert{raft_check="writes_unknown"}[210s]) > 0 unless time() - timestamp(raft_cluster_alert{raft_check="writes_unknown"}) < 75)
             and on (cluster, namespace)
             ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}
+            unless on (cluster, namespace) raft_cluster_repair >= 1
           )
+          or
+          # A suspicion that has ended raises nothing. It gives a firing alert the text for its end.
+          (raft_cluster_alert{raft_check="writes_unknown", raft_resolution!=""} > 0 and on (cluster, namespace) ALERTS{alertname="RaftWritesUnknown", alertstate="firing"})
         )
       )
     labels:
@@ -620,17 +669,19 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `No sidecar can see a leader. Writes may be blocked.`}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftwritesunknown{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftTestAlert
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="test_alert"}[150s]) >= 2
@@ -648,10 +699,12 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `This is a test. Nothing is wrong.`}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttestalert{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
@@ -661,10 +714,14 @@ groups:
   - alert: RaftPeerOffline
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="peer_offline"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="peer_offline"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_offline"}) < 75)
         )
       )
     labels:
@@ -679,20 +736,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is offline.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftpeeroffline{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftNodeStalled
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="peer_stalled"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="peer_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_stalled"}) < 75)
         )
       )
     labels:
@@ -707,20 +770,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but its Raft is stalled.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnodestalled{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftReplicationStalled
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="replication_stalled"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="replication_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="replication_stalled"}) < 75)
         )
       )
     labels:
@@ -735,20 +804,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is not receiving log entries.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftreplicationstalled{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftCommitStalled
     expr: |
       topk by (cluster, namespace) (1,
-        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="commit_stalled"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 1
+          or
+          (raft_cluster_alert{raft_check="commit_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="commit_stalled"}) < 75)
         )
       )
     labels:
@@ -759,20 +834,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The leader can't commit entries. No writes are possible.`}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftcommitstalled{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftCommitSlow
     expr: |
       topk by (cluster, namespace) (1,
-        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="commit_slow"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="commit_slow"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="commit_slow"}) < 75)
         )
       )
     labels:
@@ -783,20 +864,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `Commits are much slower than usual.`}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftcommitslow{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftVotersMissing
     expr: |
       topk by (cluster, namespace) (1,
-        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="voters_missing"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="voters_missing"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="voters_missing"}) < 75)
         )
       )
     labels:
@@ -807,20 +894,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The cluster has fewer voters than expected.`}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftvotersmissing{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftPeerFlapping
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="peer_flapping"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="peer_flapping"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_flapping"}) < 75)
         )
       )
     labels:
@@ -835,20 +928,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` keeps going offline.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftpeerflapping{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftPartialPartition
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="peer_unreachable"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="peer_unreachable"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_unreachable"}) < 75)
         )
       )
     labels:
@@ -863,20 +962,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but not all nodes can reach it.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftpartialpartition{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftFollowerLagging
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="follower_lagging"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="follower_lagging"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="follower_lagging"}) < 75)
         )
       )
     labels:
@@ -891,20 +996,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is lagging behind the leader.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftfollowerlagging{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftTermRunaway
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="term_too_high"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="term_too_high"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="term_too_high"}) < 75)
         )
       )
     labels:
@@ -919,20 +1030,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` keeps starting elections that it can't win.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttermrunaway{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftLeaderChurn
     expr: |
       topk by (cluster, namespace) (1,
-        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="leader_unstable"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="leader_unstable"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_unstable"}) < 75)
         )
       )
     labels:
@@ -943,20 +1060,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The leader keeps changing.`}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderchurn{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftCertificateExpiring
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="certificate_expiring"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="certificate_expiring"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="certificate_expiring"}) < 75)
         )
       )
     labels:
@@ -971,10 +1094,12 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member `'s certificate is due for renewal.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftcertificateexpiring{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
@@ -984,10 +1109,14 @@ groups:
   - alert: RaftNodeIsolated
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="node_isolated"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="node_isolated"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="node_isolated"}) < 75)
         )
       )
     labels:
@@ -1002,20 +1131,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` can't reach a majority of the voters.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnodeisolated{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftNotInConfiguration
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="node_removed"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="node_removed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="node_removed"}) < 75)
         )
       )
     labels:
@@ -1030,20 +1165,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but is not a member of the cluster.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnotinconfiguration{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftAddressChanged
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="address_changed"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="address_changed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="address_changed"}) < 75)
         )
       )
     labels:
@@ -1058,17 +1199,19 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running at a new address.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftaddresschanged{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftLogGrowing
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="log_growing"}[150s]) >= 2
@@ -1086,20 +1229,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is not taking snapshots.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftloggrowing{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftDiskFull
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="disk_full"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="disk_full"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="disk_full"}) < 75)
         )
       )
     labels:
@@ -1114,20 +1263,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member `'s disk is full.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftdiskfull{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftDiskFullSoon
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="disk_full_soon"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="disk_full_soon"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="disk_full_soon"}) < 75)
         )
       )
     labels:
@@ -1142,17 +1297,19 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running out of disk space.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftdiskfullsoon{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftSealFailing
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="seal_failing"}[150s]) >= 2
@@ -1170,20 +1327,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` can't use its auto-unseal backend.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftsealfailing{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftSourceDown
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="source_down"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="source_down"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="source_down"}) < 75)
         )
       )
     labels:
@@ -1198,20 +1361,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` (or $labels.raft_member `a node`) ` gets no data from a source.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftsourcedown{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftTokenRefused
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="token_refused"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="token_refused"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="token_refused"}) < 75)
         )
       )
     labels:
@@ -1226,20 +1395,26 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print (or $labels.raft_member `a node`) ` rejects its sidecar's token.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttokenrefused{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftTokenExpiring
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="token_expiring"}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 2
+          or
+          (raft_cluster_alert{raft_check="token_expiring"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="token_expiring"}) < 75)
         )
       )
     labels:
@@ -1254,17 +1429,19 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` $labels.raft_member ` needs a new token.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttokenexpiring{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftExporterCertificateExpiring
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="sidecar_certificate"}[150s]) >= 2
@@ -1282,20 +1459,28 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar's certificate on ` (or $labels.raft_member `a node`) ` is due for renewal.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexportercertificateexpiring{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftStateUnknown
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
-          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-          last_over_time(raft_cluster_alert{raft_check="state_unknown"}[150s]) >= 2
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
+          (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+            last_over_time(raft_cluster_alert{raft_check="state_unknown"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="state_unknown"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="state_unknown"}) < 75)
+          )
           # If a sidecar is down, the others miss its reports. Its own alert names the host to repair.
           unless on (cluster, namespace) ALERTS{alertname="RaftExporterDown"}
         )
@@ -1312,17 +1497,19 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` (or $labels.raft_member `a node`) ` can't see all members.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftstateunknown{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftClockDiffers
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="clock_differs"}[150s]) >= 2
@@ -1340,17 +1527,19 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The clock on ` $labels.raft_member ` is out of sync.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftclockdiffers{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftObservationsDropped
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="observations_dropped"}[150s]) >= 2
@@ -1368,17 +1557,19 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The observer on ` $labels.raft_member ` is dropping observations.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftobservationsdropped{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftExporterReloadFailed
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="reload_failed"}[150s]) >= 2
@@ -1396,17 +1587,19 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` $labels.raft_member ` failed to reload its configuration.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterreloadfailed{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
   - alert: RaftExporterStoreFailing
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
-        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="store_failing"}[150s]) >= 2
@@ -1424,10 +1617,12 @@ groups:
       raft_text: ""
       raft_step: ""
       raft_more: ""
+      raft_resolution: ""
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` $labels.raft_member ` can't use its database.`)}}"
       description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterstorefailing{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 

@@ -26,11 +26,12 @@ from bench.shared.simulator.script import MAJORITY, NODES
 from bench.shared.simulator.world import World
 from bench.shared.summary import finish, table
 from bench.simulation.advice import wrong_advice
-from bench.simulation.needed import needless_notifications
+from bench.simulation.needed import ENDED
 from bench.simulation.operators import Answers, ask
-from bench.simulation.pager import missing_pages
+from bench.simulation.pager import wrong_notifications
 from bench.simulation.random_faults import Fault, end_of, random_faults, script_of
 from bench.simulation.truth import Truth
+from lab.delivery.setups import deliver
 from lab.raftnodes.fault_kinds import SIDECAR_FAULTS
 from raft_exporter.cluster.states import Reason, State
 
@@ -57,14 +58,13 @@ class Result(Struct, frozen=True):
 
 
 def run(seed: int, faults: Sequence[Fault], until: float) -> tuple[World, Answers]:
-    """Simulate a cluster with these faults."""
-    world = World(script_of(faults, until, seed))
-    return world, ask(world)
+    """Simulate a cluster with these faults. After ``until`` seconds, only its alerts are watched."""
+    return World(script_of(faults, until, seed)), ask(World(script_of(faults, until + ENDED, seed)), until)
 
 
 def check(world: World, history: Answers) -> list[Violation]:
     """Return all broken invariants."""
-    judges = _wrong_states, wrong_advice, missing_pages, needless_notifications
+    judges = _wrong_states, wrong_advice, wrong_notifications
     return [violation for judge in judges for violation in judge(world, history)]
 
 
@@ -186,6 +186,9 @@ def replay(seed: int, numbers: Sequence[int]) -> None:
         for before, answer in itertools.pairwise(answers)
         if answer[1:] != before[1:]
     ]
+    lines += [
+        (each.at, f"{each.at:6.2f} s  the receiver gets: {each}") for each in deliver(history.exports).heard
+    ]
     print(*(line for at, line in sorted(lines) if at > 3), sep="\n")
     for violation in check(world, history):
         print(f"{violation.invariant}: {violation.text}")
@@ -204,18 +207,21 @@ def main(seed: int, runs: int, jobs: int, again: int | None, numbers: tuple[int,
         return
     broken: Counter[Invariant] = Counter()
     seconds = cpu_seconds = 0.0
+    harmful = 0
     seeds = range(seed, seed + runs)
     with ProcessPoolExecutor(jobs) as pool:
         for result in pool.map(examine, seeds, chunksize=4) if jobs > 1 else map(examine, seeds):
             seconds += result.seconds
             cpu_seconds += result.cpu_seconds
             broken.update({violation.invariant for violation in result.violations})
+            harmful += any(violation.is_harmful for violation in result.violations)
             if result.violations:
                 print(describe(result), flush=True)
     hours, speed = seconds / 3600, seconds / cpu_seconds
     print(f"{runs} simulations, {hours:.1f} cluster hours, {speed:.0f} simulated seconds per CPU second\n")
     rows = [[invariant, str(broken[invariant])] for invariant in Invariant]
+    rows.append(["any of these that is harmful", str(harmful)])
     finish(
         table(["broken invariant", "simulations"], rows),
-        {"runs": runs, "hours": round(hours, 2), "speed": round(speed), "broken": broken},
+        {"runs": runs, "hours": round(hours, 2), "speed": round(speed), "broken": broken, "harmful": harmful},
     )

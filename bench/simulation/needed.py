@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from math import inf
 from typing import Final
 
 from bench.shared.simulator.invariants import Invariant, Violation
 from bench.shared.simulator.raft import STEP
 from bench.shared.simulator.script import Script
 from bench.shared.simulator.world import World
-from bench.simulation.alerts import Notification, firing, notifications
-from bench.simulation.operators import Answers
+from lab.delivery.rules import RaisedAlert
+from lab.delivery.setups import SHIPPED, Setup
+from lab.judges.belief import Heard, first_messages
 from lab.judges.history import Alert, History, Rule, Step
-from lab.judges.needed import needless
+from lab.judges.needed import COUNTING, needless
 from lab.timeline import Span
 from lab.writer import Write
 
@@ -25,31 +28,43 @@ _INVARIANTS: Final = {
 }
 
 
-def needless_notifications(world: World, history: Answers) -> Iterator[Violation]:
-    """Yield each notification that needed no person, and each that does not end."""
-    sent = [each for each in notifications(firing(history.scrapes)) if each.at < world.until]
-    faults = list(_faults(world.script))
-    seen = History(
-        writes=_writes(world, history.committing),
+def history_of(world: World, committing: Sequence[str]) -> History:
+    """Return the writes and the faults of a simulation."""
+    return History(
+        writes=_writes(world, committing),
         steps=[Step("simulation", 0.0, world.until, routine=bool(world.script.restart_time))],
-        alerts=[_alert(each) for each in sent],
-        absences=faults,
+        absences=list(_faults(world.script)),
     )
-    for rule, alert, why in needless(seen, faults):
+
+
+def needless_notifications(history: History, heard: Sequence[Heard], setup: Setup) -> Iterator[Violation]:
+    """Yield each notification that needed no person."""
+    alerts, longer = [_alert(each, heard) for each in first_messages(heard)], setup.delay - SHIPPED.delay
+    # A longer group_wait delays a page as much as a longer scrape interval does.
+    seen = replace(history, alerts=alerts, scrape_interval=SHIPPED.scrape_interval + longer)
+    for rule, alert, why in needless(seen, seen.absences):
         yield Violation(_INVARIANTS[rule], f"{_title(alert)} at {alert.notified:.0f} s, but {why}")
-    repaired = max((each.ended for each in faults), default=0.0)
-    for alert in seen.alerts:
-        if min(alert.ended, world.until) > repaired + ENDED:
-            yield Violation(Invariant.ENDLESS, f"{_title(alert)}, from {alert.began:.0f} s")
+
+
+def endless_alerts(history: History, raised: Sequence[RaisedAlert]) -> Iterator[Violation]:
+    """Yield each alert that outlasts the repair. One that counts events may do that."""
+    repaired = max((each.ended for each in history.absences), default=0.0)
+    for alert in raised:
+        if alert.ended > repaired + ENDED and alert.labels.alertname not in COUNTING:
+            yield Violation(Invariant.ENDLESS, f"{alert.labels.alertname}, from {alert.began:.0f} s")
 
 
 def _title(alert: Alert) -> str:
     return f"{alert.name} {alert.peer}".strip()
 
 
-def _alert(sent: Notification) -> Alert:
-    name, severity, peer, missing = sent.labels
-    return Alert(name, *sent.span, severity=severity, peer=peer or missing, member=peer, notified=sent.at)
+def _alert(first: Heard, heard: Sequence[Heard]) -> Alert:
+    ends = (
+        each.at for each in heard if each.labels == first.labels and not each.firing and each.at > first.at
+    )
+    severity, peer, missing = (first.labels[name] for name in ("severity", "peer", "missing"))
+    span = first.began, next(ends, inf)
+    return Alert(first.name, *span, severity=severity, peer=peer or missing, member=peer, notified=first.at)
 
 
 def _writes(world: World, committing: Sequence[str]) -> list[Write]:
@@ -69,4 +84,4 @@ def _faults(script: Script) -> Iterator[Span]:
         for links in (script.cut, script.bursts):
             spans += [span for way, times in links.items() if node in way for span in times]
         spans += [rule.span for rule in script.firewalls if node in {rule.source, rule.target}]
-        yield from (Span(node, *span) for span in set(spans))
+        yield from (Span(node, *span) for span in {*spans, *script.slow_links})

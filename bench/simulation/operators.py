@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from bench.shared.simulator.sidecars import Sidecar, Simulation, StateHistory
 from bench.shared.simulator.world import World
+from lab.delivery.exports import SCRAPE_INTERVAL, Exports, Post, Reader, Scrape
 from lab.judges import claims
 from raft_exporter.cluster.evidence import (
     Evidence,
@@ -28,31 +29,11 @@ from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import EventLog
 from raft_exporter.storage.overrides import OverrideService
-from raft_exporter.views import metrics
 from raft_exporter.views.cluster_view import ReporterView, cluster_view
 from raft_exporter.views.recovery import advice, plan_of
-from raft_exporter.views.verdict_metrics import VerdictMetrics
 
 INTERVAL: Final = 0.5
 """Seconds between two questions, as in ``safe-to-restart --wait``."""
-SCRAPE_INTERVAL: Final = 5.0
-
-
-class Series(NamedTuple):
-    """The labels of a series of ``raft_cluster_alert``."""
-
-    check: str
-    peer: str
-    missing: str
-    texts: tuple[str, ...]
-
-
-class Scrape(NamedTuple):
-    """What the alert rules read from one sidecar."""
-
-    witness: float
-    node: str
-    weights: dict[Series, float]
 
 
 class Answer(NamedTuple):
@@ -92,29 +73,44 @@ class Answers(StateHistory):
     def __init__(self, committing: list[str]) -> None:
         super().__init__()
         self.answers: dict[str, list[Answer]] = defaultdict(list)
-        self.scrapes: dict[float, list[Scrape]] = {}
-        """By time, even if no sidecar answered."""
+        self.exports = Exports()
         self.committing = committing
 
 
-def ask(world: World) -> Answers:
-    """Run the Raft cluster and the sidecars in a world, and return their answers."""
+def ask(world: World, until: float) -> Answers:
+    """Run the Raft cluster and the sidecars in a world, and return their answers.
+
+    The operators ask ``until`` a time. Prometheus goes on until no sidecar exports a problem.
+    """
     simulation = _Simulation(world)
     simulation.history = answers = Answers(simulation.raft.committing)
 
-    def ask_all(now: float) -> None:
-        running = [
-            sidecar
+    def running(now: float) -> dict[str, _Sidecar]:
+        return {
+            node: sidecar
             for node, sidecar in simulation.sidecars.items()
             if now not in world.not_running(node) and isinstance(sidecar, _Sidecar)
-        ]
-        for sidecar in running:
-            answers.answers[sidecar.node].append(sidecar.answer(now))
-        if now % SCRAPE_INTERVAL == 0:
-            answers.scrapes[now] = [sidecar.scrape(now) for sidecar in running]
-        simulation.at(now + INTERVAL, ask_all)
+        }
+
+    def ask_all(now: float) -> None:
+        for node, sidecar in running(now).items():
+            answers.answers[node].append(sidecar.answer(now))
+        if now + INTERVAL < until:
+            simulation.at(now + INTERVAL, ask_all)
+
+    def read_all(now: float) -> None:
+        sidecars, exports = running(now), answers.exports
+        for phase, node in enumerate(world.script.nodes):
+            if now % SCRAPE_INTERVAL == phase:
+                exports.scrapes[node][round(now)] = sidecars[node].scrape(now) if node in sidecars else None
+        exports.direct += (post for sidecar in sidecars.values() for post in sidecar.direct(now))
+        if now >= until and exports.is_quiet:
+            simulation.stop()
+        else:
+            simulation.at(now + 1, read_all)
 
     simulation.at(INTERVAL, ask_all)
+    simulation.at(1, read_all)
     simulation.run()
     return answers
 
@@ -136,7 +132,7 @@ class _Sidecar(Sidecar):
         self._health = HealthChecks()
         self._unserved_since: float | None = None
         super().__init__(simulation, node, now, ends, kept)
-        self._metrics = VerdictMetrics(self.state, self._health)
+        self._reader = Reader(self.state, self._health)
         script = self.world.script
         self._settings = SidecarStatus(uses_reports=script.uses_reports, restart_time=script.restart_time)
         self._now, self._planned = now, simulation.planned
@@ -147,14 +143,11 @@ class _Sidecar(Sidecar):
 
     def scrape(self, now: float) -> Scrape:
         """Read what Prometheus reads."""
-        observed = self._time(now)
-        samples = dict(self._metrics.collect(self._health.verdict(self.state, observed), None, "", observed))
-        ((_, witness),) = samples[metrics.WITNESS]
-        weights = {
-            Series(check, peer, missing, tuple(texts)): cast("float", weight)
-            for (check, peer, *texts, missing, _part_of, _url), weight in samples[metrics.ALERT]
-        }
-        return Scrape(cast("float", witness), self.node, weights)
+        return self._reader.scrape(self._time(now))
+
+    def direct(self, now: float) -> list[Post]:
+        """Return what it sends to Alertmanager."""
+        return self._reader.direct(self._time(now), now)
 
     def report(self, now: float) -> Report | None:
         report = self._health.report(self.state, self._time(now))

@@ -1,16 +1,19 @@
-"""Demands a page for each outage of the simulated cluster, whatever its cause."""
+"""Compares what the pager has heard with what the simulated cluster did."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from bench.shared.simulator.invariants import Invariant, Violation
 from bench.shared.simulator.raft import STEP
 from bench.shared.simulator.spans import Spans
 from bench.shared.simulator.world import World
-from bench.simulation.alerts import firing
+from bench.simulation.needed import endless_alerts, history_of, needless_notifications
 from bench.simulation.operators import Answers
+from lab.delivery.rules import RaisedAlert
+from lab.delivery.setups import SETUPS, SHIPPED, Setup, deliver
+from lab.judges.belief import Effect, Heard, too_hopeful, untrue
 
 WRITES_FAIL: Final = 30.0
 AT_RISK: Final = 60.0
@@ -21,31 +24,79 @@ FOLLOWS_WITHIN: Final = 30.0
 """Seconds until a page that is due must fire."""
 
 
-def missing_pages(world: World, history: Answers) -> Iterator[Violation]:
-    """Yield each time in which a page had to fire, but did not, or in which a sidecar said ok."""
-    alerts = firing(history.scrapes)
-    pages = Spans(span for labels, spans in alerts.items() if labels.severity == "critical" for span in spans)
-    for start, end in page_is_due(world, history.committing):
-        for gap_start, gap_end in Spans([(start, end)]).without(pages):
-            yield Violation(Invariant.NO_PAGE, f"{gap_start:.1f} to {gap_end:.1f} s")
-        for node, answers in history.answers.items():
-            if times := [
-                answer.at for answer in answers if start <= answer.at < end and answer.status == "ok"
-            ]:
-                yield Violation(Invariant.FALSE_OK, f"{node}, {times[0]:.1f} to {times[-1]:.1f} s")
+class Effects(NamedTuple):
+    """When writes failed, and when the next failure would have stopped them."""
+
+    blocked: Spans
+    at_risk: Spans
 
 
-def page_is_due(world: World, committing: Sequence[str]) -> Spans:
-    """Return when a page must fire. ``committing`` has the leader that can commit at each step."""
-    failing, at_risk = [], []
+def wrong_notifications(world: World, history: Answers) -> Iterator[Violation]:
+    """Yield what is wrong in any set-up. Each kind of violation is named for the first one that has it."""
+    effects, seen = effects_of(world, history.committing), history_of(world, history.committing)
+    due = page_is_due(world, effects)
+    yield from _false_oks(history, due)
+    known: set[tuple[Invariant, bool]] = set()
+    for setup in SETUPS:
+        raised, heard = deliver(history.exports, setup, world.script.seed)
+        if setup == SHIPPED:
+            yield from (*_missing_pages(raised, due), *endless_alerts(seen, raised))
+        found = [
+            *_wrong_beliefs(heard, setup, effects, due),
+            *_untrue_messages(world, heard, setup, effects),
+            *needless_notifications(seen, heard, setup),
+        ]
+        found = [each for each in found if (each.invariant, each.is_harmful) not in known]
+        known |= {(each.invariant, each.is_harmful) for each in found}
+        yield from (each._replace(text=f"{each.text} ({setup})") for each in found)
+
+
+def _false_oks(history: Answers, due: Spans) -> Iterator[Violation]:
+    for node, answers in history.answers.items():
+        if times := [answer.at for answer in answers if answer.at in due and answer.status == "ok"]:
+            yield Violation(Invariant.FALSE_OK, f"{node}, {times[0]:.1f} to {times[-1]:.1f} s")
+
+
+def _missing_pages(raised: Sequence[RaisedAlert], due: Spans) -> Iterator[Violation]:
+    pages = Spans((each.began, each.ended) for each in raised if each.labels.severity == "critical")
+    for start, end in due.without(pages):
+        yield Violation(Invariant.NO_PAGE, f"{start:.1f} to {end:.1f} s", end - start)
+
+
+def _wrong_beliefs(heard: Sequence[Heard], setup: Setup, effects: Effects, due: Spans) -> Iterator[Violation]:
+    if not setup.scrape_interval:
+        return  # only Prometheus can confirm what a sidecar that is alone suspects
+    outages = Spans((start + WRITES_FAIL + FOLLOWS_WITHIN, end) for start, end in effects.blocked)
+    for effect, spans in ((Effect.AT_RISK, due), (Effect.BLOCKED, outages)):
+        delivered = ((start + setup.delay - SHIPPED.delay + SHIPPED.group_wait, end) for start, end in spans)
+        for start, end in too_hopeful(heard, effect, delivered):
+            yield Violation(Invariant.TOO_HOPEFUL, f"{effect.name}, {start:.0f} to {end:.0f} s", end - start)
+
+
+def _untrue_messages(
+    world: World, heard: Sequence[Heard], setup: Setup, effects: Effects
+) -> Iterator[Violation]:
+    at_risk = [*effects.at_risk, *world.script.maintenances.values(), *world.script.slow_links]
+    for message, why in untrue(heard, effects.blocked, at_risk, setup.delay):
+        yield Violation(Invariant.UNTRUE_MESSAGE, f"{message.name} at {message.at:.0f} s, but {why}")
+
+
+def effects_of(world: World, committing: Sequence[str]) -> Effects:
+    """Return the truth. ``committing`` has the leader that can commit at each step."""
+    blocked, at_risk = [], []
     for step, leader in enumerate(committing):
         span = step * STEP, (step + 1) * STEP
         if not leader or not world.serves(leader, span[0]):
-            failing.append(span)
+            blocked.append(span)
         elif not all(world.has_quorum(span[0], without=node) for node in world.script.nodes):
             at_risk.append(span)
-    unplanned = Spans([*at_risk, *failing]).without(Spans(world.script.maintenances.values()))
-    serious = [(start + WRITES_FAIL, end) for start, end in Spans(failing)]
+    return Effects(Spans(blocked), Spans(at_risk))
+
+
+def page_is_due(world: World, effects: Effects) -> Spans:
+    """Return when a page must fire."""
+    unplanned = effects.at_risk.joined(effects.blocked).without(Spans(world.script.maintenances.values()))
+    serious = [(start + WRITES_FAIL, end) for start, end in effects.blocked]
     serious += [(start + _tolerated(world, start), end) for start, end in unplanned]
     return Spans((start + FOLLOWS_WITHIN, end) for start, end in serious)
 

@@ -11,7 +11,6 @@ from msgspec import Struct
 
 from bench.shared.simulator.script import BOOT, NODES, Firewall, Script, Service
 from bench.shared.simulator.spans import Span
-from bench.simulation.needed import ENDED
 from lab.judges.history import RESTART_TIME
 
 _START: Final = 4.0
@@ -56,6 +55,7 @@ class FaultKind(StrEnum):
     NO_STORE = "the sidecars have no store"
     REQUESTS_FAIL = "serves no requests"
     RESTART_TIME = "the sidecars have a restart time"
+    SLOW_LINKS = "packets take 100 to 800 ms"
 
 
 _FAILURES: Final = list(FaultKind)[: list(FaultKind).index(FaultKind.FIREWALL)]
@@ -84,6 +84,12 @@ _ROUTINE: Final = 0.1
 _AWAY: Final = (5.0, 28.0)
 _BETWEEN: Final = (6.0, 30.0)
 """The seconds that such a restart takes, and those until the next one."""
+
+_UNSTEADY: Final = 0.15
+"""The share of the remaining simulations with outages that come and go."""
+_BURST: Final = (4.0, 20.0)
+_CALM: Final = (5.0, 90.0)
+"""The seconds that a short outage takes, and those until the next one."""
 
 _FIELDS: Final = {
     FaultKind.KILL: "process_down",
@@ -120,7 +126,7 @@ class Fault(Struct, frozen=True):
 
 
 def random_faults(seed: int) -> list[Fault]:
-    """Return a long incident, routine work, or one to three short failures and their circumstances.
+    """Return a long incident, routine work, bursts, or up to three short failures and their circumstances.
 
     The other failures start during the first one, or soon after it. Half of them hit the same node.
     """
@@ -128,6 +134,8 @@ def random_faults(seed: int) -> list[Fault]:
         return list(_long_incident(rng))
     if (rng := random.Random(f"routine {seed}")).random() < _ROUTINE:
         return list(_routine_work(rng))
+    if (rng := random.Random(f"unsteady {seed}")).random() < _UNSTEADY:
+        return list(_unsteady(rng))
     rng = random.Random(f"faults {seed}")
     nodes = rng.choice((NODES[:3], NODES))
     victim = rng.choice(nodes)
@@ -167,6 +175,20 @@ def _routine_work(rng: random.Random) -> Iterator[Fault]:
     yield from (Fault(kind, ()) for kind in (FaultKind.NO_STORE, FaultKind.WRITES) if rng.random() < 0.5)
     if nodes != NODES:
         yield Fault(FaultKind.THREE_VOTERS, ())
+
+
+def _unsteady(rng: random.Random) -> Iterator[Fault]:
+    """Yield slow links, or one or two short outages and then a lasting one."""
+    nodes, start = NODES[:3], 3 * _START
+    yield from (Fault(kind, ()) for kind in (FaultKind.THREE_VOTERS, FaultKind.WRITES))
+    if rng.random() < 0.3:
+        yield Fault(FaultKind.SLOW_LINKS, nodes, (start, round(start + rng.uniform(*_LONG_INCIDENT), 2)))
+        return
+    kind = rng.choice((FaultKind.KILL, FaultKind.KILL, FaultKind.FREEZE, FaultKind.POWER_OFF))
+    for seconds in (*[_BURST] * rng.choice((1, 2)), _LONG_INCIDENT):
+        end = round(start + rng.uniform(*seconds), 2)
+        yield from (Fault(kind, (node,), (start, end)) for node in rng.sample(nodes, 2))
+        start = round(end + rng.uniform(*_CALM), 2)
 
 
 def _lasting_fault(rng: random.Random, nodes: Sequence[str], victim: str, span: Span) -> Fault:
@@ -216,9 +238,9 @@ def script_of(faults: Sequence[Fault], until: float, seed: int) -> Script:
 
 
 def end_of(faults: Sequence[Fault]) -> float:
-    """Return when a simulation with these faults ends, in seconds."""
+    """Return when the operators of a simulation with these faults stop asking, in seconds."""
     kinds = {fault.kind for fault in faults}
-    rest = (_LONG_REST if kinds & _ALWAYS else _REST) + (ENDED if FaultKind.RESTART_TIME in kinds else 0.0)
+    rest = _LONG_REST if kinds & _ALWAYS else _REST
     if kinds >= {FaultKind.CLOCK_STEP, FaultKind.SHARED_OVERRIDES}:
         rest += _MAINTENANCE[1]  # a maintenance from a clock that is ahead starts when a sidecar learns of it
     return max(fault.span[1] for fault in faults) + BOOT + rest
@@ -263,6 +285,8 @@ def _add_circumstance(script: Script, fault: Fault) -> None:
             script.has_store = False
         case FaultKind.RESTART_TIME:
             script.restart_time = RESTART_TIME
+        case FaultKind.SLOW_LINKS:
+            script.slow_links.append(fault.span)
         case FaultKind.REQUESTS_FAIL:
             script.requests_fail[fault.nodes[0]].append(fault.span)
         case _:

@@ -29,6 +29,7 @@ _OF_SIDECAR: Final = ("raft_exporter_", "raft_health_check", "raft_peer_override
 _ON_ALL_SYSTEMS: Final = {
     "raft_up",
     "raft_cluster_alone",
+    "raft_cluster_repair",
     "raft_node_info",
     "raft_node_role",
     "raft_node_voter",
@@ -88,7 +89,14 @@ QUERIES: Final = {
     ),
     "A disk will be full within a day.": "predict_linear(raft_node_disk_free_bytes[6h], 86400) < 0",
 }
-_FOR_RULES: Final = (metrics.ALERT, metrics.WITNESS, metrics.PEER, metrics.LEADER_TERM, metrics.SHARE)
+_FOR_RULES: Final = (
+    metrics.ALERT,
+    metrics.REPAIR,
+    metrics.WITNESS,
+    metrics.PEER,
+    metrics.LEADER_TERM,
+    metrics.SHARE,
+)
 _FOR_EARLIER_RULES: Final = (
     metrics.VETO,
     metrics.HEALTH_CHECK_ACTIVE,

@@ -21,7 +21,7 @@ _PART: Final = re.compile(
 _ALERTS_SELECTOR: Final = re.compile(r"last_over_time\(ALERTS\{.*?\}\[\w+\]\)|ALERTS\{.*?\}")
 """The part of an expression that reads an alert."""
 
-TEXT_LABELS: Final = ("raft_title", "raft_text", "raft_step", "raft_more", "raft_url")
+TEXT_LABELS: Final = ("raft_title", "raft_text", "raft_step", "raft_more", "raft_resolution", "raft_url")
 """The labels that can change during an incident."""
 
 

@@ -499,6 +499,10 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """The check, the member and the seconds left of each problem that waits for a restart."""
     at_risk: tuple[str, ...] = ()
     """The members for which ``quorum_at_risk`` fires."""
+    covering: tuple[tuple[str, str], ...] = ()
+    """The check and the member of each alert that it raises, and that can hide others."""
+    outage_age: float | None = None
+    """The seconds since the start of the outage that it exports, if it knows that start."""
 
 
 class Report(Struct, frozen=True, tag=True):

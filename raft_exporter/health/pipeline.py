@@ -130,7 +130,7 @@ class HealthChecks:
             self.absences.update(seen, self.findings.firing)
             stuck_since = self._trends.state_machine.stuck_since
             self.measured = self._meter.update(state, now, works=self.writes.work, stuck_since=stuck_since)
-            return self._enter_verdict(state, now)
+            return self._enter_verdict(seen)
         except Exception as error:  # all sidecars see the same cluster, so they would all end together
             self.fail(error)
             return [], []
@@ -245,7 +245,8 @@ class HealthChecks:
             },
         )
 
-    def _enter_verdict(self, state: ClusterState, now: float) -> tuple[list[Problem], list[Problem]]:
+    def _enter_verdict(self, seen: CheckInput) -> tuple[list[Problem], list[Problem]]:
+        state, now = seen.state, seen.now
         is_sure = QUORUM_AT_RISK.name not in self.findings.cant_tell.checks and not state.isolated
         if self._is_quiet(state) and state.all_answer(now) and now - self.writes.at < SAMPLE_INTERVAL:
             self._was_well, self._last = is_sure, (None, {})
@@ -256,7 +257,10 @@ class HealthChecks:
         self.writes = sample_of(state, verdict, now, sees_leader=sees_leader)
         notices = self.notices(state, verdict, now)
         witness = self.witness(state, verdict)
-        self.published.update(notices, witness, self._loss_by_isolation(state), now, woke_at=state.woke_at)
+        self.published.update(
+            notices, witness, self._loss_by_isolation(state), now, others=verdict.vote.covering
+        )
+        self.published.conclude(seen, verdict)
         if any(problem.pages for problem in (*notices.problems, *notices.suspected)):
             self._critical_at = now
         is_well = is_sure and not verdict.alone and now - self._critical_at >= _JUST_CRITICAL
@@ -326,6 +330,8 @@ class HealthChecks:
             applies_nothing=applies_nothing(known, self._trends),
             at_risk=tuple(at_risk.members) if at_risk else (),
             absences=self.absences.report(now),
+            covering=self.published.covering(now),
+            outage_age=self.published.resolutions.outage_age(now),
             waiting=tuple(
                 (*key, seconds)
                 for key, problem in findings.firing.items()

@@ -171,21 +171,29 @@ NODE_THREAD_SATURATION: Final = Metric(
     f"Share of time that a hashicorp/raft thread is busy. main: main loop. fsm: state machine. {_UNKNOWN}",
     ("thread",),
 )
-# The alert rules read these six. Their labels have a prefix, so no label of a target collides with them.
+# The alert rules read these seven. Their labels have a prefix, so no label of a target collides with them.
 ALERT: Final = Metric(
     "raft_cluster_alert",
     _G,
     "The weight of each problem that notifies. The whole part is raft_cluster_witness of this sidecar, 4 if "
     "the problem needs no vote, or 0 if the sidecar is outvoted. The tenths rank the texts. "
-    "After a problem that has notified, it stays for 20 s to a minute, "
+    "After a problem that has notified, it stays for 20 s to two minutes, "
     "and is then 0 for five minutes. raft_title and raft_text say what is wrong. raft_step is the first "
     "step, which continues in raft_more. raft_section is the anchor in the runbook. The texts can change in "
     "any version. For quorum_at_risk, raft_missing has the ids of the missing voters. "
+    "After the end of the problem, raft_resolution says what is true now. "
     "raft_part_of is the check that stands for the same incident, if that is another one.",
     (
         *("raft_check", "raft_peer", "raft_member", "raft_severity", "raft_section"),
-        *("raft_title", "raft_text", "raft_step", "raft_more", "raft_missing", "raft_part_of", "raft_url"),
+        *("raft_title", "raft_text", "raft_step", "raft_more", "raft_resolution"),
+        *("raft_missing", "raft_part_of", "raft_url"),
     ),
+)
+REPAIR: Final = Metric(
+    "raft_cluster_repair",
+    _G,
+    "Exists for about five minutes after the sidecars have seen an incident end. 1: no outage is open. "
+    "2: no critical problem is open. The rules then ignore the last samples of a silent sidecar.",
 )
 WITNESS: Final = Metric(
     "raft_cluster_witness",

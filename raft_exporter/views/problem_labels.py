@@ -21,8 +21,10 @@ LOOKBACK: Final = 300.0
 """Seconds for which Prometheus uses the last value of a series that ended while it restarted."""
 _STEADY: Final = 600.0
 """Seconds for which a text stays if only its figures change."""
-_FIGURE: Final = re.compile(r"(?<![^\s(])\d+(?:\.\d+)?(?=[.,)]?(?:\s|\Z))")
-"""A separate number, such as the 2 in "2 of 3", but not in vault-2 or in an address."""
+_FIGURE: Final = re.compile(
+    r"(?<![^\s(])(?!(?:\d+ of (?:its )?)?\d+ voters)(?<!voters, and has )\d+(?:\.\d+)?(?=[.,)]?(?:\s|\Z))"
+)
+"""A separate number, such as the 2 in "2 GiB". Not in vault-2 or in an address, and not a count of voters."""
 
 
 class SteadyTexts:

@@ -9,12 +9,11 @@ from typing import Final
 
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.alerts.prometheus_series import Witness
+from raft_exporter.health.alerts.prometheus_series import AlertSeries, Witness
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.inhibition import main_problem
-from raft_exporter.health.problems.problem import Phase
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.views import metrics
 from raft_exporter.views.problem_labels import LENGTH, EndedSeries, SteadyTexts, missing_label, short
@@ -29,7 +28,7 @@ class VerdictMetrics:
 
     def __init__(self, state: ClusterState, health: HealthChecks) -> None:
         self._state, self._health = state, health
-        self._titles, self._texts = SteadyTexts(state), SteadyTexts(state)
+        self._titles, self._texts, self._resolutions = (SteadyTexts(state) for _ in range(3))
         self._ended_alerts, self._ended_terms = EndedSeries(), EndedSeries()
 
     def collect(self, verdict: Verdict, term: int | None, url: str, now: float) -> Iterator[Family]:
@@ -60,6 +59,8 @@ class VerdictMetrics:
             metrics.WAIT,
             [((peer, short(state.name_of(peer))), round(left)) for peer, left in waiting.items()],
         )
+        repair = self._health.published.repairs.recent(now)
+        yield metrics.REPAIR, [((), int(repair))] if repair else []
         yield metrics.VETO, [((), int(witness))]
         yield metrics.SHARE, [((), 1 / len(members) if present and state.knows_members else 0)]
         yield metrics.ALONE, self._alone(now)
@@ -83,29 +84,29 @@ class VerdictMetrics:
         published = self._health.published.series
         titles = self._titles.of({key: series.problem.title for key, series in published.items()}, now)
         texts = self._texts.of({key: series.problem.text for key, series in published.items()}, now)
-        current = {key: each for key, each in published.items() if each.problem.phase is not Phase.RESOLVED}
-        for key, (problem, weight, *_) in published.items():
-            # Other sidecars can overrule a suspicion. Its parts would then be missing on the dashboards.
-            wholes = [
-                other
-                for other, each in current.items()
-                if not _is_suspicion(each.weight) or _is_suspicion(weight)
-            ]
-            main = main_problem(key, wholes, verdict.missing)
-            words = titles[key], texts[key], *_in_two_labels(problem.step)
+        resolutions = self._resolutions.of({key: each.resolution for key, each in published.items()}, now)
+        missing = verdict.missing.union(*(series.problem.missing_ids for series in published.values()))
+        for key, series in published.items():
+            problem = series.problem
+            wholes = [other for other, each in published.items() if _can_stand_for(each, series)]
+            main = main_problem(key, wholes, missing)
+            words = titles[key], texts[key], *_in_two_labels(problem.step), resolutions[key]
             incident = missing_label(problem), "" if main == key else main[0]
-            yield (*_about(problem.check, problem.peer_label, short(problem.name)), *words, *incident), weight
+            about = _about(problem.check, problem.peer_label, short(problem.name))
+            yield (*about, *words, *incident), series.weight
         for problem in self._health.outvoted(now) if witness >= Witness.FEW_REPORTS else ():
             name = short(problem.peer and self._state.name_of(problem.peer))
-            yield (*_about(problem.check, problem.peer, name), "", "", "", "", "", ""), _DISSENT
+            yield (*_about(problem.check, problem.peer, name), "", "", "", "", "", "", ""), _DISSENT
 
     def _override(self, peer: str) -> str:
         override = self._state.overrides.get(peer)
         return override.state if override else ""
 
 
-def _is_suspicion(weight: float) -> bool:
-    return weight < Witness.STARTING
+def _can_stand_for(whole: AlertSeries, part: AlertSeries) -> bool:
+    """A problem that goes on is no part of one that has ended, or that other sidecars can overrule."""
+    is_weaker = whole.weight < Witness.STARTING <= part.weight
+    return not is_weaker and (part.has_ended or not whole.has_ended)
 
 
 @lru_cache

@@ -1,7 +1,8 @@
-"""Sends the problems of the verdict to Alertmanager, even while Prometheus is down.
+"""Sends the series that Prometheus gets to Alertmanager, even while Prometheus is down.
 
 The alerts have the same labels as those of the Prometheus rules, so that Alertmanager merges them. They are
-never resolved by a message: they end five minutes after the last one.
+never resolved by a message: that would also end the alert of a sender that is not done yet. Each has an
+expiry instead, and Alertmanager keeps the latest one.
 """
 
 from __future__ import annotations
@@ -10,8 +11,10 @@ import asyncio
 import base64
 import logging
 import ssl
+import time
 from collections.abc import Callable, Sequence
 from datetime import UTC, datetime
+from email.utils import mktime_tz, parsedate_tz
 from functools import partial
 from math import inf
 from typing import Any, Final, NamedTuple
@@ -19,9 +22,10 @@ from urllib.parse import urlencode
 
 import aiohttp
 
+from raft_exporter.cluster.state import ClusterState
 from raft_exporter.config.alert_labels import dashboard_link
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
-from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.alerts.prometheus_series import AlertSeries, Published
 from raft_exporter.runtime.errors import RaftExporterError, StartError, system_reason
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import event
@@ -31,16 +35,16 @@ from raft_exporter.sources.http import open_session
 from raft_exporter.sources.node_api.client import TokenFile, without_query
 from raft_exporter.sources.tls import tls_context
 from raft_exporter.views.discovery import RUNBOOK_PATH
-from raft_exporter.views.problem_labels import missing_label
+from raft_exporter.views.problem_labels import missing_label, short
 
 _log = logging.getLogger(__name__)
 
 _CHECK_SECONDS: Final = 0.25
-_REPEAT_SECONDS: Final = 15.0
+_REPEAT_SECONDS: Final = 3.0
 """Alertmanager ends an alert that is not repeated."""
 _RETRY_SECONDS: Final = 1.0
-_VALID_SECONDS: Final = 300.0
-"""Alertmanager ends an alert by its own clock, which can be four minutes ahead."""
+_MARGIN_SECONDS: Final = 10.0
+"""An alert outlasts its series by this time. Prometheus needs as long for a scrape and an evaluation."""
 _TIMEOUT: Final = 5.0
 _ERROR_SECONDS: Final = 300.0
 """The alert for an internal error repeats for so long. It then expires together with that of the rule."""
@@ -80,18 +84,27 @@ class Origin(NamedTuple):
         return {name: url for name, url in links.items() if url}
 
 
-def alert(problem: Problem, origin: Origin, age: float, wall: float) -> dict[str, Any]:
-    """Return the alert for a problem that is ``age`` seconds old."""
-    check = problem.check
+def alerts_of(
+    published: Published, state: ClusterState, origin: Origin, now: float, wall: float
+) -> list[dict[str, Any]]:
+    """Return the alerts of a sidecar at the observed time ``now``."""
+    return [alert(series, origin, now, wall) for series in published.for_alertmanager(state)]
+
+
+def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[str, Any]:
+    """Return the alert for a series. It expires when that of the rule would end if the problem ended now."""
+    problem, check = series.problem, series.problem.check
     labels = {
         "alertname": check.alert,
         "check": check.name,
         "missing": missing_label(problem),
-        "name": problem.name or problem.peer,
-        "peer": problem.peer_label or problem.peer,
+        "name": short(problem.name),
+        "peer": problem.peer_label,
         "severity": check.severity,
     }
-    return _alert(labels, problem.title, f"{problem.text} {problem.step}".strip(), origin, age=age, wall=wall)
+    left = max(series.held_until - now, 0.0) + check.keep_firing + _MARGIN_SECONDS
+    text, span = f"{problem.text} {problem.step}".strip(), (wall - (now - series.since), wall + left)
+    return _alert(labels, problem.title, text, origin, span=span, resolution=series.resolution)
 
 
 class RecentErrors:
@@ -114,35 +127,48 @@ def internal_error_alert(origin: Origin, host: str, wall: float) -> dict[str, An
         "A sidecar has an internal error. Alerts may be missing or outdated.",
         f"Read the log of the sidecar at {host}, and check the cluster by hand.",
         origin,
-        age=0.0,
-        wall=wall,
+        span=(wall, wall + _ERROR_SECONDS),
     )
 
 
 def _alert(
-    labels: dict[str, str], title: str, text: str, origin: Origin, *, age: float, wall: float
+    labels: dict[str, str],
+    title: str,
+    text: str,
+    origin: Origin,
+    *,
+    span: tuple[float, float],
+    resolution: str = "",
 ) -> dict[str, Any]:
     return {
         "labels": origin.labels | {label: value for label, value in labels.items() if value},
         "annotations": {
             "summary": f"{origin.place}: {title}",
             "description": text,
+            **({"resolution": f"{origin.place}: {resolution}"} if resolution else {}),
             **origin.links(labels["alertname"]),
         },
-        "startsAt": _rfc3339(wall - age),
-        "endsAt": _rfc3339(wall + _VALID_SECONDS),
+        "startsAt": _rfc3339(span[0]),
+        "endsAt": _rfc3339(span[1]),
     }
 
 
 class Alertmanager:
-    """Sends ``alerts`` to every Alertmanager: a new alert immediately, the others every 15 seconds."""
+    """Sends ``alerts`` to every Alertmanager: a new alert immediately, the others every 3 seconds.
 
-    def __init__(self, config: AlertmanagerConfig, alerts: Callable[[], Sequence[dict[str, Any]]]) -> None:
+    ``alerts`` gets the time of that Alertmanager, whose clock decides when an alert expires.
+    """
+
+    def __init__(
+        self, config: AlertmanagerConfig, alerts: Callable[[float], Sequence[dict[str, Any]]]
+    ) -> None:
         self._config = config
         self._alerts = alerts
         self._token = TokenFile(config.token_file)
         self._context: WatchedFiles[ssl.SSLContext] | None = None
         self._tasks = Tasks()
+        self._ahead = dict.fromkeys(config.urls, 0.0)
+        """The seconds by which the clock of each Alertmanager is ahead."""
 
     def start(self) -> None:
         """Start to send alerts, if a URL is configured. StartError if a file is not valid."""
@@ -169,7 +195,7 @@ class Alertmanager:
         due, failing = 0.0, False
         async with open_session() as session:
             while True:
-                alerts = self._alerts()
+                alerts = self._alerts(time.time() + self._ahead[url])
                 active = {repr(each["labels"]) for each in alerts}
                 if alerts and (loop.time() >= due or not active <= sent):
                     error = await self._send(session, url, alerts)
@@ -196,6 +222,8 @@ class Alertmanager:
                 timeout=aiohttp.ClientTimeout(_TIMEOUT),
                 allow_redirects=False,
             ) as answer:
+                if date := parsedate_tz(answer.headers.get("Date")):
+                    self._ahead[url] = mktime_tz(date) - time.time()
                 return _refusal(answer)
         except TimeoutError:
             return f"no answer within {_TIMEOUT:g} s"

@@ -4,7 +4,7 @@ import pytest
 
 from bench.shared.simulator.raft import STEP
 from bench.shared.simulator.world import World
-from bench.simulation.pager import page_is_due
+from bench.simulation.pager import effects_of, page_is_due
 from bench.simulation.random_faults import Fault, FaultKind, script_of
 
 
@@ -20,5 +20,6 @@ from bench.simulation.random_faults import Fault, FaultKind, script_of
 def test_only_a_voter_that_is_busy_after_an_early_restart_gets_the_time_to_catch_up(kind, restart, due):
     faults = [Fault(FaultKind.THREE_VOTERS, ()), Fault(kind, ("n3",), (10.0, 140.0))]
     faults += [Fault(FaultKind.KILL, ("n3",), restart)] if restart else []
-    (span,) = page_is_due(World(script_of(faults, 150.0, 1)), ["n1"] * round(150 / STEP))
+    world = World(script_of(faults, 150.0, 1))
+    (span,) = page_is_due(world, effects_of(world, ["n1"] * round(150 / STEP)))
     assert span == pytest.approx((due, 140), abs=STEP)

@@ -67,7 +67,7 @@ def test_victoriametrics_rules_have_no_keep_firing_for_and_no_texts_in_their_res
         assert "keep_firing_for" not in rule
         if "raft_url" in rulebook.ALERTS[rule["alert"]].source["labels"]:
             assert rule["expr"].startswith(
-                "max without (raft_title, raft_text, raft_step, raft_more, raft_url)"
+                "max without (raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url)"
             )
 
 

@@ -108,10 +108,11 @@ class Story:
         verdict = self.health.verdict(self.table, self.now)
         notices = self.health.notices(self.table, verdict, self.now)
         status = self.health.status(self.table, verdict, notices, self.now)
+        direct = self.health.published.for_alertmanager(self.table)
         return SimpleNamespace(
             **asdict(verdict) | asdict(notices),
             if_it_fails=verdict.if_it_fails,
-            notifications=tuple(notices.for_alertmanager(self.table)),
+            notifications=tuple(each.problem for each in direct if not each.has_ended),
             status=status.word,
             unknown=status.doubt.text,
         )

@@ -32,6 +32,7 @@ ON_NO_PANEL = {
     "raft_node_cluster_info",  # it is for queries that compare clusters
     "raft_cluster_share",  # these four are for the alert rules
     "raft_cluster_alone",
+    "raft_cluster_repair",
     "raft_cluster_leader_term",
     "raft_cluster_veto",
     "raft_exporter_https",

@@ -34,6 +34,8 @@ class Invariant(StrEnum):
     NEEDLESS = "a notification needs no action, or blames a healthy member"
     SECOND_NOTIFICATION = "one cause notifies twice"
     LATE_NOTIFICATION = "a first notification comes after the repair"
+    TOO_HOPEFUL = "the last messages at the pager are better than the truth"
+    UNTRUE_MESSAGE = "a message claims what was not true, or fires and says that it has ended"
     ENDLESS = "a notification does not end"
 
 
@@ -42,6 +44,14 @@ class Violation(NamedTuple):
 
     invariant: Invariant
     text: str
+    seconds: float = 0.0
+    """For how long a page that was due was missing."""
+
+    @property
+    def is_harmful(self) -> bool:
+        """Whether it can cost writes or data."""
+        advice = Invariant.UNSAFE_RESTART, Invariant.TWO_RESERVATIONS, Invariant.FALSE_RECOVERY
+        return self.invariant in advice or self.seconds > 30
 
 
 def false_offline(states: States, allowed: Spans, until: float) -> Spans:

@@ -90,6 +90,8 @@ class Script:
     """The mean of an additional, exponentially distributed delay of each packet."""
     slow: float = 0.0
     """The mean of an additional, exponentially distributed time to process each request."""
+    slow_links: list[Span] = field(default_factory=list)
+    """When each packet takes 100 to 800 ms."""
     nodes: tuple[str, ...] = NODES
     """The voters."""
     firewalls: list[Firewall] = field(default_factory=list)

@@ -98,6 +98,10 @@ class Simulation:
             call(now)
         return self.history
 
+    def stop(self) -> None:
+        """End the simulation before its world ends."""
+        self._heap.clear()
+
     def at(self, at: float, call: Call, *, timer: bool = False, sidecar: Sidecar | None = None) -> None:
         """Schedule a call. If it belongs to a sidecar, the sidecar must still run then."""
         if at < NEVER:

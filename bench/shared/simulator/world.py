@@ -80,6 +80,7 @@ class World:
     def __init__(self, script: Script) -> None:
         self.script = script
         self.until = script.until
+        self._slow_links = Spans(script.slow_links)
         self.host_down = _spans(script.host_down)
         self.host_paused = _spans(script.host_paused)
         self.down = {
@@ -125,7 +126,9 @@ class World:
             rate = link.burst_loss if link.bursts and at in link.bursts else link.loss
             if rate and self.draw(way, kind, at) < rate:
                 return NEVER
-        if link.jitter:
+        if self._slow_links and at in self._slow_links:
+            arrives = at + 0.1 + 0.7 * self.draw(way, kind + 50, at)
+        elif link.jitter:
             arrives = at + _DELAY + self.delay(link.jitter, way, kind, at)
         else:
             arrives = at + _DELAY + _JITTER * self.draw(way, kind + 50, at)

@@ -486,7 +486,7 @@ spec:
     - alert: RaftQuorumLost
       expr: |
         topk by (cluster, namespace) (1,
-          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the loss is proven.
             raft_cluster_alert{raft_check="quorum_lost"} >= 2
             or
@@ -504,6 +504,9 @@ spec:
             # 3 or more: a sidecar that is not alone overrules both, until its sample is 90 s old.
             unless on (cluster, namespace)
             (raft_cluster_witness >= 3 and time() - timestamp(raft_cluster_witness) < 90)
+            or
+            # A suspicion that has ended raises nothing. It gives a firing alert the text for its end.
+            (raft_cluster_alert{raft_check="quorum_lost", raft_resolution!=""} > 0 and on (cluster, namespace) ALERTS{alertname="RaftQuorumLost", alertstate="firing"})
           )
         )
       keep_firing_for: 15s
@@ -515,22 +518,23 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The quorum is lost. No writes are possible.`}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumlost{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftTwoClusters
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2
           )
         )
-      keep_firing_for: 45s
       labels:
         severity: critical
         check: two_clusters
@@ -543,19 +547,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is in a separate cluster, and the data diverges.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttwoclusters{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftNoLeader
       expr: |
         topk by (cluster, namespace) (1,
-          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="no_leader"}[210s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 1
+            or
+            (raft_cluster_alert{raft_check="no_leader"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="no_leader"}) < 75)
             or
             (
               # Above 1: a sidecar that is alone suspects it. After 75 s, a sample is too old.
@@ -564,6 +574,9 @@ spec:
               unless on (cluster, namespace)
               (raft_cluster_witness >= 3 and time() - timestamp(raft_cluster_witness) < 90)
             )
+            or
+            # A suspicion that has ended raises nothing. It gives a firing alert the text for its end.
+            (raft_cluster_alert{raft_check="no_leader", raft_resolution!=""} > 0 and on (cluster, namespace) ALERTS{alertname="RaftNoLeader", alertstate="firing"})
           )
         )
       labels:
@@ -574,19 +587,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The cluster has no leader. No writes are possible.`}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnoleader{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftLeaderStalled
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="leader_stalled"}[210s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 1
+            or
+            (raft_cluster_alert{raft_check="leader_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_stalled"}) < 75)
           )
         )
       labels:
@@ -601,19 +620,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is stalled. No writes are possible.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderstalled{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftLeaderUnresponsive
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="leader_unresponsive"}[210s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 1
+            or
+            (raft_cluster_alert{raft_check="leader_unresponsive"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_unresponsive"}) < 75)
           )
         )
       labels:
@@ -628,19 +653,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is not serving requests. Writes may be blocked.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderunresponsive{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftApplyStalled
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="apply_stalled"}[210s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 1
+            or
+            (raft_cluster_alert{raft_check="apply_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="apply_stalled"}) < 75)
           )
         )
       labels:
@@ -655,19 +686,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is not applying entries. Writes hang.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftapplystalled{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftLeaderDeposed
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="leader_deposed"}[210s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="leader_deposed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_deposed"}) < 75)
           )
         )
       labels:
@@ -682,19 +719,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` wrongly claims to be active. Writes to it fail.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderdeposed{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftQuorumAtRisk
       expr: |
         topk by (cluster, namespace, raft_missing) (1,
-          max by (cluster, namespace, raft_missing, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_missing, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[210s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="quorum_at_risk"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="quorum_at_risk"}) < 75)
           )
         )
       labels:
@@ -707,16 +750,18 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `One more failure stops writes.`}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumatrisk{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftWritesUnknown
       expr: |
         topk by (cluster, namespace) (1,
-          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             (
               # A sidecar sees no leader. After 75 s, a sample is too old.
               (raft_cluster_alert{raft_check="writes_unknown"} and time() - timestamp(raft_cluster_alert{raft_check="writes_unknown"}) < 75)
@@ -730,7 +775,11 @@ spec:
               (last_over_time(raft_cluster_alert{raft_check="writes_unknown"}[210s]) > 0 unless time() - timestamp(raft_cluster_alert{raft_check="writes_unknown"}) < 75)
               and on (cluster, namespace)
               ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}
+              unless on (cluster, namespace) raft_cluster_repair >= 1
             )
+            or
+            # A suspicion that has ended raises nothing. It gives a firing alert the text for its end.
+            (raft_cluster_alert{raft_check="writes_unknown", raft_resolution!=""} > 0 and on (cluster, namespace) ALERTS{alertname="RaftWritesUnknown", alertstate="firing"})
           )
         )
       labels:
@@ -741,16 +790,18 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `No sidecar can see a leader. Writes may be blocked.`}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftwritesunknown{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftTestAlert
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="test_alert"}[150s]) >= 2
@@ -768,10 +819,12 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `This is a test. Nothing is wrong.`}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttestalert{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
   - name: raft.health
@@ -780,10 +833,14 @@ spec:
     - alert: RaftPeerOffline
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="peer_offline"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="peer_offline"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_offline"}) < 75)
           )
         )
       labels:
@@ -798,19 +855,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is offline.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftpeeroffline{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftNodeStalled
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="peer_stalled"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="peer_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_stalled"}) < 75)
           )
         )
       labels:
@@ -825,19 +888,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but its Raft is stalled.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnodestalled{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftReplicationStalled
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="replication_stalled"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="replication_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="replication_stalled"}) < 75)
           )
         )
       labels:
@@ -852,19 +921,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is not receiving log entries.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftreplicationstalled{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftCommitStalled
       expr: |
         topk by (cluster, namespace) (1,
-          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="commit_stalled"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 1
+            or
+            (raft_cluster_alert{raft_check="commit_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="commit_stalled"}) < 75)
           )
         )
       labels:
@@ -875,19 +950,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The leader can''t commit entries. No writes are possible.`}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftcommitstalled{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftCommitSlow
       expr: |
         topk by (cluster, namespace) (1,
-          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="commit_slow"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="commit_slow"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="commit_slow"}) < 75)
           )
         )
       labels:
@@ -898,19 +979,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `Commits are much slower than usual.`}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftcommitslow{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftVotersMissing
       expr: |
         topk by (cluster, namespace) (1,
-          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="voters_missing"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="voters_missing"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="voters_missing"}) < 75)
           )
         )
       labels:
@@ -921,19 +1008,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The cluster has fewer voters than expected.`}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftvotersmissing{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftPeerFlapping
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="peer_flapping"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="peer_flapping"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_flapping"}) < 75)
           )
         )
       labels:
@@ -948,19 +1041,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` keeps going offline.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftpeerflapping{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftPartialPartition
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="peer_unreachable"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="peer_unreachable"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_unreachable"}) < 75)
           )
         )
       labels:
@@ -975,19 +1074,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but not all nodes can reach it.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftpartialpartition{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftFollowerLagging
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="follower_lagging"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="follower_lagging"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="follower_lagging"}) < 75)
           )
         )
       labels:
@@ -1002,19 +1107,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is lagging behind the leader.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftfollowerlagging{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftTermRunaway
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="term_too_high"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="term_too_high"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="term_too_high"}) < 75)
           )
         )
       labels:
@@ -1029,19 +1140,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` keeps starting elections that it can''t win.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttermrunaway{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftLeaderChurn
       expr: |
         topk by (cluster, namespace) (1,
-          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="leader_unstable"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="leader_unstable"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_unstable"}) < 75)
           )
         )
       labels:
@@ -1052,19 +1169,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The leader keeps changing.`}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderchurn{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftCertificateExpiring
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="certificate_expiring"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="certificate_expiring"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="certificate_expiring"}) < 75)
           )
         )
       labels:
@@ -1079,10 +1202,12 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member `''s certificate is due for renewal.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftcertificateexpiring{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
   - name: raft.nodes
@@ -1091,10 +1216,14 @@ spec:
     - alert: RaftNodeIsolated
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="node_isolated"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="node_isolated"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="node_isolated"}) < 75)
           )
         )
       labels:
@@ -1109,19 +1238,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` can''t reach a majority of the voters.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnodeisolated{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftNotInConfiguration
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="node_removed"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="node_removed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="node_removed"}) < 75)
           )
         )
       labels:
@@ -1136,19 +1271,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running, but is not a member of the cluster.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnotinconfiguration{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftAddressChanged
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="address_changed"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="address_changed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="address_changed"}) < 75)
           )
         )
       labels:
@@ -1163,16 +1304,18 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running at a new address.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftaddresschanged{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftLogGrowing
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="log_growing"}[150s]) >= 2
@@ -1190,19 +1333,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is not taking snapshots.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftloggrowing{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftDiskFull
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="disk_full"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="disk_full"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="disk_full"}) < 75)
           )
         )
       labels:
@@ -1217,19 +1366,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member `''s disk is full.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftdiskfull{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftDiskFullSoon
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="disk_full_soon"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="disk_full_soon"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="disk_full_soon"}) < 75)
           )
         )
       labels:
@@ -1244,16 +1399,18 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is running out of disk space.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftdiskfullsoon{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftSealFailing
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="seal_failing"}[150s]) >= 2
@@ -1271,19 +1428,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` can''t use its auto-unseal backend.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftsealfailing{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftSourceDown
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="source_down"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="source_down"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="source_down"}) < 75)
           )
         )
       labels:
@@ -1298,19 +1461,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` (or $labels.raft_member `a node`) ` gets no data from a source.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftsourcedown{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftTokenRefused
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="token_refused"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="token_refused"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="token_refused"}) < 75)
           )
         )
       labels:
@@ -1325,19 +1494,25 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print (or $labels.raft_member `a node`) ` rejects its sidecar''s token.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttokenrefused{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftTokenExpiring
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="token_expiring"}[150s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 2
+            or
+            (raft_cluster_alert{raft_check="token_expiring"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="token_expiring"}) < 75)
           )
         )
       labels:
@@ -1352,16 +1527,18 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` $labels.raft_member ` needs a new token.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttokenexpiring{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftExporterCertificateExpiring
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="sidecar_certificate"}[150s]) >= 2
@@ -1379,19 +1556,27 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar''s certificate on ` (or $labels.raft_member `a node`) ` is due for renewal.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexportercertificateexpiring{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftStateUnknown
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
-            # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="state_unknown"}[150s]) >= 2
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
+            (
+              # 2 or more: the sidecar is neither alone nor outvoted.
+              # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+              last_over_time(raft_cluster_alert{raft_check="state_unknown"}[150s]) >= 2
+              # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+              unless on (cluster, namespace) raft_cluster_repair >= 2
+              or
+              (raft_cluster_alert{raft_check="state_unknown"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="state_unknown"}) < 75)
+            )
             # If a sidecar is down, the others miss its reports. Its own alert names the host to repair.
             unless on (cluster, namespace) ALERTS{alertname="RaftExporterDown"}
           )
@@ -1408,16 +1593,18 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` (or $labels.raft_member `a node`) ` can''t see all members.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftstateunknown{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftClockDiffers
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="clock_differs"}[150s]) >= 2
@@ -1435,16 +1622,18 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The clock on ` $labels.raft_member ` is out of sync.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftclockdiffers{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftObservationsDropped
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="observations_dropped"}[150s]) >= 2
@@ -1462,16 +1651,18 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The observer on ` $labels.raft_member ` is dropping observations.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftobservationsdropped{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftExporterReloadFailed
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="reload_failed"}[150s]) >= 2
@@ -1489,16 +1680,18 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` $labels.raft_member ` failed to reload its configuration.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterreloadfailed{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftExporterStoreFailing
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_url) (
+          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="store_failing"}[150s]) >= 2
@@ -1516,9 +1709,11 @@ spec:
         raft_text: ''
         raft_step: ''
         raft_more: ''
+        raft_resolution: ''
         raft_url: ''
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The sidecar on ` $labels.raft_member ` can''t use its database.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterstorefailing{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'

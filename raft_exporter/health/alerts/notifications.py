@@ -12,7 +12,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.cluster.states import State
 from raft_exporter.health.absences import Absences
 from raft_exporter.health.checks.causes import ACCEPT_SIZE, HOST_SILENT
 from raft_exporter.health.checks.check import NO_WRITES, Subject
@@ -26,7 +26,6 @@ from raft_exporter.health.maintenance import all_overrides, muted_members
 from raft_exporter.health.problems.inhibition import inhibited_by
 from raft_exporter.health.problems.problem import Phase, Problem, WhyCantTell
 from raft_exporter.health.verdict.verdict import Verdict
-from raft_exporter.health.verdict.vote import is_most
 from raft_exporter.health.voters.standing import Absence
 
 WRITES_WORK: Final = "Writes still work"
@@ -46,22 +45,6 @@ class Notices(Struct, frozen=True):
     problems: tuple[Problem, ...]
     pending: tuple[Problem, ...]
     suspected: tuple[Problem, ...]
-
-    def for_alertmanager(self, state: ClusterState) -> list[Problem]:
-        """Return what this sidecar sends by itself. No Prometheus confirms its suspicions on that way."""
-        is_only_sidecar = all(member.sidecar_at == NEVER for member in state.members.values())
-
-        def is_sent(suspicion: Problem) -> bool:
-            if suspicion.check is WRITES_UNKNOWN:
-                return state.knows_members and is_most(len(suspicion.sidecars), len(state.members.voters))
-            return is_only_sidecar
-
-        problems = (*filter(is_sent, self.suspected), *self.problems)
-        return [
-            problem
-            for problem in problems
-            if problem.notifies and (problem.own or problem.phase is Phase.UNVERIFIED)
-        ]
 
 
 def notices_of(
@@ -173,7 +156,7 @@ def with_writes(problem: Problem, verdict: Verdict, size: int) -> Problem:
     """
     if problem.check.affects_writes or problem.check.states_effect:
         return problem
-    sentence, effect = _if_no_writes(verdict), ""
+    sentence, effect = if_no_writes(verdict), ""
     if verdict.writes and (quorum := verdict.quorum):
         behind = sum(voter.absence is Absence.NOT_FOLLOWING for voter in verdict.voters.values())
         working = min(quorum.voters_online, quorum.voters - behind)
@@ -185,7 +168,7 @@ def with_writes(problem: Problem, verdict: Verdict, size: int) -> Problem:
     return replace(problem, text=text, effect=effect)
 
 
-def _if_no_writes(verdict: Verdict) -> str:
+def if_no_writes(verdict: Verdict) -> str:
     """Return the sentence for writes that are not known to work. A leader may still take them by itself."""
     if verdict.writes is None:
         return "It is unknown whether writes work."

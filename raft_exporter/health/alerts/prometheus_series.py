@@ -7,7 +7,7 @@ while the others answer, and reports a lost quorum if they don't.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Set
 from enum import IntEnum
 from typing import Final, NamedTuple
 
@@ -17,15 +17,17 @@ from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.alerts.notifications import Notices
-from raft_exporter.health.checks.check import Key, Subject
+from raft_exporter.health.alerts.repair import Repairs
+from raft_exporter.health.alerts.resolution import Resolutions
+from raft_exporter.health.checks.check import CheckInput, Key, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
-from raft_exporter.health.problems.inhibition import is_covered, is_part
+from raft_exporter.health.problems.inhibition import COVERING, is_covered, is_part
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.verdict import Verdict
+from raft_exporter.health.verdict.vote import is_most
 
 HELD = 60.0
-"""Seconds for which Prometheus still gets a problem that has notified, so that a relapse sends nothing."""
+"""Seconds for which Prometheus still gets a problem after its end, so that a relapse sends nothing."""
 OUTAGE_HELD = 20.0
 """The same for an outage. Its page hides the others, and their advice is needed as soon as writes work."""
 MUTED_HELD = 35.0
@@ -38,9 +40,8 @@ _UNMUTED: Final = 10.0
 """Seconds after an override in which a problem is not new: its member may be back already."""
 _MENDING: Final = 30.0
 """Seconds after the series of an outage in which a voter on its way back does not page."""
-_FIRST_LOOK: Final = 5.0
-"""Seconds in which a sidecar that could not see its cluster finds the problems that already exist."""
-_ENDED: Final = "This problem has ended. raft-exporter health shows the present state."
+LAST_STEP: Final = "Run raft-exporter health on a host of the cluster to see the present state."
+"""The step of a problem that has ended. The dashboards mark such a row."""
 
 
 class Witness(IntEnum):
@@ -75,50 +76,60 @@ class AlertSeries(NamedTuple):
     weight: float
     since: float
     at: float
-    is_inherited: bool = False
-    """The sidecar is new, and the problem is older. An outage that it has missed may inhibit the alert."""
+    held_until: float = NEVER
+    """When it ends, unless its problem goes on."""
     covered_at: float = NEVER
-    """When Alertmanager last inhibited it."""
-    has_notified: bool = False
-    """Only such a series is held. Otherwise, its first notification could come after the repair."""
-    yields: bool = False
-    """Another page waits for its end."""
+    """When an alert of any sidecar last inhibited it."""
+    has_lasted: bool = False
+    """Its problem has fired for ``GROUP_WAIT`` without a cover."""
+    resolution: str = ""
 
     @property
-    def held_until(self) -> float:
-        """When the series ends, unless its problem returns."""
-        check = self.problem.check
-        if check.affects_writes and self.covered_at < self.at:
-            return max(
-                self.at + OUTAGE_HELD, NEVER if self.is_inherited or self.yields else self.since + SHORTEST
-            )
-        return self.at + HELD if self.has_notified and check.is_held and not check.affects_writes else self.at
+    def has_ended(self) -> bool:
+        """Whether it is only held."""
+        return self.problem.phase is Phase.RESOLVED
+
+    @property
+    def is_suspicion(self) -> bool:
+        """Whether the rules let another sidecar overrule it."""
+        return self.weight < Witness.STARTING or self.problem.check is WRITES_UNKNOWN
+
+    @property
+    def is_delivered(self) -> bool:
+        """Whether Alertmanager has sent it, or will do so within ``group_wait`` of its start."""
+        return self.has_lasted or (self.problem.pages and self.covered_at == NEVER)
 
 
 class Published:
-    """The series of the problems that notify, and of those that have just ended."""
+    """The series of the problems that notify, and of those that have just ended.
+
+    Prometheus and the direct alerts both get them from here.
+    """
 
     def __init__(self) -> None:
         self.series: dict[Key, AlertSeries] = {}
         self.fires_until: dict[Key, float] = {}
         """When the alert of each series ends in Prometheus, unless its problem goes on."""
+        self.repairs = Repairs()
+        self.resolutions = Resolutions()
         self._muted_at: dict[Key, float] = {}
         self._relayed_since: dict[Key, float] = {}
         """The tickets that another sidecar can export with their details."""
         self._outage_at = NEVER
         """When an outage last had a series."""
-        self._observing_since = NEVER
-        """When the sidecar began to see its cluster, after a start, a pause or an isolation."""
 
     def update(
-        self, notices: Notices, witness: Witness, lost: Problem | None, now: float, *, woke_at: float
+        self, notices: Notices, witness: Witness, lost: Problem | None, now: float, *, others: Set[Key]
     ) -> None:
-        """Take the present problems. ``lost`` is the lost quorum that an isolated node suspects."""
-        self._observing_since = now if witness is Witness.STARTING else max(self._observing_since, woke_at)
+        """Take the present problems.
+
+        ``lost`` is the lost quorum that an isolated node suspects. ``others`` are the :meth:`covering` alerts
+        of the other sidecars.
+        """
         self._muted_at = {key: at for key, at in self._muted_at.items() if now - at < _UNMUTED}
         relayed = (problem.key for problem in notices.problems if _awaits_details(problem, notices))
         self._relayed_since = {key: self._relayed_since.get(key, now) for key in relayed}
-        kept = self._held(notices, witness, now)
+        kept = {key: _ended(series) for key, series in self.series.items() if _is_held(series, witness, now)}
         for problem, level in _levels(notices, witness, lost):
             if problem.muted:
                 kept.pop(problem.key, None)
@@ -127,24 +138,44 @@ class Published:
             elif series := self._series(problem, level, now):
                 kept[problem.key] = series
         present = {key: series for key, series in kept.items() if not _is_new_part(key, kept)}
-        self.fires_until = {key: until for key, until in self.fires_until.items() if until > now} | {
-            key: series.held_until + series.problem.check.keep_firing for key, series in present.items()
+        firing = {*present, *self.covering(now), *others}
+        present = {key: _with_covers(series, firing, now) for key, series in present.items()}
+        self.series = {
+            key: series._replace(held_until=_held_until(series, present, notices))
+            for key, series in present.items()
         }
-        self.series = {key: self._delivered(series, now) for key, series in present.items()}
+        self.fires_until = {key: until for key, until in self.fires_until.items() if until > now} | {
+            key: series.held_until + series.problem.check.keep_firing for key, series in self.series.items()
+        }
         if any(series.problem.check.affects_writes for series in present.values()):
             self._outage_at = now
 
-    def _held(self, notices: Notices, witness: Witness, now: float) -> dict[Key, AlertSeries]:
-        """Return the series that stay if their problems have ended."""
-        is_next_due = any(
-            each.pages and each.notifies and not each.check.affects_writes for each in notices.problems
-        )
-        present = {key: each._replace(yields=is_next_due) for key, each in self.series.items()}
-        return {key: _ended(series) for key, series in present.items() if _is_held(series, witness, now)}
+    def conclude(self, seen: CheckInput, verdict: Verdict) -> None:
+        """Say what is true now for each series that has ended.
+
+        A covered one gets no text. Alertmanager sends its end only after that of the cover, minutes later.
+        """
+        series, now = [*self.series.values()], seen.now
+        self.repairs.update(verdict, [each.problem for each in series if not each.has_ended], now)
+        outages = [(each.problem.since, each.at) for each in series if each.problem.check.is_about_writes]
+        self.resolutions.update(verdict, outages)
+        for each in series:
+            is_told = each.has_ended and each.covered_at < now
+            text = self.resolutions.of(each.problem, seen, verdict) if is_told else ""
+            self.series[each.problem.key] = each._replace(resolution=text)
+
+    def covering(self, now: float) -> tuple[Key, ...]:
+        """Return the alerts that can hide others, and that fire because of this sidecar."""
+        firing = (key for key, until in self.fires_until.items() if until > now or key in self.series)
+        return tuple(key for key in firing if key[0] in COVERING)
+
+    def for_alertmanager(self, state: ClusterState) -> list[AlertSeries]:
+        """Return the series that this sidecar sends by itself."""
+        return [series for series in self.series.values() if _is_sent_directly(series, state)]
 
     def _still_covering(self, muted: Key, now: float) -> dict[Key, AlertSeries]:
         known = self.series.get(muted)
-        stays = known and known.has_notified and known.problem.check.covers and now - known.at < MUTED_HELD
+        stays = known and known.is_delivered and muted[0] in COVERING and now - known.at < MUTED_HELD
         return {muted: known} if known and stays else {}
 
     def _series(self, problem: Problem, level: Witness, now: float) -> AlertSeries | None:
@@ -152,36 +183,58 @@ class Published:
         # The tenths let the rules take the text of the sidecar that knows most about the cause.
         weight = level + (1 + 2 * problem.own + (problem.cause is not None)) / 10
         known = self.series.get(problem.key)
-        ends_outage = problem.is_mending and self._had_outage(now)
-        is_over = ends_outage and not (known and known.has_notified)
+        ends_outage = problem.is_mending and now - self._outage_at < _MENDING
+        is_over = ends_outage and not (known and known.is_delivered)
         if problem.waits_for or is_over:
             return None
         if known and set(problem.missing_ids) <= set(known.problem.missing_ids):
             return known._replace(problem=_with_labels_of(known.problem, problem), weight=weight, at=now)
         is_due = now - self._relayed_since.get(problem.key, NEVER) >= SHORTEST
         if problem.notifies and is_due and problem.key not in self._muted_at:
-            return AlertSeries(problem, weight, now, now, self._is_inherited(problem, now))
+            return AlertSeries(problem, weight, now, now)
         return None
 
-    def _had_outage(self, now: float) -> bool:
-        """Return whether an outage has a series, or had one recently."""
-        return now - self._outage_at < _MENDING
 
-    def _is_inherited(self, problem: Problem, now: float) -> bool:
-        is_older = problem.check is not QUORUM_LOST and problem.since < self._observing_since + _FIRST_LOOK
-        return is_older and now < self._observing_since + GROUP_WAIT
+def _with_covers(series: AlertSeries, firing: Set[Key], now: float) -> AlertSeries:
+    if any(is_covered(series.problem.key, other) for other in firing):
+        return series._replace(covered_at=now)
+    has_lasted = series.at - max(series.since, series.covered_at) >= GROUP_WAIT
+    return series._replace(has_lasted=True) if has_lasted else series
 
-    def _delivered(self, series: AlertSeries, now: float) -> AlertSeries:
-        """Return a series with what Alertmanager has probably done with its alert."""
-        if series.at < now:
-            return series
-        if any(is_covered(series.problem.key, other) for other in self.fires_until):
-            return series._replace(covered_at=now)
-        # Prometheus needs some seconds to end the alert of an outage, which inhibits the next page.
-        follows_outage = series.problem.check is QUORUM_AT_RISK and self._had_outage(now)
-        wait = 0.0 if series.problem.pages and not (series.is_inherited or follows_outage) else GROUP_WAIT
-        is_sent = now - max(series.since, series.covered_at) >= wait
-        return series._replace(has_notified=True) if is_sent else series
+
+def _held_until(series: AlertSeries, present: Mapping[Key, AlertSeries], notices: Notices) -> float:
+    """Return the end of a series. One that was not delivered must not be sent after the repair."""
+    check = series.problem.check
+    if not check.is_held:
+        return series.at
+    if not series.is_delivered:
+        return max(series.at, _hidden_until(series, present))
+    if not check.is_about_writes:
+        return series.at + HELD + check.held_longer
+    is_next_due = any(
+        each.pages and each.notifies and not each.check.affects_writes for each in notices.problems
+    )
+    return max(series.at + OUTAGE_HELD, NEVER if is_next_due else series.since + SHORTEST)
+
+
+def _hidden_until(series: AlertSeries, present: Mapping[Key, AlertSeries]) -> float:
+    """Return until when a covered ticket stays. It hides RaftExporterDown, which needs 30 s to end."""
+    key = series.problem.key
+    if series.problem.pages or key[0] not in COVERING or series.at - series.since < GROUP_WAIT:
+        return NEVER
+    covers = (other.held_until for other in present.values() if is_covered(key, other.problem.key))
+    return min(series.at + GROUP_WAIT, max(covers, default=NEVER) - GROUP_WAIT)
+
+
+def _is_sent_directly(series: AlertSeries, state: ClusterState) -> bool:
+    """Alertmanager keeps the last text, so it must have the details. No Prometheus confirms a suspicion."""
+    problem = series.problem
+    if problem.check is WRITES_UNKNOWN:
+        return state.knows_members and is_most(len(problem.sidecars), len(state.members.voters))
+    if series.is_suspicion:
+        is_mere_isolation = not problem.sidecars
+        return not is_mere_isolation and all(member.sidecar_at == NEVER for member in state.members.values())
+    return problem.own or problem.phase is Phase.UNVERIFIED
 
 
 def _awaits_details(problem: Problem, notices: Notices) -> bool:
@@ -206,11 +259,8 @@ def _is_held(series: AlertSeries, witness: Witness, now: float) -> bool:
 
 
 def _ended(series: AlertSeries) -> AlertSeries:
-    """Return a series whose texts give no orders: a resolved notification repeats the last ones."""
-    if series.problem.phase is Phase.RESOLVED:
-        return series
-    title = f"Ended: {series.problem.title}"
-    problem = replace(series.problem, phase=Phase.RESOLVED, title=title, text="", step=_ENDED)
+    """Return a series without orders. It keeps its title, because its alert still fires."""
+    problem = replace(series.problem, phase=Phase.RESOLVED, text="", step=LAST_STEP)
     return series._replace(problem=problem, weight=int(series.weight) + 0.05)
 
 

@@ -267,6 +267,8 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     """It reports a member that restarts too often, so it does not wait for the restart time."""
     means_no_majority: bool = False
     """It says that no majority works. To a node that is cut off, it always looks like that."""
+    doubts_writes: bool = False
+    """It says that no sidecar can tell whether writes work."""
     about_voters: bool = False
     """It is a check of the cluster that names the missing voters."""
     is_stall: bool = False
@@ -276,17 +278,13 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     member_is_out: bool = False
     """Its member does no work. The dashboards list such a cluster before those with other tickets."""
 
-    # How it notifies.
-    inhibits: tuple[str, ...] = ()
-    """The names of its parts: the checks that are its consequences or milder forms, and do not notify."""
-    covers: tuple[str, ...] = ()
-    """The checks whose alerts still fire beside its own, but which Alertmanager inhibits in its cluster."""
-    covers_of_member: tuple[str, ...] = ()
-    """The same for the alerts about the same member."""
+    # How it notifies. ``problems/covers.py`` says which alerts it hides.
     states_effect: bool = False
     """Its summary would contradict or repeat a sentence about the writes."""
     is_held: bool = True
     """Prometheus still gets it for some seconds after its end."""
+    held_longer: int = 0
+    """Seconds that it adds to that time."""
     keep_firing: int = 0
     """The ``keep_firing_for`` of its alert, in seconds."""
     may_lack_id: bool = False
@@ -315,6 +313,11 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     def affects_writes(self) -> bool:
         """Whether writes fail, or may fail, while it fires."""
         return bool(self.effect)
+
+    @property
+    def is_about_writes(self) -> bool:
+        """Whether its notification makes people assume an outage."""
+        return self.affects_writes or self.doubts_writes
 
     @property
     def waits_for_restart(self) -> bool:

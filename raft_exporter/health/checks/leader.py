@@ -23,7 +23,6 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUESTS, has_commits, has_status
-from raft_exporter.health.checks.quorum import OF_MISSING_VOTER
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 
 _STUCK: Final = 30.0
@@ -119,8 +118,6 @@ NO_LEADER: Final = HealthCheck(
     needs=(LEADER,),
     restart=Restart.NO_OTHER,
     causes=(_NOT_ACTIVE, _NO_ELECTION_OR_AUDIT, *_PREVENT_ELECTIONS, causes.CRASHES, _SHORT_LIVED),
-    inhibits=("commit_stalled", "leader_unstable"),
-    covers=("leader_unresponsive", "quorum_at_risk", *OF_MISSING_VOTER),
     means_no_majority=True,
 )
 
@@ -152,14 +149,6 @@ LEADER_STALLED: Final = HealthCheck(
     needs=(MAIN_LOOPS, LEADER),
     restart=Restart.FIRST,
     of_leader=True,
-    inhibits=(
-        "quorum_at_risk",
-        "leader_unresponsive",
-        "commit_stalled",
-        "peer_stalled",
-        "replication_stalled",
-        "follower_lagging",
-    ),
     is_stall=True,
 )
 
@@ -286,9 +275,6 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     of_leader=True,
     warm_up=20.0,
     is_warm=_serves_or_follows,
-    inhibits=("commit_stalled", "peer_unreachable"),
-    covers=("quorum_at_risk",),  # a leader that gossip can't reach removes its followers
-    covers_of_member=("source_down", "certificate_expiring"),
     caused_by_restart=True,
 )
 
@@ -335,7 +321,7 @@ LEADER_DEPOSED: Final = HealthCheck(
 )
 
 
-_ALL_SEALED: Final = Cause(
+ALL_SEALED: Final = Cause(
     "sealed",
     "{unseal} Do the same for each other server that is sealed. " + causes.KEEP_DATA,
     "{member} is sealed, and all other servers may be sealed too.",
@@ -365,14 +351,14 @@ def _writes_unknown(seen: CheckInput) -> Iterator[Finding]:
     if seen.leader.exists or any(received.leader for received in reports) or _sees_enough(seen):
         return
     finding = _why_blind(seen.sidecar)
-    needs_keys = finding.cause is _ALL_SEALED and seen.sidecar.auto_unseal is False
+    needs_keys = finding.cause is ALL_SEALED and seen.sidecar.auto_unseal is False
     wait = _NEEDS_KEYS if needs_keys else _NEW_SIDECAR
     yield finding._replace(raise_after=None if state.knows_members else wait, members=(state.node.id or "",))
 
 
 def _why_blind(sidecar: SidecarStatus) -> Finding:
     if sidecar.node_failure == "sealed":
-        return Finding(cause=_ALL_SEALED)
+        return Finding(cause=ALL_SEALED)
     if expired := sidecar.expired_api_file:
         return Finding(cause=_CERTIFICATE_EXPIRED, detail=expired.when(sidecar.unix_time))
     if sidecar.api_sign is Sign.OTHER_CA:
@@ -403,7 +389,7 @@ WRITES_UNKNOWN: Final = HealthCheck(
     step="Try a write. Then run raft-exporter doctor on {member}: it shows what the sidecar lacks, and the "
     "server log.",
     condition=_writes_unknown,
-    causes=(_ALL_SEALED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED),
-    covers=("source_down", "token_refused", "state_unknown"),
+    causes=(ALL_SEALED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED),
+    doubts_writes=True,
     states_effect=True,
 )

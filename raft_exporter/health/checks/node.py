@@ -178,8 +178,6 @@ DISK_FULL: Final = HealthCheck(
     show_pending=True,
     needs=(DISK,),
     can_tell=has_disk,
-    inhibits=("disk_full_soon",),
-    covers_of_member=("peer_offline", "peer_flapping", "replication_stalled", "follower_lagging"),
     lowers_tolerance=True,
 )
 DISK_FULL_SOON: Final = HealthCheck(

@@ -38,13 +38,6 @@ _LINK_REPAIR: Final = 10.0
 _PROMOTION: Final = 45.0
 """Seconds that a removed server gets to join again, besides those for its restart."""
 
-OF_MISSING_VOTER: Final = (
-    *("peer_offline", "peer_stalled", "peer_flapping", "peer_unreachable", "replication_stalled"),
-    *("follower_lagging", "term_too_high", "voters_missing", "node_isolated", "node_removed"),
-    *("address_changed", "disk_full", "source_down", "state_unknown"),
-)
-"""The tickets that a missing voter causes."""
-
 _NO_CRASH: Final = frozenset({causes.SEALED, causes.HOST_SILENT, causes.FIREWALL})
 """The first step for crashes does not bring these voters back."""
 
@@ -137,18 +130,6 @@ QUORUM_LOST: Final = HealthCheck(
     show_pending=True,
     restart=Restart.NO_OTHER,
     causes=tuple(dict.fromkeys(_WITHOUT_QUORUM.values())),
-    inhibits=(
-        "quorum_at_risk",
-        "no_leader",
-        "leader_stalled",
-        "leader_unresponsive",
-        "leader_deposed",
-        "apply_stalled",
-        "commit_stalled",
-        "peer_offline",
-        "peer_stalled",
-        "node_isolated",
-    ),
     means_no_majority=True,
     about_voters=True,
     keep_firing=15,  # it must outlast the problems that new sidecars find during the repair
@@ -193,10 +174,8 @@ TWO_CLUSTERS: Final = HealthCheck(
     one_sidecar=True,
     causes=(_BOOTSTRAPPED, _RECOVERED),
     warm_up=20.0,
-    inhibits=("peer_offline", "peer_unreachable", "replication_stalled", "follower_lagging", "token_refused"),
-    covers=("quorum_at_risk", "voters_missing"),  # their advice can destroy the only copy of some writes
     states_effect=True,
-    keep_firing=45,  # it must outlast the page that it covers, which ends when the server votes again
+    held_longer=45,  # it must outlast the page that it covers, which ends when the server votes again
 )
 DEPARTED: Final = Cause(
     "departed",
@@ -332,7 +311,6 @@ QUORUM_AT_RISK: Final = HealthCheck(
     "servers with empty data directories. Do not restart {others} until then.",
     restart=Restart.NO_OTHER,
     causes=(*_AT_RISK.values(), _BROKEN_LINK, DEPARTED),
-    covers=OF_MISSING_VOTER,
     caused_by_restart=True,
     about_voters=True,
     is_outage=True,

@@ -1,39 +1,38 @@
-"""Which problems belong together. A part is a consequence or a milder form, and does not notify.
-
-The notices use ``HealthCheck.inhibits``. The example for Alertmanager also uses ``HealthCheck.covers``.
-"""
+"""Which problems belong together, by the table in ``covers``."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
 from typing import Final
 
-from raft_exporter.health.checks import ABOUT_WRITES, BY_NAME
-from raft_exporter.health.checks.check import Key, Severity
-from raft_exporter.health.checks.quorum import QUORUM_LOST
+from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.checks.check import Key
+from raft_exporter.health.problems.covers import COVERS, Cover, Reach
 
-_AT_RISK: Final = ("quorum_at_risk", "")
 _BROKEN_LINK: Final = "peer_unreachable"
 """Both ends of a broken link have this problem."""
 
-
-def covers_all_members(whole: str) -> bool:
-    """Return whether the parts of a check can be about any member. Otherwise, it is the same member."""
-    return whole in ABOUT_WRITES
-
-
-def is_part(part: Key, whole: Key) -> bool:
-    """Return whether one problem is a part of another one."""
-    return part[0] in BY_NAME[whole[0]].inhibits and (part[1] == whole[1] or covers_all_members(whole[0]))
+_CHECK_OF: Final = {check.alert: check.name for check in CHECKS}
+_ROWS: Final = {
+    (_CHECK_OF[hidden], _CHECK_OF[row.alert]): row
+    for row in COVERS
+    for hidden in row.hides
+    if {row.alert, hidden} <= _CHECK_OF.keys() and not (row.source_matcher or row.target_matcher)
+}
+COVERED: Final = frozenset(hidden for hidden, _ in _ROWS)
+COVERING: Final = frozenset(cover for _, cover in _ROWS)
+"""The names of the checks that another one can hide, and of those that can hide another one."""
 
 
 def is_covered(problem: Key, other: Key) -> bool:
     """Return whether Alertmanager inhibits the alert of a problem while the other one fires."""
-    if other[0] == QUORUM_LOST.name and BY_NAME[problem[0]].severity is Severity.WARNING:
-        return True
-    check = BY_NAME[other[0]]
-    covered = (*check.covers, *check.covers_of_member) if problem[1] == other[1] else check.covers
-    return is_part(problem, other) or problem[0] in covered
+    return _row(problem, other) is not None
+
+
+def is_part(part: Key, whole: Key) -> bool:
+    """Return whether a problem is a consequence or a milder form of another one."""
+    row = _row(part, whole)
+    return row is not None and row.are_parts
 
 
 def is_form(part: Key, whole: Key) -> bool:
@@ -51,16 +50,19 @@ def main_problem(problem: Key, problems: Sequence[Key], missing: Collection[str]
 
     ``missing`` are the ids of the voters that do not count for the failure tolerance.
     """
-    others = [other for other in problems if other != problem]
-    if whole := inhibited_by(problem, others):
-        return main_problem(whole, others, missing)
     same = [problem]
-    if problem[0] == _BROKEN_LINK and problem in problems:
+    if problem[0] == _BROKEN_LINK and problem in problems and not inhibited_by(problem, problems):
         same = [end for end in problems if end[0] == _BROKEN_LINK and not inhibited_by(end, problems)]
-    if (
-        _AT_RISK in others
-        and BY_NAME[problem[0]].lowers_tolerance
-        and any(peer in missing for _, peer in same)
-    ):
-        return main_problem(_AT_RISK, others, missing)
-    return same[0]
+    covers = (other for other in problems for each in same if _explains(other, each, missing))
+    whole = inhibited_by(problem, problems) or next(covers, None)
+    return main_problem(whole, problems, missing) if whole else same[0]
+
+
+def _explains(other: Key, problem: Key, missing: Collection[str]) -> bool:
+    row = _row(problem, other)
+    return row is not None and (row.reach is not Reach.MISSING_VOTERS or problem[1] in {"", *missing})
+
+
+def _row(problem: Key, other: Key) -> Cover | None:
+    row = _ROWS.get((problem[0], other[0]))
+    return row if row and (row.reach is not Reach.SAME_MEMBER or problem[1] == other[1]) else None

@@ -189,6 +189,11 @@ class Vote:
 
         return min((at(self.recent[reporter]) for reporter in problem.sidecars), default=0.0)
 
+    @property
+    def covering(self) -> set[Key]:
+        """The alerts of any sidecar that can hide others."""
+        return {key for received in self.recent.values() for key in received.assessment.covering}
+
     def has_passed(self, problem: Problem) -> bool:
         """Return whether a sidecar that can detect a problem reports that it does not exist."""
         able = problem.sidecars & self.fresh.keys() if problem.check.needs_one_sidecar else self.credible

@@ -177,7 +177,9 @@ class _Absence(Struct, rename={"peer": "id", "age": "age_seconds", "back_for": "
     back_for: _Age = 0.0
 
 
-class _Assessment(Struct, rename=ASSESSMENT_KEYS | {"uptime": "uptime_seconds"}):
+class _Assessment(
+    Struct, rename=ASSESSMENT_KEYS | {"uptime": "uptime_seconds", "outage_age": "outage_age_seconds"}
+):
     # The fields have the names of those of Assessment.
     leader: _Address = ""
     voters: Annotated[list[_Voter], Meta(max_length=MAX_ENTRIES)] = []
@@ -202,6 +204,9 @@ class _Assessment(Struct, rename=ASSESSMENT_KEYS | {"uptime": "uptime_seconds"})
     """Sidecars before version 0.5.0 send neither this nor the following fields."""
     waiting: Annotated[list[tuple[_Id, _Name, _Age]], Meta(max_length=MAX_ENTRIES)] = []
     at_risk: _Ids = []
+    covering: _Keys = []
+    """Sidecars before version 0.6.0 send neither this nor the following field."""
+    outage_age: _Age | None = None
 
 
 class _Seat(Struct):
@@ -416,6 +421,8 @@ def _encode_assessment(known: Assessment, reporter: str) -> _Assessment:
         absences=[
             _Absence(**asdict(row)) for row in known.absences[:MAX_ENTRIES] if is_text(row.peer, _MAX_ID)
         ],
+        covering=list(known.covering[:MAX_ENTRIES]),
+        outage_age=known.outage_age,
         waiting=list(known.waiting[:MAX_ENTRIES]),
         at_risk=[peer for peer in known.at_risk[:MAX_ENTRIES] if is_text(peer, _MAX_ID)],
     )

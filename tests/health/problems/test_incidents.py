@@ -1,7 +1,10 @@
 """Which problems the status page shows as one block."""
 
+from graphlib import TopologicalSorter
+
 import pytest
 
+from raft_exporter.health.problems.covers import COVERS
 from raft_exporter.health.problems.inhibition import main_problem
 
 AT_RISK, LOST = ("quorum_at_risk", ""), ("quorum_lost", "")
@@ -17,6 +20,10 @@ LINK = [("peer_unreachable", "n1"), ("peer_unreachable", "n2")]
         ([[("leader_stalled", "n1"), AT_RISK, ("peer_stalled", "n1")]], {"n1"}),
         ([[("peer_offline", "n4")], [("peer_offline", "n5")]], {"n4", "n5"}),
         ([LINK], {"n2"}),
+        ([[("no_leader", ""), AT_RISK, ("peer_offline", "n3")]], {"n3"}),
+        ([[("disk_full", "n3"), ("peer_offline", "n3"), ("voters_missing", "")]], {"n3"}),
+        ([[AT_RISK, ("peer_offline", "n3")], [("source_down", "n2")]], {"n3"}),
+        ([[LOST], [("disk_full_soon", "n1")], [("peer_flapping", "n2")]], {"n2", "n3"}),
         ([[AT_RISK, *LINK]], {"n2"}),
         ([[("peer_offline", "n0"), ("peer_unreachable", "n0")], LINK], {"n0"}),
     ],
@@ -30,3 +37,13 @@ def test_the_problems_of_an_incident_have_its_first_one_as_their_main_problem(in
 @pytest.mark.parametrize("resolved", [*LINK, AT_RISK, ("peer_offline", "n3")])
 def test_a_resolved_problem_is_its_own_main_problem(resolved):
     assert main_problem(resolved, [], set()) == resolved
+
+
+def test_the_table_has_each_pair_once_and_no_cycle():
+    pairs = [(hidden, row.alert) for row in COVERS for hidden in row.hides if hidden != row.alert]
+    assert len(pairs) == len(set(pairs))
+    graph = TopologicalSorter()
+    for pair in pairs:
+        graph.add(*pair)
+    graph.prepare()
+    assert "RaftQuorumLost" in graph.get_ready()

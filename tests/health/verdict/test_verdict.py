@@ -22,7 +22,6 @@ from raft_exporter.health.problems import findings
 from raft_exporter.health.problems.inhibition import is_part
 from raft_exporter.health.voters.standing import Standing
 from raft_exporter.sources.sidecars.earlier_reports import converted
-from rules.inhibitions import causes_first
 from tests.cluster.story import examples, probe, refused, status, unreachable
 from tests.health.sidecars import Sidecars
 
@@ -405,11 +404,6 @@ def test_values_of_a_later_version_are_ignored():
     sidecars.rewrite = later
     assert sidecars.run(3).answers() == {("n1", True)}
     assert {each.standing for each in sidecars["n2"].verdict().voters.values()} == {Standing.COUNTS}
-
-
-def test_checks_inhibit_only_checks_that_exist_and_have_no_cycle():
-    assert {name for check in CHECKS for name in check.inhibits} <= BY_NAME.keys()
-    assert len(causes_first(CHECKS, [])) == len(CHECKS)
 
 
 @examples(

@@ -1,0 +1,129 @@
+"""What the pager last heard is true.
+
+Alertmanager sends a text once. So these rules read the messages in order, and keep what the person believes.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from enum import IntEnum
+from itertools import pairwise
+from math import inf
+from typing import Final, NamedTuple
+
+from raft_exporter.health.checks import CHECKS
+
+NOTICED: Final = 10.0
+"""Seconds until the sidecars trust a change."""
+_ENDING: Final = 45.0
+"""Seconds from the last text of an alert to its resolved message: ``keep_firing_for``, ``group_interval``."""
+
+_OUTAGES: Final = {check.alert for check in CHECKS if check.affects_writes}
+_BLIND: Final = {"RaftWritesUnknown", "RaftNoReporters", "RaftQuorumUnknown"}
+"""These pages claim no outage, but the person must assume one."""
+_ENDED: Final = re.compile(r"Ended:|Resolved:|This problem has ended|Writes work again")
+_WRITES_WORK: Final = "Writes work"
+
+Times = Iterable[tuple[float, float]]
+
+
+class Effect(IntEnum):
+    WELL = 0
+    AT_RISK = 1
+    BLOCKED = 2
+
+
+class Heard(NamedTuple):
+    """An alert in a notification that a receiver got ``at`` a time. The alert ``began`` earlier."""
+
+    at: float
+    labels: Mapping[str, str]
+    firing: bool
+    summary: str = ""
+    description: str = ""
+    resolution: str = ""
+    began: float = 0.0
+
+    def __str__(self) -> str:
+        if self.firing:
+            return f"{self.name}: {self.summary} {self.description}"
+        return f"{self.name} is resolved. {self.resolution}".strip()
+
+    @property
+    def name(self) -> str:
+        return self.labels["alertname"]
+
+    @property
+    def identity(self) -> frozenset[tuple[str, str]]:
+        return frozenset(self.labels.items())
+
+    @property
+    def says_ended(self) -> bool:
+        return not self.firing or bool(_ENDED.search(f"{self.summary} {self.description}"))
+
+    @property
+    def says_that_writes_work(self) -> bool:
+        return not self.firing and _WRITES_WORK in self.resolution
+
+    @property
+    def effect(self) -> Effect:
+        if self.says_ended or self.labels["severity"] != "critical":
+            return Effect.WELL
+        return Effect.BLOCKED if self.name in _OUTAGES | _BLIND else Effect.AT_RISK
+
+
+def first_messages(heard: Sequence[Heard]) -> Iterator[Heard]:
+    """Yield the messages that open an alert at the receiver."""
+    is_open: dict[object, bool] = {}
+    for message in heard:
+        if message.firing and not is_open.get(message.identity):
+            yield message
+        is_open[message.identity] = message.firing
+
+
+def too_hopeful(heard: Sequence[Heard], effect: Effect, due: Times) -> Iterator[tuple[float, float]]:
+    """Yield each time in which the person must know of an effect, but believes something better."""
+    changes = [(-inf, False)]
+    for at, belief in _beliefs(heard):
+        if (belief >= effect) != changes[-1][1]:
+            changes.append((at, belief >= effect))
+    hopeful = [
+        (began, ended) for (began, knows), (ended, _) in pairwise([*changes, (inf, False)]) if not knows
+    ]
+    for start, end in due:
+        common = ((max(start, began), min(end, ended)) for began, ended in hopeful)
+        yield from (span for span in common if span[0] < span[1])
+
+
+def untrue(
+    heard: Sequence[Heard], blocked: Times, at_risk: Times, delay: float
+) -> Iterator[tuple[Heard, str]]:
+    """Yield each untrue message with the reason. ``delay`` is a scrape, an evaluation and ``group_wait``."""
+    blocked = list(blocked)
+    truth = dict.fromkeys(_OUTAGES, blocked) | {"RaftQuorumAtRisk": [*blocked, *at_risk]}
+    for message in heard:
+        since = message.at - delay - NOTICED - _ENDING
+        if message.firing and message.says_ended:
+            yield message, "it fires, and says that its problem has ended"
+        elif message.says_that_writes_work and any(
+            began < since and message.at < end for began, end in blocked
+        ):
+            yield message, "it claims a repair, and writes fail"
+    for message in (each for each in first_messages(heard) if each.effect and each.name in truth):
+        since = message.at - delay - NOTICED
+        if not any(began <= message.at and since <= end for began, end in truth[message.name]):
+            yield message, f"that was not true in the last {delay + NOTICED:g} s"
+
+
+def _beliefs(heard: Sequence[Heard]) -> Iterator[tuple[float, Effect]]:
+    """The worst open page counts. But the confirmed end of an outage also ends the belief in older ones."""
+    last: dict[object, Heard] = {}
+    for message in heard:
+        opened = last.get(message.identity)
+        if opened and opened.effect is Effect.BLOCKED and message.says_that_writes_work:
+            last = {
+                key: each for key, each in last.items() if each.effect < Effect.BLOCKED or each.at > opened.at
+            }
+        last[message.identity] = message
+        yield message.at, max(each.effect for each in last.values())

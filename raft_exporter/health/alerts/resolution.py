@@ -1,0 +1,98 @@
+"""What a resolved notification says: what has ended, and what is true now.
+
+A resolved alert has the texts that it last fired with. So this is a separate text, which receivers show only
+for a resolved alert.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from raft_exporter.health.alerts.notifications import if_no_writes
+from raft_exporter.health.checks import causes, past_summary
+from raft_exporter.health.checks.check import CheckInput
+from raft_exporter.health.checks.leader import ALL_SEALED
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
+from raft_exporter.health.inputs.durations import in_words
+from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.verdict.verdict import Verdict
+from raft_exporter.health.voters.standing import Standing
+
+ALL_WELL: Final = "All voters work."
+"""The example for Slack is green only for a text with this sentence."""
+
+
+class Resolutions:
+    """Measures each outage, and words the end of a problem."""
+
+    def __init__(self) -> None:
+        self._has_seen_writes = False
+        self._began: float | None = None
+        self._ended = 0.0
+        self._is_exact = False
+        """A sidecar has seen writes work before the outage."""
+
+    def update(self, verdict: Verdict, outages: Sequence[tuple[float, float]]) -> None:
+        """Take the beginning and the last moment of each outage that has a series."""
+        if not outages:
+            self._began = None
+            self._has_seen_writes |= bool(verdict.writes)
+            return
+        if self._began is None:
+            self._began, self._is_exact = min(began for began, _ in outages), self._has_seen_writes
+        self._ended = max(at for _, at in outages)
+        for received in verdict.vote.fresh.values():
+            if not self._is_exact and (age := received.assessment.outage_age) is not None:
+                self._began, self._is_exact = min(self._began, received.at - age), True
+
+    def outage_age(self, now: float) -> float | None:
+        """Return the seconds since the outage began, for the sidecars that have missed that."""
+        return max(now - self._began, 0.0) if self._began is not None and self._is_exact else None
+
+    def of(self, problem: Problem, seen: CheckInput, verdict: Verdict) -> str:
+        """Return the text for a problem that has ended. It is empty without evidence of a repair."""
+        check = problem.check
+        if not verdict.writes:
+            return if_no_writes(verdict)
+        if check.affects_writes or problem.cause is ALL_SEALED:
+            beginning = f"Writes work again{self._after()}."
+        elif check.is_about_writes:
+            beginning = "The sidecars can see a leader again. Writes work."
+        elif not _is_solved(problem, verdict):
+            return ""
+        elif check is QUORUM_AT_RISK:
+            beginning = "Writes work."
+        else:
+            beginning = f"Resolved: {past_summary(check.name, problem.name)} Writes work."
+        return " ".join((beginning, *_voters(seen, verdict)))
+
+    def _after(self) -> str:
+        seconds = 0.0 if self._began is None else self._ended - self._began
+        if seconds < 60:
+            return ", after less than a minute" if self._is_exact else ""
+        return f", after {'' if self._is_exact else 'at least '}{in_words(seconds)}"
+
+
+def _is_solved(problem: Problem, verdict: Verdict) -> bool:
+    """A series also ends with the only sidecar that has its problem, and while a restart explains it."""
+    is_open = any(each.key == problem.key for each in (*verdict.problems, *verdict.pending))
+    return not is_open and verdict.vote.has_passed(problem)
+
+
+def _voters(seen: CheckInput, verdict: Verdict) -> Iterator[str]:
+    """Yield the sentences about the voters that are still missing."""
+    missing = {peer for peer in verdict.missing if verdict.voters[peer].standing is not Standing.UNKNOWN}
+    cause_of = {
+        peer: cause
+        for cause, peers in causes.why_lost(seen, missing & seen.absent.keys()).items()
+        for peer in peers
+    }
+    for peer in sorted(missing, key=seen.name):
+        name, cause = seen.name(peer), cause_of.get(peer)
+        sentence = seen.about(peer).text(cause.summary) if cause else f"{name} {verdict.voters[peer].why}."
+        yield sentence if "," in sentence else sentence.replace(f"{name} is ", f"{name} is still ", 1)
+    if len(verdict.voters) < seen.state.roster.size:
+        yield f"The cluster has {len(verdict.voters)} of {seen.state.roster.size} voters."
+    elif not verdict.missing:
+        yield ALL_WELL

@@ -1,0 +1,50 @@
+"""The model of Prometheus and Alertmanager."""
+
+from math import inf
+
+from lab.delivery.exports import Exports, Labels, Post, Scrape, Series, Texts
+from lab.delivery.setups import Setup, deliver
+from tests.cluster.story import examples
+
+AT_RISK, OFFLINE = "RaftQuorumAtRisk", "RaftPeerOffline"
+
+
+def exported(*problems):
+    """Return the scrapes of one sidecar. Each problem is a check, its member, its beginning and its end."""
+
+    def weights(now):
+        return {Series(name, peer): 4 * (began <= now < end) for name, peer, began, end in problems}
+
+    return Exports({"n1": {now: Scrape(4, weights(now)) for now in range(5, 300, 5)}})
+
+
+def test_a_page_goes_on_while_no_sidecar_answers():
+    exports = exported(("quorum_at_risk", "", 20, 100))
+    exports.scrapes["n1"] |= {50: None, 55: None}
+    assert [(each.began, each.ended) for each in deliver(exports).raised] == [(20, 100)]
+
+
+@examples(
+    "page, ticket, sent",
+    {
+        "a ticket waits": ((inf, inf), (20, 100), [(OFFLINE, 52)]),
+        "a short ticket": ((inf, inf), (20, 45), []),
+        "a page covers its ticket": ((20, 100), (20, 100), [(AT_RISK, 21)]),
+        "a ticket outlasts it": ((20, 60), (20, 100), [(AT_RISK, 21), (OFFLINE, 82)]),
+    },
+)
+def test_alertmanager_waits_and_inhibits_as_its_file_says(page, ticket, sent):
+    heard = deliver(exported(("quorum_at_risk", "", *page), ("peer_offline", "n3", *ticket))).heard
+    assert [(each.name, each.at) for each in heard if each.firing] == sent
+
+
+def test_an_alert_that_ends_under_a_cover_is_resolved_when_prometheus_repeats_it():
+    heard = deliver(exported(("quorum_at_risk", "", 60, 150), ("peer_offline", "n3", 20, 100))).heard
+    assert [(each.name, each.at) for each in heard if not each.firing] == [(AT_RISK, 151), (OFFLINE, 167)]
+
+
+def test_a_direct_alert_lasts_until_the_latest_expiry():
+    exports, labels = exported(), Labels(AT_RISK, "critical")
+    exports.direct = [Post(10, labels, Texts(), 10, 80), Post(20, labels, Texts(), 20, 30)]
+    heard = deliver(exports, Setup(0, direct=True)).heard
+    assert [(each.firing, each.at) for each in heard] == [(True, 11), (False, 81)]
