@@ -33,7 +33,7 @@ class RaisedAlert:
     labels: Labels
     texts: Texts
     began: float
-    matched_at: float
+    unmatched_since: float = inf
     ended: float = inf
     sent_at: float = -inf
 
@@ -53,13 +53,15 @@ class Prometheus:
 
     def evaluate(self, severity: Severity, now: float) -> Iterator[Post]:
         """Evaluate the group of the pages, or that of the tickets."""
-        for labels, series in self._matching(severity, now).items():
+        matching = self._matching(severity, now)
+        for labels, series in matching.items():
             if not self._fires(labels):
-                self._latest[labels] = RaisedAlert(BY_NAME[series.check], labels, series.texts, now, now)
+                self._latest[labels] = RaisedAlert(BY_NAME[series.check], labels, series.texts, now)
                 self.raised.append(self._latest[labels])
-            self._latest[labels].texts, self._latest[labels].matched_at = series.texts, now
+            self._latest[labels].texts = series.texts
         for alert in (each for each in self._latest.values() if each.check.severity is severity):
-            if alert.ended == inf and now - alert.matched_at > alert.check.keep_firing:
+            alert.unmatched_since = inf if alert.labels in matching else min(alert.unmatched_since, now)
+            if alert.ended == inf and now - alert.unmatched_since >= alert.check.keep_firing:
                 alert.ended = now
             if alert.ended == now or now - alert.sent_at > _RESEND:
                 alert.sent_at = now

@@ -189,12 +189,6 @@ ALERT: Final = Metric(
         *("raft_missing", "raft_part_of", "raft_url"),
     ),
 )
-REPAIR: Final = Metric(
-    "raft_cluster_repair",
-    _G,
-    "Exists for about five minutes after the sidecars have seen an incident end. 1: no outage is open. "
-    "2: no critical problem is open. The rules then ignore the last samples of a silent sidecar.",
-)
 WITNESS: Final = Metric(
     "raft_cluster_witness",
     _G,
@@ -222,6 +216,12 @@ WAIT: Final = Metric(
     _G,
     "Seconds until a member that is away exceeds cluster.restart_time. Its problems notify only then.",
     ("raft_peer", "raft_member"),
+)
+REPAIR: Final = Metric(
+    "raft_cluster_repair",
+    _G,
+    "Exists for about five minutes after the sidecars have seen an incident end. 1: no outage is open. "
+    "2: no critical problem is open. The rules then ignore the last samples of a silent sidecar.",
 )
 VETO: Final = Metric(
     "raft_cluster_veto",

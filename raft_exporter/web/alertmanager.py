@@ -13,8 +13,9 @@ import logging
 import ssl
 import time
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from datetime import UTC, datetime
-from email.utils import mktime_tz, parsedate_tz
+from email.utils import parsedate_to_datetime
 from functools import partial
 from math import inf
 from typing import Any, Final, NamedTuple
@@ -222,8 +223,8 @@ class Alertmanager:
                 timeout=aiohttp.ClientTimeout(_TIMEOUT),
                 allow_redirects=False,
             ) as answer:
-                if date := parsedate_tz(answer.headers.get("Date")):
-                    self._ahead[url] = mktime_tz(date) - time.time()
+                with suppress(KeyError, ValueError, OverflowError):
+                    self._ahead[url] = parsedate_to_datetime(answer.headers["Date"]).timestamp() - time.time()
                 return _refusal(answer)
         except TimeoutError:
             return f"no answer within {_TIMEOUT:g} s"

@@ -251,11 +251,13 @@ class Cluster:
 def other(alert, summary, description, *, via="n1", place="orders", **labels):
     """Return an expected alert. Its links lead to the sidecar of the node ``via``."""
     shown = {"cluster": "orders", "severity": "warning", **labels}
+    is_of_check = alert in {check.alert for check in BY_NAME.values()}
     return {
         "exp_labels": {name: value for name, value in shown.items() if value},
         "exp_annotations": {
             "summary": f"{place}: {summary}",
             "description": description,
+            **({"resolution": ""} if is_of_check else {}),
             "runbook_url": via and f"http://{via}:19641/page/runbook.html#{alert.lower()}",
             "dashboard_url": via and f"http://{via}:19641/",
         },

@@ -1,6 +1,7 @@
 """Routes and inhibitions of the example configuration for Alertmanager."""
 
 import subprocess
+from itertools import permutations
 
 import pytest
 
@@ -8,6 +9,7 @@ from lab.alertmanager_example import CONFIG, MATCHER, SETTINGS, inhibits, matche
 from lab.programs import find
 from raft_exporter.health.alerts.prometheus_series import HELD, OUTAGE_HELD
 from raft_exporter.health.checks import BY_NAME
+from raft_exporter.health.problems.inhibition import is_covered
 from tests.rules import rulebook
 
 RECEIVERS = {"critical": "pager", "warning": "ticket", "info": "none"}
@@ -78,7 +80,12 @@ def test_lost_quorum_inhibits_consequences_in_the_same_cluster():
     }
     notifying = {name for name in of_members if ALERTS[name]["labels"]["severity"] != "info"}
     causes = {"RaftPeerFlapping", "RaftAddressChanged", "RaftSealFailing"}
-    assert inhibited_by("RaftQuorumLost") == notifying - causes
+    unrelated = {
+        *("RaftDiskFullSoon", "RaftLogGrowing", "RaftClockDiffers", "RaftObservationsDropped"),
+        *("RaftExporterCertificateExpiring", "RaftExporterReloadFailed", "RaftExporterStoreFailing"),
+        *("RaftExporterInternalError", "RaftExporterOutdated", "RaftOverrideTooOld", "RaftTooManyReporters"),
+    }
+    assert inhibited_by("RaftQuorumLost") == notifying - causes - unrelated
     assert not any(
         inhibits(labels_of("RaftQuorumLost"), labels_of(name, cluster="billing")) for name in ALERTS
     )
@@ -126,8 +133,22 @@ def test_each_member_has_its_own_ticket():
 
 def test_the_page_for_a_missing_voter_covers_its_tickets_but_no_page():
     inhibited = inhibited_by("RaftQuorumAtRisk")
-    assert {"RaftPeerOffline", "RaftVotersMissing", "RaftExporterDown", "RaftNodeIsolated"} <= inhibited
+    assert {"RaftPeerOffline", "RaftVotersMissing", "RaftNodeIsolated"} <= inhibited
     assert {ALERTS[name]["labels"]["severity"] for name in inhibited} == {"warning"}
+
+
+@pytest.mark.parametrize("ticket", ["RaftExporterDown", "RaftSourceDown"])
+@pytest.mark.parametrize(("peer", "is_hidden"), [("n3", True), ("", True), ("n2", False)])
+def test_a_missing_voter_does_not_hide_the_sidecar_of_another_member(ticket, peer, is_hidden):
+    firing = labels_of("RaftQuorumAtRisk", peer=""), labels_of("RaftPeerOffline", peer="n3")
+    assert any(inhibits(each, labels_of(ticket, peer=peer)) for each in firing) == is_hidden
+
+
+@pytest.mark.parametrize("peer", ["n1", "n2"])
+def test_the_sidecar_knows_what_alertmanager_inhibits(peer):
+    for cover, hidden in permutations(BY_NAME.values(), 2):
+        expected = inhibits(labels_of(cover.alert), labels_of(hidden.alert, peer=peer))
+        assert is_covered((hidden.name, peer), (cover.name, "n1")) == expected
 
 
 def test_another_missing_voter_pages_again():

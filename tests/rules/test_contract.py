@@ -59,8 +59,9 @@ def test_a_rule_can_be_copied_out_of_the_file():
     assert not any(isinstance(each, yaml.AliasToken) for each in yaml.scan(rule_texts()[ALERT_FILE]))
 
 
-def test_only_the_checks_with_suspicions_have_a_join():
-    joined = {check.alert for check in CHECKS if " on (" in ALERTS[check.alert].source["expr"]}
+def test_only_the_checks_with_suspicions_join_more_than_the_repair():
+    join = re.compile(r" on \(cluster, namespace\)(?! raft_cluster_repair)")
+    joined = {check.alert for check in CHECKS if join.search(ALERTS[check.alert].source["expr"])}
     assert joined == {"RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown", "RaftStateUnknown"}
 
 
@@ -113,7 +114,8 @@ def test_the_lists_of_checks_in_the_recording_rules_are_right(name, before, is_l
 @every_alert
 def test_alerts_have_texts_and_a_runbook_link(rule):
     annotations = rule.source["annotations"]
-    assert set(annotations) == {"summary", "description", "runbook_url", "dashboard_url"}
+    of_checks = {"resolution"} if "raft_title" in rule.source["labels"] else set()
+    assert set(annotations) == {"summary", "description", "runbook_url", "dashboard_url", *of_checks}
     assert re.fullmatch(r"Raft([A-Z][a-z]+)+", rule.name)
     assert annotations["summary"].removesuffix("{{end}}").rstrip("`)}").endswith(".")
     assert PLACE in annotations["summary"]

@@ -16,6 +16,7 @@ from lab.monitoring import Monitoring
 from lab.programs import find
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.monitoring import Watch
+from raft_exporter.health.alerts.resolution import ALL_WELL
 from raft_exporter.runtime.packaged_files import alertmanager_text
 
 PATIENCE = 120.0
@@ -26,7 +27,7 @@ DASHBOARD = "https://grafana.example/d/raft-cluster?var-cluster=vault"
 class Slack(BaseHTTPRequestHandler):
     def do_POST(self):
         (message,) = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["attachments"]
-        self.server.messages.append((message["title"], message["text"]))
+        self.server.messages.append((message["title"], f"{message['text']}({message['color']})"))
         self.send_response(200)
         self.end_headers()
         self.wfile.write(b"ok")
@@ -93,7 +94,8 @@ def alertmanager(receiver, handler, tmp_path):
         def sent(alerts, title):
             url = f"{monitoring.alertmanager_url}/api/v2/alerts"
             requests.post(url, json=alerts, timeout=PATIENCE).raise_for_status()
-            return until(title, lambda: dict(messages).get(title), PATIENCE)
+            until(title, lambda: title in dict(messages), PATIENCE)
+            return dict(messages)[title]
 
         with monitoring:
             until("Alertmanager answers", lambda: monitoring.alerts() is not None, PATIENCE)
@@ -118,11 +120,31 @@ def test_a_message_has_the_texts_and_links_of_each_alert(receiver, handler, link
         assert (body.count("n2 is offline"), body.count("n3 is offline")) == (0, 1)
         ended = [each | {"endsAt": "2020-01-01T00:01:00Z"} for each in (first, offline("n3"))]
         body = sent(ended, "[resolved] a/vault: RaftPeerOffline")
-        assert "n2 has ended" in body
+        assert "n2 has ended. That does not confirm a repair" in body
         assert "is offline" not in body
         body = sent([offline("<!channel>")], "[warning] a/vault: !channel is offline.")
         assert "Start &lt;!channel&gt;." in body
         assert "Runbook" not in body
+
+
+@pytest.mark.parametrize(
+    ("receiver", "handler", "rest", "shown"),
+    [
+        ("slack", Slack, ALL_WELL, "(good)"),
+        ("slack", Slack, "n3 is still sealed.", "(warning)"),
+        ("email", Mail, ALL_WELL, DASHBOARD),
+        ("pagerduty", Pager, ALL_WELL, ""),
+    ],
+)
+def test_only_a_resolved_message_has_the_resolution(receiver, handler, rest, shown, tmp_path):
+    text = f"a/vault: Writes work again. {rest}"
+    firing, resolved = ("", "") if handler is Pager else ("[warning] ", "[resolved] ")
+    with alertmanager(receiver, handler, tmp_path) as sent:
+        alert = offline("n2", resolution=text, dashboard_url=DASHBOARD)
+        assert "Writes work" not in sent([alert], f"{firing}a/vault: n2 is offline.")
+        body = sent([alert | {"endsAt": "2020-01-01T00:01:00Z"}], resolved + text)
+    assert shown in body
+    assert "does not confirm" not in body
 
 
 @pytest.mark.parametrize("receiver", ["pagerduty", "opsgenie"])

@@ -145,3 +145,17 @@ def test_a_name_that_is_a_number_is_no_figure():
     texts = SteadyTexts(Story(N1, Server("2", "b:1"), Server("3", "c:1")).table)
     for text in ("Lost: 2.", "Lost: 3."):
         assert texts.of({("quorum_lost", ""): text}, 0.0) == {("quorum_lost", ""): text}
+
+
+@pytest.mark.parametrize(
+    ("text", "is_steady"),
+    [
+        ("Writes still work, with {} of 5 voters.", False),
+        ("The cluster needs 5 of its 9 voters, and has {}.", False),
+        ("{} of 10 GiB are free.", True),
+    ],
+)
+def test_a_count_of_voters_is_always_current(text, is_steady):
+    texts, key = SteadyTexts(Sidecars()["n1"].table), ("peer_offline", "n3")
+    texts.of({key: text.format(3)}, 0.0)
+    assert texts.of({key: text.format(4)}, 5.0) == {key: text.format(3 if is_steady else 4)}

@@ -3,7 +3,9 @@
 import asyncio
 import base64
 import socket
+import time
 from contextlib import asynccontextmanager
+from email.utils import formatdate
 from itertools import chain, repeat
 from unittest.mock import Mock
 
@@ -13,6 +15,7 @@ from aiohttp.test_utils import TestServer
 from msgspec.structs import replace
 
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
+from raft_exporter.health.alerts.prometheus_series import AlertSeries
 from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.runtime.errors import StartError
@@ -23,9 +26,12 @@ from tests.cluster.story import agreed
 from tests.serving import closed_port
 from tests.waiting import until
 
-OFFLINE = agreed(PEER_OFFLINE, "n3", "web-3", "web-3 is offline: the Raft port refuses connections.")
+DOWN = agreed(PEER_OFFLINE, "n3", "web-3", "web-3 is offline: the Raft port refuses connections.")
+OFFLINE = AlertSeries(
+    replace(DOWN, peer_label="n3", text="Writes still work.", step="Start web-3."), 4.3, 0.0, 30.0, 90.0
+)
 ORIGIN = Origin(cluster="orders", url="http://10.0.0.1:19641")
-LOST = agreed(QUORUM_LOST)
+LOST = AlertSeries(agreed(QUORUM_LOST), 4.3, 0.0, 0.0)
 ALERTS = [{"labels": {}}]
 
 
@@ -64,8 +70,7 @@ async def sending(alerts, *urls, token_file=None):
 
 
 def test_an_alert_has_the_labels_of_the_prometheus_rules():
-    problem = replace(OFFLINE, text="Writes still work.", step="Start web-3.")
-    assert alert(problem, ORIGIN, age=30.0, wall=1_800_000_000.0) == {
+    assert alert(OFFLINE, ORIGIN, now=30.0, wall=1_800_000_000.0) == {
         "labels": {
             "alertname": "RaftPeerOffline",
             "check": "peer_offline",
@@ -81,7 +86,7 @@ def test_an_alert_has_the_labels_of_the_prometheus_rules():
             "dashboard_url": "http://10.0.0.1:19641/",
         },
         "startsAt": "2027-01-15T07:59:30.000+00:00",
-        "endsAt": "2027-01-15T08:05:00.000+00:00",
+        "endsAt": "2027-01-15T08:01:10.000+00:00",
     }
 
 
@@ -92,11 +97,11 @@ def test_an_alert_has_the_labels_and_links_of_the_site():
         runbook_url="https://wiki.example/raft",
         grafana_url="https://grafana.example",
     )
-    found = alert(LOST, Origin(config, "a&b", "shop"), age=0.0, wall=0.0)
+    found = alert(LOST, Origin(config, "a&b", "shop"), now=0.0, wall=0.0)
     added = {"raft_cluster": "a&b", "namespace": "shop", "team": "a=b", "external_cluster": "west"}
-    assert found["labels"] == alert(LOST, Origin(), age=0.0, wall=0.0)["labels"] | added
+    assert found["labels"] == alert(LOST, Origin(), now=0.0, wall=0.0)["labels"] | added
     texts = found["annotations"]
-    assert texts["summary"] == f"west/shop/a&b: {LOST.title}"
+    assert texts["summary"] == f"west/shop/a&b: {LOST.problem.title}"
     assert texts["runbook_url"] == "https://wiki.example/raft#raftquorumlost"
     assert (
         texts["dashboard_url"]
@@ -115,18 +120,19 @@ def test_the_configuration_replaces_the_namespace_of_the_pod(labels, expected, t
 
 
 def test_an_alert_has_no_link_if_the_address_of_the_sidecar_is_unknown():
-    assert alert(LOST, Origin(), age=0.0, wall=0.0)["annotations"].keys() == {"summary", "description"}
+    assert alert(LOST, Origin(), now=0.0, wall=0.0)["annotations"].keys() == {"summary", "description"}
 
 
 def test_an_alert_of_the_cluster_names_no_member():
-    labels = alert(LOST, Origin(), age=0.0, wall=0.0)["labels"]
+    labels = alert(LOST, Origin(), now=0.0, wall=0.0)["labels"]
     assert labels == {"alertname": "RaftQuorumLost", "check": "quorum_lost", "severity": "critical"}
 
 
-async def test_a_new_alert_is_sent_immediately_and_once_to_each_url(server):
-    first, second = (alert(each, ORIGIN, age=0.0, wall=0.0) for each in (OFFLINE, LOST))
+async def test_a_new_alert_is_sent_immediately_and_once_to_each_url(server, monkeypatch):
+    monkeypatch.setattr(alertmanager, "_REPEAT_SECONDS", 600.0)
+    first, second = (alert(each, ORIGIN, now=0.0, wall=0.0) for each in (OFFLINE, LOST))
     alerts = [first]
-    async with sending(lambda: alerts, server.url, server.url):
+    async with sending(lambda _: alerts, server.url, server.url):
         assert [await server.alerts.get(), await server.alerts.get()] == [[first], [first]]
         alerts.append(second)
         assert [await server.alerts.get(), await server.alerts.get()] == [[first, second]] * 2
@@ -139,7 +145,7 @@ async def test_a_new_alert_is_sent_immediately_and_once_to_each_url(server):
 )
 async def test_requests_contain_the_token(server, tmp_path, token, header):
     (tmp_path / "token").write_text(f"{token}\n")
-    async with sending(lambda: ALERTS, server.url, token_file=str(tmp_path / "token")):
+    async with sending(lambda _: ALERTS, server.url, token_file=str(tmp_path / "token")):
         await server.alerts.get()
     assert server.authorization == header
 
@@ -160,7 +166,7 @@ async def test_only_status_200_confirms_an_alert_else_it_is_sent_again(
 ):
     monkeypatch.setattr(alertmanager, "_RETRY_SECONDS", 0.0)
     server.status, server.headers = answer
-    async with sending(lambda: ALERTS, server.url, f"http://{closed_port()}"):
+    async with sending(lambda _: ALERTS, server.url, f"http://{closed_port()}"):
         await until(lambda: server.alerts.qsize() >= 3 and len(caplog.records) >= 2)
     errors = [vars(record)["fields"]["error"] for record in caplog.records]
     assert len(errors) == 2
@@ -169,12 +175,23 @@ async def test_only_status_200_confirms_an_alert_else_it_is_sent_again(
 
 async def test_an_alertmanager_that_hangs_does_not_delay_the_others(server, monkeypatch):
     monkeypatch.setattr(alertmanager, "_TIMEOUT", 600.0)
+    monkeypatch.setattr(alertmanager, "_REPEAT_SECONDS", 600.0)
     alerts = [{"labels": {"alertname": "first"}}]
     with socket.create_server(("127.0.0.1", 0)) as silent:
-        async with sending(lambda: alerts, f"http://127.0.0.1:{silent.getsockname()[1]}", server.url):
+        async with sending(lambda _: alerts, f"http://127.0.0.1:{silent.getsockname()[1]}", server.url):
             await server.alerts.get()
             alerts.append({"labels": {"alertname": "second"}})
             assert await asyncio.wait_for(server.alerts.get(), 10) == alerts
+
+
+@pytest.mark.parametrize("ahead", [-3600, 3600, None], ids=["behind", "ahead", "no valid date"])
+async def test_an_alert_expires_by_the_clock_of_alertmanager(server, monkeypatch, ahead):
+    monkeypatch.setattr(alertmanager, "_REPEAT_SECONDS", 0.0)
+    wall = time.time() + (ahead or 0)
+    server.headers = {"Date": formatdate(wall, usegmt=True) if ahead else "Thu, 31 Dec 99999 18:00:00 GMT"}
+    async with sending(lambda wall: [{"labels": {}, "wall": wall}], server.url):
+        await server.alerts.get()
+        assert (await server.alerts.get())[0]["wall"] == pytest.approx(wall, abs=600)
 
 
 async def test_a_bug_does_not_end_the_notifications(server, monkeypatch, caplog):
@@ -186,7 +203,7 @@ async def test_a_bug_does_not_end_the_notifications(server, monkeypatch, caplog)
 
 
 async def test_without_a_url_nothing_is_sent():
-    async with sending(lambda: pytest.fail("expected no call")):
+    async with sending(lambda _: pytest.fail("expected no call")):
         await asyncio.sleep(0)
 
 

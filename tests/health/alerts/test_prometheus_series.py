@@ -29,13 +29,14 @@ def page(sidecars):
 
 
 @pytest.mark.slow
-def test_a_page_stays_for_a_minute_without_orders_and_its_inhibited_ticket_ends_at_once():
+def test_a_page_stays_for_a_minute_without_orders_and_its_inhibited_ticket_ends_30_s_before():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
     assert firing(sidecars.run(50)) == AT_RISK
     sidecars.dead = set()
-    assert firing(sidecars.run(8)) == firing(sidecars.run(54)) == {"quorum_at_risk"}
-    assert page(sidecars).title.startswith("Ended: n3 is down.")
+    assert firing(sidecars.run(30)) == AT_RISK
+    assert firing(sidecars.run(6)) == firing(sidecars.run(26)) == {"quorum_at_risk"}
+    assert page(sidecars).title.startswith("n3 is down.")
     assert "Start" not in page(sidecars).step
     assert firing(sidecars.run(5)) == set()
 
@@ -87,7 +88,7 @@ def test_a_page_that_begins_long_after_the_start_of_its_sidecar_is_held():
     sidecars.not_following = {"n3"}
     assert "quorum_at_risk" in firing(sidecars.restart("n1").run(45))
     sidecars.not_following = set()
-    assert page(sidecars.run(10)).title.startswith("Ended")
+    assert page(sidecars.run(10)).phase is Phase.RESOLVED
 
 
 def test_a_voter_that_stops_soon_after_another_one_has_returned_gets_its_own_wait():
@@ -110,14 +111,14 @@ def test_a_ticket_keeps_the_name_of_its_member_and_its_title_follows():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("store", [True, False], ids=["store", "no store"])
-def test_the_end_of_an_outage_that_a_new_sidecar_sees_stays_for_only_20_s(store):
+def test_the_end_of_an_outage_that_a_new_sidecar_sees_does_not_outlast_the_page_of_the_others(store):
     sidecars = Sidecars()
     sidecars.dead, sidecars.leader = {"n1", "n2"}, ""
     sidecars.run(65).restart("n1", store=store).restart("n2", store=store).dead = set()
     assert firing(sidecars.run(8)) == {"no_leader"}
     sidecars.leader = "n1"
-    assert firing(sidecars.run(18)) == {"no_leader"}
-    assert firing(sidecars.run(5)) == set()
+    assert firing(sidecars.run(3)) == set()
+    assert ("quorum_lost", "") in sidecars["n1"].verdict().vote.covering
 
 
 def test_a_short_outage_soon_yields_to_the_page_about_the_voter_that_is_still_down():
@@ -226,5 +227,5 @@ def test_a_sidecar_that_starts_or_whose_node_is_no_member_has_no_sight():
 def test_the_sidecar_of_a_node_that_is_no_member_accuses_no_member(seen, published):
     sidecars, gauge = Sidecars(), Published()
     sidecars.dead = {"n3"}
-    gauge.update(sidecars.run(20)["n1"].verdict(), seen, None, sidecars.now, woke_at=0.0)
+    gauge.update(sidecars.run(20)["n1"].verdict(), seen, None, sidecars.now, others=set())
     assert len(gauge.series) == published

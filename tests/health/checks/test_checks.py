@@ -559,6 +559,7 @@ def vote(reporter, *checks, isolated=False):
 def test_an_alert_needs_the_votes_of_most_sidecars(story, votes, agreed):
     story.run(40.0, leading(), *N3_DOWN)
     story.take(*votes)
+    story.health.update(story.table, story.now)
     assert set(map(name_of, story.verdict().notifications)) == agreed
 
 
@@ -780,14 +781,16 @@ def test_a_leader_that_is_frozen_or_killed_is_not_only_unresponsive(story):
     assert "leader_unresponsive n1" not in checks(raised)
 
 
-@pytest.mark.parametrize("repaired", [40.0, 100.0], ids=["brief", "long"])
-def test_a_solved_problem_is_shown_until_its_alert_ends(story, repaired):
+@pytest.mark.parametrize(
+    ("repaired", "tickets"), [(40.0, []), (100.0, ["peer_offline"])], ids=["brief", "long"]
+)
+def test_a_solved_problem_is_shown_until_its_alert_ends(story, repaired, tickets):
     alive = (leading(), probe("n1"), probe("n2"))
     story.run(repaired, *alive, refused("n3"))
     assert story.health.ending(story.now) == []
     story.run(repaired + 10, *alive, probe("n3"))
     view = cluster_view(story.table, story.now, 0.0, story.health).health
-    assert [each.check for each in view.ending] == ["quorum_at_risk"]  # it has inhibited the ticket
+    assert [each.check for each in view.ending] == ["quorum_at_risk", *tickets]
     assert view.ending[0].effect == f"{WRITES_WORK}."
     last_sample = round(story.now + view.ending[0].ends_in_seconds) - QUORUM_AT_RISK.keep_firing
     for at, published in ((last_sample - 2, True), (last_sample + 2, False)):

@@ -154,14 +154,14 @@ def test_a_full_disk_of_one_of_five_voters_is_one_ticket(effect):
     setattr(sidecars, effect, {"n3"})
     series = sidecars.run(50)["n1"].health.published.series
     assert len(series) == 2
-    assert [key for key, each in series.items() if each.has_notified] == [("disk_full", "n3")]
+    assert [key for key, each in series.items() if each.is_delivered] == [("disk_full", "n3")]
 
 
 def test_an_expired_certificate_of_the_leader_is_one_page():
     sidecars = Sidecars()
     sidecars["n1"].sidecar = SidecarStatus(profile=VAULT, api_sign=Sign.EXPIRED)
     series = sidecars.run(65)["n1"].health.published.series
-    assert {check: each.has_notified for (check, _), each in series.items()} == {
+    assert {check: each.is_delivered for (check, _), each in series.items()} == {
         "leader_unresponsive": True,
         "certificate_expiring": False,
     }
@@ -278,7 +278,9 @@ def test_a_page_keeps_its_cause_until_the_member_has_caught_up():
         "refused",
         None,
     ]
-    assert story.health.published.series["quorum_at_risk", ""].problem.title.startswith("Ended: n3 is down.")
+    page = story.health.published.series["quorum_at_risk", ""]
+    assert page.has_ended
+    assert page.problem.title.startswith("n3 is down.")
 
 
 @examples(

@@ -88,6 +88,8 @@ REPORT = Report(
         absences=(ReportedAbsence("n2", 12.5, 1.0),),
         waiting=(("peer_offline", "n2", 287.5),),
         at_risk=("n2",),
+        covering=(("quorum_lost", ""),),
+        outage_age=12.5,
     ),
     host_names=(("n1", "vault1"),),
     roster=ReportedRoster(3, (Seat("n4", "n4.global", abandoned=True, failed=True),)),
@@ -190,6 +192,8 @@ BODY = {
         "absences": [{"id": "n2", "age_seconds": 12.5, "back_for_seconds": 1.0}],
         "waiting": [["peer_offline", "n2", 287.5]],
         "at_risk": ["n2"],
+        "covering": [["quorum_lost", ""]],
+        "outage_age_seconds": 12.5,
     },
     "roster": {
         "size": 3,

@@ -1,0 +1,146 @@
+"""What the receiver gets in the middle and at the end of an incident."""
+
+import pytest
+
+from lab.delivery.exports import SCRAPE_INTERVAL, Exports, Reader
+from lab.delivery.setups import SETUPS, SHIPPED, Setup, deliver
+from lab.judges.belief import Effect, too_hopeful
+from raft_exporter.cluster.evidence import Configuration
+from raft_exporter.health.alerts.prometheus_series import LAST_STEP
+from raft_exporter.health.alerts.repair import Repair
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from tests.cluster.story import N1, N2, unreachable
+from tests.health.sidecars import Sidecars
+
+LOST, AT_RISK = "RaftQuorumLost", "RaftQuorumAtRisk"
+
+
+class Watched(Sidecars):
+    """Records what leaves the sidecars."""
+
+    def __init__(self, size=3):
+        self.exports, self._readers = Exports(), {}
+        super().__init__(size)
+
+    def run(self, seconds):
+        for _ in range(seconds):
+            super().run(1)
+            for node, story in self.stories.items():
+                reader = self._readers.setdefault(story.health, Reader(story.table, story.health))
+                runs = node not in self.stopped
+                self.exports.direct += reader.direct(self.now, self.now) if runs else ()
+                if self.now % SCRAPE_INTERVAL == 0:
+                    self.exports.scrapes[node][round(self.now)] = reader.scrape(self.now) if runs else None
+        return self
+
+    def heard(self, setup=SHIPPED, seed=0):
+        return deliver(self.exports, setup, seed).heard
+
+    def sent(self, setup=SHIPPED):
+        return [f"{each.name} {each.labels['peer']}".strip() for each in self.heard(setup) if each.firing]
+
+
+def without(sidecars, *dead, seconds):
+    sidecars.dead = set(dead)
+    sidecars.leader = "n1" if 2 * len(dead) < len(sidecars.stories) else ""
+    return sidecars.run(seconds)
+
+
+def resolutions(sidecars, check, peer=""):
+    running = (story for node, story in sidecars.stories.items() if node not in sidecars.stopped)
+    return {story.health.published.series[check, peer].resolution for story in running}
+
+
+def test_a_short_outage_between_two_scrapes_does_not_use_up_the_page_of_a_lasting_one():
+    sidecars = Watched()
+    without(without(without(sidecars, "n2", "n3", seconds=6), seconds=44), "n2", "n3", seconds=90)
+    for seed in range(5):
+        heard = sidecars.heard(Setup(scrape_interval=60), seed)
+        assert list(too_hopeful(heard, Effect.BLOCKED, [(130, 500)])) == []
+        assert [(each.name, each.says_ended) for each in heard] == [(LOST, False)]
+
+
+@pytest.mark.slow
+def test_an_outage_that_returns_after_its_resolved_message_pages_again():
+    sidecars = Watched()
+    without(without(without(sidecars, "n2", "n3", seconds=6), seconds=100), "n2", "n3", seconds=20)
+    for setup in (SHIPPED, Setup(direct=True), Setup(0, direct=True)):
+        assert [(each.name, each.firing) for each in sidecars.heard(setup)][:3] == [
+            (LOST, True),
+            (LOST, False),
+            (LOST, True),
+        ]
+
+
+def test_each_sidecar_says_how_long_the_outage_took_and_who_is_still_missing():
+    sidecars = without(Watched(), "n2", "n3", seconds=115).restart("n2").run(8)
+    text = "Writes work again, after 2 minutes. n3 is still down."
+    assert resolutions(without(sidecars, "n3", seconds=10), "quorum_lost") == {text}
+    sidecars.run(50)
+    for setup in (SHIPPED, Setup(0, direct=True)):
+        first, end, *_ = (each for each in sidecars.heard(setup) if each.name == LOST)
+        assert (first.resolution, end.firing, end.resolution, end.description) == ("", False, text, LAST_STEP)
+
+
+@pytest.mark.parametrize(("seconds", "after"), [(30, ""), (80, ", after at least a minute")])
+def test_sidecars_that_have_all_missed_the_start_of_an_outage_claim_no_duration(seconds, after):
+    sidecars = without(Sidecars(), "n2", "n3", seconds=5)
+    for node in sidecars.stories:
+        sidecars.restart(node, store=True)
+    without(sidecars.run(seconds), seconds=10)
+    assert resolutions(sidecars, "quorum_lost") == {f"Writes work again{after}. All voters work."}
+
+
+def test_an_outage_that_only_an_isolated_sidecar_has_seen_ends_with_its_text():
+    sidecars = Watched()
+    sidecars.block("n1", unreachable, reports=True)
+    sidecars.stopped, sidecars.leader = {"n2", "n3"}, ""
+    sidecars.run(45).restart("n2").restart("n3")
+    sidecars.blocked, sidecars.deaf, sidecars.leader = {}, set(), "n1"
+    _, end = (each for each in sidecars.run(40).heard() if each.name == LOST)
+    assert end.resolution == "Writes work again, after less than a minute. All voters work."
+
+
+def test_voters_that_return_without_a_leader_are_no_repair():
+    sidecars = without(Sidecars(), "n2", "n3", seconds=10)
+    sidecars.dead = set()
+    assert resolutions(sidecars.run(12), "quorum_lost") == {"No writes are possible."}
+    assert sidecars["n1"].health.published.repairs.recent(sidecars.now) is None
+
+
+def test_a_voter_that_has_left_is_not_forgotten_at_the_end_of_another_problem():
+    sidecars = Sidecars().run(15)
+    sidecars["n1"].sidecar = SidecarStatus(reload_failed=True)
+    sidecars.evidence |= {node: [Configuration((N1, N2), 2)] for node in sidecars.stories}
+    sidecars.run(32)["n1"].sidecar = SidecarStatus()
+    assert (
+        sidecars.run(4)["n1"]
+        .health.published.series["reload_failed", "n1"]
+        .resolution.endswith("Writes work. The cluster has 2 of 3 voters.")
+    )
+
+
+def test_a_problem_that_ends_with_its_sidecar_is_not_called_resolved():
+    sidecars = Sidecars()
+    sidecars["n3"].sidecar = SidecarStatus(reload_failed=True)
+    sidecars.run(95).stopped = {"n3"}
+    assert resolutions(sidecars.run(10), "reload_failed", "n3") == {""}
+
+
+def test_the_last_sample_of_a_dead_sidecar_sends_nothing_after_the_repair():
+    sidecars = Watched()
+    sidecars.block("n3", unreachable, reports=True)
+    sidecars.run(50).restart("n3")
+    sidecars.blocked, sidecars.deaf = {}, set()
+    assert sidecars.run(80).sent() == [AT_RISK]
+    assert sidecars.heard()[-1].resolution == "Writes work. All voters work."
+    assert sidecars["n3"].health.published.repairs.recent(sidecars.now) is Repair.ALL_PAGES
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("apart", "tickets"), [(50, []), (200, ["RaftPeerOffline n3"])])
+def test_a_new_sidecar_knows_that_the_page_of_the_others_still_covers_a_ticket(apart, tickets):
+    sidecars = without(Watched(5), "n2", "n3", seconds=40).restart("n2")
+    without(without(sidecars, "n3", seconds=apart), seconds=75)
+    for setup in (each for each in SETUPS if each.scrape_interval < 60):
+        assert sidecars.sent(setup) == [AT_RISK, *tickets], setup

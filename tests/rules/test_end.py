@@ -1,0 +1,85 @@
+"""How an alert ends, and whether the model of the rules agrees with promtool."""
+
+import random
+
+import pytest
+
+from lab.delivery.exports import Scrape, Series, Texts
+from lab.delivery.rules import Prometheus
+from raft_exporter.health.alerts.prometheus_series import Witness
+from raft_exporter.health.checks.check import Severity
+from tests.rules.scenario import Scenario, other
+
+NEVER = 10**6
+
+
+@pytest.mark.parametrize(
+    ("repair", "firing"),
+    [(None, ["RaftNoLeader", "RaftPartialPartition"]), (1, ["RaftPartialPartition"]), (2, [])],
+)
+def test_a_repair_ends_only_the_covered_alerts_of_a_silent_sidecar(run, repair, firing):
+    scenario = Scenario()
+    cluster = scenario.cluster()
+    cluster.report("no_leader", n3=1)
+    cluster.report("peer_unreachable", "n2", n3=1)
+    cluster.report("seal_failing", "n3", n3=1)
+    cluster.report("disk_full", "n1", n1=1)
+    cluster.stop("n3", range(20, NEVER))
+    cluster.set("n2", "raft_cluster_repair", {40: repair})
+    scenario.firing(45, "RaftDiskFull", "RaftSealFailing", *firing)
+    run(scenario)
+
+
+@pytest.mark.parametrize("was_overruled", [False, True])
+def test_a_suspicion_that_has_ended_gives_its_text_only_to_a_firing_alert(run, was_overruled):
+    scenario = Scenario()
+    cluster = scenario.cluster()
+    cluster.isolate("n1", 10, 40)
+    for node in () if was_overruled else ("n2", "n3"):
+        cluster.stop(node, range(10, 40))
+    texts = {"raft_title": "Title.", "raft_step": "Look.", "raft_resolution": "Writes work again."}
+    cluster.set("n1", "raft_cluster_alert", {40: 1.05, 60: 0}, raft_check="quorum_lost", **texts)
+    alert = other("RaftQuorumLost", "Title.", "Look.", via="", check="quorum_lost", severity="critical")
+    alert["exp_annotations"]["resolution"] = "orders: Writes work again."
+    scenario.fires(70, "RaftQuorumLost", *[alert] * (not was_overruled))
+    scenario.firing(80)
+    run(scenario)
+
+
+def random_scrapes(rng, times):
+    """Return the scrapes of a sidecar that changes now and then. No real one is that erratic."""
+    checks = "quorum_lost", "no_leader", "writes_unknown", "quorum_at_risk", "peer_offline", "seal_failing"
+    series = [Series(check, texts=Texts(resolution=text)) for check in checks for text in ("", "Ended.")]
+    scrape = None
+    for _ in times:
+        if rng.random() < 0.1:
+            weights = {each: rng.choice((0, 0, 0, 0, 0, 1.3, 2.3, 4.3)) for each in series}
+            scrape = rng.choice(
+                (None, Scrape(int(rng.choice(list(Witness))), weights, rng.choice((0, 0, 1, 2))))
+            )
+        yield scrape
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(3))
+def test_the_model_raises_the_same_alerts_as_promtool(run, seed):
+    rng, times = random.Random(seed), range(0, 900, 11)  # no sample is at the edge of a range
+    scenario, model = Scenario(step=times.step), Prometheus()
+    scrapes = {node: dict(zip(times, random_scrapes(rng, times), strict=True)) for node in ("n1", "n2")}
+    for node, seen in scrapes.items():
+        target = {"instance": node}
+        scenario.add("raft_cluster_witness", target, {at: each and each.witness for at, each in seen.items()})
+        scenario.add("raft_cluster_repair", target, {at: each and each.repair for at, each in seen.items()})
+        for series in next(filter(None, seen.values())).weights:
+            labels = target | {"raft_check": series.check, "raft_resolution": series.texts.resolution}
+            scenario.add(
+                "raft_cluster_alert", labels, {at: each and each.weights[series] for at, each in seen.items()}
+            )
+    for now in times:
+        for node, seen in scrapes.items():
+            model.take(node, seen[now], now)
+        for severity in Severity:
+            list(model.evaluate(severity, now))
+        firing = {f'{{check="{each.check.name}"}}': 1 for each in model.raised if each.ended > now}
+        scenario.query(now, 'group by (check) (ALERTS{check!="", severity!="info"})', firing)
+    run(scenario)
