@@ -14,12 +14,16 @@ from msgspec import Struct
 
 from lab.acceleration import accelerated
 from lab.alert_log import AlertLog
+from lab.alertmanager_example import CONFIG
 from lab.programs import find
 from raft_exporter.demo.cluster import until
-from raft_exporter.demo.monitoring import DemoMonitoring, Watch, Wrap, alertmanager_example, shipped_rules
+from raft_exporter.demo.monitoring import DemoMonitoring, Watch, Wrap, shipped_rules
 from raft_exporter.demo.receiver import Notification, Receiver
 
 _TIMEOUT: Final = 5.0
+_EXAMPLE_RECEIVER: Final = "http://127.0.0.1:9099"
+
+MINIMAL_ROUTES: Final = CONFIG.with_name("without-inhibition.yml")
 
 WHOLE: Final = (
     "min by (cluster) (raft_cluster_voters_online)"
@@ -94,6 +98,7 @@ class Alerting(Monitoring):
     """The shipped rules and routes, up to the receiver. Their durations are divided by ``speed``.
 
     ``targets`` are HOST:PORT by cluster. ``listen`` creates the socket of the receiver.
+    ``routes`` replaces the example for Alertmanager, and has the same webhooks.
     """
 
     def __init__(
@@ -106,13 +111,14 @@ class Alerting(Monitoring):
         wrap: Wrap = list,
         listen: Callable[[], socket.socket] | None = None,
         alertmanager_port: int = 0,
+        routes: Path = CONFIG,
     ) -> None:
         for program in ("prometheus", "alertmanager"):
             find(program)
         self._receiver, self._stack = Receiver(listen), contextlib.ExitStack()
         rules = shipped_rules(home, lambda text: accelerated(text, speed))
-        routes = accelerated(alertmanager_example(self._receiver.url), speed)
-        super().__init__(home, Watch(targets, rules, interval, routes), wrap, alertmanager_port)
+        config = accelerated(routes.read_text().replace(_EXAMPLE_RECEIVER, self._receiver.url), speed)
+        super().__init__(home, Watch(targets, rules, interval, config), wrap, alertmanager_port)
 
     def start(self) -> None:
         self._stack.enter_context(self._receiver)

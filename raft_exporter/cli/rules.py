@@ -65,6 +65,11 @@ _GROUPS: Final = re.compile(r"^groups:\n", re.MULTILINE)
     is_flag=True,
     help="Add the recorded series of the first release. It is the default if the rules in DIR record them.",
 )
+@click.option(
+    "--without-inhibition",
+    is_flag=True,
+    help="Write alerts that need no inhibit rules in Alertmanager. A problem's consequences do not fire.",
+)
 @site_options
 @click.option(
     "--grafana-url",

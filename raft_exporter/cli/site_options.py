@@ -24,6 +24,7 @@ class Site(Struct, frozen=True):
     runbook_url: str = ""
     grafana_url: str = ""
     alert_label: tuple[str, ...] = ()
+    without_inhibition: bool = False
 
     @property
     def identity(self) -> tuple[str, ...]:

@@ -10,6 +10,7 @@ from typing import Any, Final, Literal, TypeAlias
 import yaml
 
 from raft_exporter.cli.site_options import Site
+from raft_exporter.cli.without_inhibition import add_exceptions, leave_out_parts
 from raft_exporter.config.alert_labels import dashboard_link
 
 RuleEngine: TypeAlias = Literal["prometheus", "victoriametrics", "managed"]
@@ -43,7 +44,11 @@ def adapted_rules(text: str, site: Site, engine: RuleEngine) -> dict[str, Any]:
         if engine == "managed":
             group["interval"] = "1m"
         for rule in group["rules"]:
+            if site.without_inhibition:
+                add_exceptions(rule)
             rule["expr"] = _expression(rule["expr"], site)
+            if site.without_inhibition:  # _expression would take its label for a metric
+                leave_out_parts(rule)
             if "alert" in rule:
                 _adapt_to_engine(rule, engine)
                 _adapt_to_site(rule, site)

@@ -165,7 +165,8 @@ def test_the_resources_are_those_of_kustomize(resources):
 
 
 @pytest.mark.parametrize("kept", [[], ["cluster", "namespace"]])
-def test_the_values_of_a_site_have_the_effect_of_the_options(helm, kept):
+@pytest.mark.parametrize("form", [[], ["--without-inhibition"]])
+def test_the_values_of_a_site_have_the_effect_of_the_options(helm, kept, form):
     selector = r'job=~"a|b\\.c", note!="$1 # <&> \" (cluster, namespace, up"'
     site = {
         "clusterLabel": "raft_cluster",
@@ -178,8 +179,8 @@ def test_the_values_of_a_site_have_the_effect_of_the_options(helm, kept):
     options = ["--format=kubernetes", "--cluster-label=raft_cluster", f"--selector={selector}"]
     options += [f"--runbook-url={site['runbookUrl']}", *(f"--keep-label={each}" for each in kept or [""])]
     labels = [f"--alert-label={name}={value}" for name, value in site["alertLabels"].items()]
-    rules = printed("rules", *options, f"--grafana-url={site['grafanaUrl']}", *labels)
-    found = rendered(helm, {"site": site})
+    rules = printed("rules", *options, f"--grafana-url={site['grafanaUrl']}", *labels, *form)
+    found = rendered(helm, {"site": site, "prometheusRule": {"withoutInhibition": bool(form)}})
     assert of_kind(found, "PrometheusRule")["spec"] == yaml.safe_load(rules)["spec"]
     maps = yaml.load_all(printed("dashboards", *options), yaml.CSafeLoader)
     in_chart = {name: text for each in found for name, text in each.get("data", {}).items()}

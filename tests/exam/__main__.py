@@ -138,7 +138,9 @@ def _examine(run, home, chosen, seconds, against):
         writer = stack.enter_context(closing(Writer(history.writes, timeline)))
         for server in cluster.servers:
             writer.add(server)
-        monitor = stack.enter_context(Monitor(cluster, history, timeline))
+        monitor = stack.enter_context(
+            Monitor(cluster, history, timeline, without_inhibition=options["WITHOUT_INHIBITION"])
+        )
         stack.callback(_ignore_stop_signals)
         if against:
             trial = Trial(cluster, writer, monitor, history, timeline)
@@ -190,13 +192,27 @@ def _exit_if_impossible(system, shape, against):
 )
 @click.option("--day", "is_day", is_flag=True, help="The same with one routine step and two incidents.")
 @click.option("--restart-time", default=RESTART_TIME, show_default=True, help="Seconds, for the sidecars.")
+@click.option("--without-inhibition", is_flag=True, help="Use those rules, and only their minimal routes.")
 @click.option("--exporter", default="", help="The raft-exporter command to examine. Default: this checkout.")
 @click.option("--logs", type=click.Path(path_type=Path), help="Always keep the logs, in this new directory.")
 @click.option(
     "--against", type=click.Path(path_type=Path), help="Published rules. tests.exam.other_rules sets it."
 )
 def main(
-    *, system, seed, seconds, variant, given, names, is_month, is_day, restart_time, exporter, logs, against
+    *,
+    system,
+    seed,
+    seconds,
+    variant,
+    given,
+    names,
+    is_month,
+    is_day,
+    restart_time,
+    without_inhibition,
+    exporter,
+    logs,
+    against,
 ):
     variant = chosen_variant(system, variant)
     chosen = names.replace(",", " ").split()
@@ -220,6 +236,7 @@ def main(
     home.mkdir(parents=True, exist_ok=True)
     options = {"SYSTEM": system, "SEED": seed, "VARIANT": variant, "SHAPE": shape, "EXPORTER": exporter}
     options |= {"MONTH": int(is_month or is_day), "RESTART_TIME": restart_time}
+    options |= {"WITHOUT_INHIBITION": int(without_inhibition)}
     run = Run(options, Timeline(home / "timeline.log"))
     run.timeline.say(f"examination of {system} ({variant}, {shape}), seed {seed}, logs in {home}")
     for number in _STOP_SIGNALS:

@@ -13,9 +13,10 @@ from math import inf
 import requests
 import yaml
 
+from lab.alertmanager_example import CONFIG
 from lab.judges.claims import contradictions, denies_writes
 from lab.judges.history import Alert, Message, Poll
-from lab.monitoring import Alerting
+from lab.monitoring import MINIMAL_ROUTES, Alerting
 from lab.programs import ENDS_WITH_PARENT
 from lab.servers.variants import EXAMPLES
 from lab.timeline import Span
@@ -30,7 +31,8 @@ _INTERVAL = 2.0
 class Monitor:
     """Adds alerts, opinions and the readings of the Raft logs to the history while the context is open."""
 
-    def __init__(self, cluster, history, timeline):
+    def __init__(self, cluster, history, timeline, *, without_inhibition=False):
+        self._without_inhibition = without_inhibition
         self._cluster, self._history, self._timeline = cluster, history, timeline
         self._stack, self._stopped = ExitStack(), threading.Event()
         self._active, self._checks, self._seeds = {}, {}, []
@@ -46,8 +48,12 @@ class Monitor:
         home = self._cluster.home
         with ExitStack() as stack:
             rules = [*self._cluster.exporter, "rules", "--to", str(home / "rules")]
+            rules += ["--without-inhibition"] if self._without_inhibition else []
             subprocess.run(rules, check=True, stdout=subprocess.DEVNULL)
-            self._programs = Alerting(home, {}, wrap=lambda command: [*ENDS_WITH_PARENT, *command])
+            routes = MINIMAL_ROUTES if self._without_inhibition else CONFIG
+            self._programs = Alerting(
+                home, {}, routes=routes, wrap=lambda command: [*ENDS_WITH_PARENT, *command]
+            )
             self._write_job(self._cluster.servers)
             # Otherwise, Prometheus gets its targets only at the next refresh.
             require("a sidecar knows the members", self._has_targets)

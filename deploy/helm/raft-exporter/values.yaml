@@ -34,6 +34,8 @@ prometheusRule:
   labels: {}
   # Leave out the recording rules. Sidecars before version 0.3.0 then raise only RaftExporterOutdated.
   alertsOnly: false
+  # Alerts that need no inhibit rules in Alertmanager (docs/fleet.md, "Without inhibit rules").
+  withoutInhibition: false
 
 dashboards:
   enabled: true

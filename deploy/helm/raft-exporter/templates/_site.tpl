@@ -45,7 +45,7 @@ Changes the rule in `rule` for `site`, as `raft-exporter rules` does. It prints 
     {{- $_ := set $rule.annotations "dashboard_url" $url }}
   {{- end }}
   {{- range $name, $value := $site.alertLabels }}
-    {{- if regexMatch "^raft_(check|peer|member|override|title|text|step|more|url)$" $name }}
+    {{- if regexMatch "^raft_(check|peer|member|override|title|text|step|more|resolution|url)$" $name }}
       {{- fail (printf "site.alertLabels: the rules use the label %s: choose another name" $name) }}
     {{- else if not (has $name (append $site.identity "job")) }}
       {{- $_ := set $rule.labels $name (replace "{" `{{ "{" }}` $value) }}
