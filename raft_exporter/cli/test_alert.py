@@ -75,7 +75,8 @@ def test_alert(
 
     Follows a test alert from the sidecar through Prometheus and Alertmanager to the receiver, and prints each
     stage that it reaches, or where it is stuck. Then checks that Prometheus scrapes all sidecars of this
-    cluster, with labels that no other cluster has. The alert is critical, so it goes to your pager. Requires
+    cluster, with labels that no other cluster has. Warns if Alertmanager's configuration can delay a page, or
+    send several notifications for one incident. The alert is critical, so it goes to your pager. Requires
     access to the sidecar's Unix socket, or RAFT_EXPORTER_TOKEN in the environment.
     """
     monitoring, journey = Prometheus(prometheus), _Journey(patience)
@@ -92,6 +93,8 @@ def test_alert(
         if managers is None:
             raise _stuck("Prometheus has no Alertmanager. Add one to its alerting block")
         _follow_to_alertmanager(journey, monitoring, managers)
+        for misfit in managers.misfits(monitoring.loaded_rules()):
+            show(f"warning: {misfit}", err=True)
         _follow_to_receiver(journey, managers)
         _check_targets(client, journey, monitoring)
     finally:

@@ -5,15 +5,16 @@ import requests
 import yaml
 
 from lab.acceleration import accelerated
+from lab.alertmanager_example import SETTINGS
 from lab.home import QUICK
 from lab.programs import find
 from lab.raftnodes.answers import member_states
 from lab.raftnodes.cluster import Cluster
 from raft_exporter.demo.cluster import TOKEN, Process, until
-from raft_exporter.demo.monitoring import Watch, prometheus_config, shipped_rules
+from raft_exporter.demo.monitoring import Watch, prometheus_config
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.demo.receiver import Receiver
-from tests.cli.commands import run
+from tests.cli.commands import printed, run
 from tests.e2e.accelerated_sidecar import SPEED
 from tests.e2e.runner import TIMEOUT
 from tests.integration.scrape import until_healthy
@@ -46,13 +47,14 @@ def answer(url, **query):
         return None
 
 
-def alertmanagers(home, receiver, to, count=1):
+def alertmanagers(home, receiver, to, count=1, *, fits=True):
     """Start a cluster that routes the test alert ``to`` a receiver. The last address is the sender."""
-    fast = {"group_wait": "0s", "group_interval": "1s", "group_by": ["alertname"]}
+    fast = {"group_wait": "0s", "group_interval": "1s", "group_by": ["..." if fits else "namespace"]}
     watchdog = {"matchers": ["alertname = Watchdog"], "receiver": "pager", "repeat_interval": "1s"}
     config = {
         "route": {"receiver": to, **fast, "routes": [watchdog]},
         "receivers": [{"name": "null"}, {"name": "pager", "webhook_configs": [{"url": receiver.url}]}],
+        "inhibit_rules": SETTINGS["inhibit_rules"] if fits else [],
     }
     (home.path / "alertmanager.yml").write_text(yaml.safe_dump(config))
     program = find("alertmanager")
@@ -75,11 +77,11 @@ def alertmanagers(home, receiver, to, count=1):
     return sorted(web, key=names.get, reverse=True)
 
 
-def prometheus(home, targets, managers):
+def prometheus(home, targets, managers, *options):
     """Start Prometheus with these labels for each list of targets. Return its URL when it has them all."""
-    config = yaml.safe_load(
-        prometheus_config(Watch({}, shipped_rules(home.path, lambda text: accelerated(text, SPEED))), None)
-    )
+    rules = home.path / "rules.yml"
+    rules.write_text(accelerated(printed("rules", *options), SPEED))
+    config = yaml.safe_load(prometheus_config(Watch({}, [rules]), None))
     config["scrape_configs"][0]["static_configs"] = [
         {"targets": each, "labels": its} for each, its in targets
     ]
@@ -141,3 +143,19 @@ def test_a_shared_label_and_a_different_label_are_named(clusters, home, receiver
     assert result.exit_code == 1
     assert '2 sidecars with the labels {cluster="orders"} have the node n1' in result.stderr
     assert 'the sidecar of n3 has the labels {cluster="typo"}' in result.stderr
+
+
+@pytest.mark.parametrize(
+    ("options", "reason"),
+    [([], "Alertmanager lacks inhibit rules"), (["--without-inhibition"], "tickets wait only 0s")],
+)
+def test_a_configuration_that_does_not_fit_the_rules_gives_warnings(
+    options, reason, clusters, home, receiver
+):
+    own, _ = clusters
+    managers = alertmanagers(home, receiver, "pager", count=2, fits=False)
+    result = send(own, prometheus(home, [(own.targets, {"cluster": "orders"})], managers, *options))
+    assert result.exit_code == 0
+    late, several = result.stderr.splitlines()
+    assert "an outage can wait up to 1s behind another page. Add alertname, cluster, missing to" in late
+    assert reason in several

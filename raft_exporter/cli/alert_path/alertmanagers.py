@@ -9,12 +9,12 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
-from typing import Any, Final, NamedTuple
+from typing import Final, NamedTuple
 
-import msgspec
-import yaml
 from msgspec import Struct, field
 
+from raft_exporter.cli.alert_path.fit import LoadedRules, misfits
+from raft_exporter.cli.alert_path.routing import parse_routing
 from raft_exporter.cli.alert_path.server import HttpServer, written
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.runtime.errors import ClientError
@@ -56,36 +56,6 @@ class _Status(Struct):
     cluster: _Cluster = field(default_factory=_Cluster)
 
 
-class _Route(Struct):
-    receiver: str = ""
-    mute_time_intervals: tuple[str, ...] = ()
-    active_time_intervals: tuple[str, ...] = ()
-    routes: tuple[_Route, ...] = ()
-
-    def timed_receivers(self, inherited: str = "") -> set[str]:
-        """Return the receivers of the routes that send no notifications at some times."""
-        receiver = self.receiver or inherited
-        own = {receiver} if self.mute_time_intervals or self.active_time_intervals else set()
-        return own.union(*(each.timed_receivers(receiver) for each in self.routes))
-
-
-class _Config(Struct):
-    receivers: list[dict[str, Any]]
-    route: _Route = field(default_factory=_Route)
-
-    def integrations(self) -> dict[str, Counter[str]]:
-        """Return the integrations of each receiver."""
-        return {
-            str(receiver.get("name")): Counter(
-                key.removesuffix("_configs")
-                for key, entries in receiver.items()
-                if key.endswith("_configs")
-                for _ in entries
-            )
-            for receiver in self.receivers
-        }
-
-
 class _Counters(NamedTuple):
     """The requests by integration, and the start time of the process that counted them."""
 
@@ -101,9 +71,12 @@ class _Peer(HttpServer):
         super().__init__(url)
         status = self.json("/api/v2/status", _Status)
         self.cluster = status.cluster
-        config = self._config(status.config.original)
-        self._receivers = config.integrations()
-        self.timed_receivers = config.route.timed_receivers()
+        routing = parse_routing(status.config.original)
+        if routing is None:
+            raise ClientError(f"{self.url}/api/v2/status: expected a configuration with receivers")
+        self.routing = routing
+        self._receivers = routing.integrations()
+        self.timed_receivers = routing.route.timed_receivers()
         self._first = self._counters()
 
     def alerts(self, **query: str) -> list[_Alert]:
@@ -129,12 +102,6 @@ class _Peer(HttpServer):
         for is_failed, integration, number in _REQUESTS.findall(text):
             (counters.failed if is_failed else counters.sent)[integration] += int(float(number))
         return counters
-
-    def _config(self, text: str) -> _Config:
-        try:  # BaseLoader creates only texts, lists and dictionaries
-            return msgspec.convert(yaml.load(text, yaml.BaseLoader), _Config)  # noqa: S506 # nosec B506
-        except (yaml.YAMLError, msgspec.ValidationError, RecursionError) as error:
-            raise ClientError(f"{self.url}/api/v2/status: expected a configuration with receivers") from error
 
 
 class Alertmanagers:
@@ -185,6 +152,13 @@ class Alertmanagers:
                     f"Add a route for the labels {written(alert.labels)}"
                 )
         return None
+
+    def misfits(self, rules: LoadedRules) -> list[str]:
+        """Return the warnings about their configurations, each one once."""
+        found = (
+            text for peer, alert in self._copies() for text in misfits(peer.routing, rules, alert.labels)
+        )
+        return list(dict.fromkeys(found))
 
     def failing(self) -> list[str]:
         """Return the integrations of its receivers that have had a failed request."""

@@ -8,8 +8,10 @@ from urllib.parse import urlsplit
 
 from msgspec import Struct
 
+from raft_exporter.cli.alert_path.fit import LoadedRules
 from raft_exporter.cli.alert_path.scraping import Target
 from raft_exporter.cli.alert_path.server import HttpServer
+from raft_exporter.cli.without_inhibition import need_inhibition
 from raft_exporter.health.checks.node import TEST_ALERT
 
 _T = TypeVar("_T")
@@ -40,6 +42,7 @@ class _Vector(Struct):
 class _Rule(Struct):
     name: str
     query: str = ""
+    labels: dict[str, str] | None = None
 
 
 class _Group(Struct):
@@ -75,7 +78,7 @@ class Prometheus(HttpServer):
 
     def why_not_firing(self) -> str:
         """Return the reason and the next step."""
-        rules = self._rules()
+        rules = self._queries()
         needed = {TEST_ALERT.alert, *re.findall(r"\w+:\w+:\w+", rules.get(TEST_ALERT.alert, ""))}
         if needed <= rules.keys():
             return f"the rule does not fire. See {self.url}/rules"
@@ -93,9 +96,7 @@ class Prometheus(HttpServer):
 
     def targets(self) -> list[Target]:
         """Return the sidecars that answered their last scrape."""
-        rules = self._rules()
-        grouping = _GROUPING.search(rules.get(TEST_ALERT.alert, "") + rules.get(_EARLIER_GROUPING, ""))
-        names = set(grouping[1].split(", ")) if grouping else {"cluster", "namespace"}
+        names = _identity(self._queries())
 
         def place(labels: dict[str, str]) -> tuple[str, str, dict[str, str]]:
             cluster = {name: labels[name] for name in names & labels.keys()}
@@ -113,9 +114,24 @@ class Prometheus(HttpServer):
             for each in self._series("raft_node_info")
         ]
 
-    def _rules(self) -> dict[str, str]:
+    def loaded_rules(self) -> LoadedRules:
+        """Return the alert rules of raft-exporter that it evaluates."""
+        labels = {rule.name: rule.labels or {} for rule in self._rules() if rule.name.startswith("Raft")}
+        queries = self._queries()
+        return LoadedRules(labels, _identity(queries), need_inhibition(queries))
+
+    def _queries(self) -> dict[str, str]:
+        return {rule.name: rule.query for rule in self._rules()}
+
+    def _rules(self) -> list[_Rule]:
         groups = self.json("/api/v1/rules", _Answer[_Groups]).data.groups
-        return {rule.name: rule.query for group in groups for rule in group.rules}
+        return [rule for group in groups for rule in group.rules]
 
     def _series(self, query: str) -> list[dict[str, str]]:
         return [each.metric for each in self.json("/api/v1/query", _Answer[_Vector], query=query).data.result]
+
+
+def _identity(queries: dict[str, str]) -> set[str]:
+    """Return the labels by which the rules distinguish clusters."""
+    grouping = _GROUPING.search(queries.get(TEST_ALERT.alert, "") + queries.get(_EARLIER_GROUPING, ""))
+    return set(grouping[1].split(", ")) if grouping else {"cluster", "namespace"}

@@ -1,0 +1,91 @@
+"""Compares the configuration of an Alertmanager with what the loaded alert rules need."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from typing import Final, NamedTuple
+
+from raft_exporter.cli.alert_path.routing import AlertLabels, Routing, UnreadableMatcherError, parse_routing
+from raft_exporter.health.checks.check import Severity
+from raft_exporter.health.checks.node import TEST_ALERT
+from raft_exporter.runtime.packaged_files import alertmanager_text
+from raft_exporter.runtime.text import shown
+
+_OF_ONE_ALERT: Final = {"check", "peer", "name", "missing"}
+_UNDER_30_SECONDS: Final = re.compile(r"([12]?\ds)?(\d+ms)?")
+"""Alertmanager reports each duration in its largest units."""
+
+
+class LoadedRules(NamedTuple):
+    """The alert rules of raft-exporter in Prometheus."""
+
+    labels: dict[str, dict[str, str]]
+    """The labels that each rule sets, by the name of its alert. Some values are templates."""
+    identity: set[str]
+    """The labels by which they distinguish clusters."""
+    need_inhibition: bool
+
+
+def misfits(routing: Routing, rules: LoadedRules, test: AlertLabels) -> list[str]:
+    """Return what can delay or multiply notifications, with the remedy. ``test`` is the test alert."""
+    alerts = [_example(name, own, test) for name, own in rules.labels.items() if name != TEST_ALERT.alert]
+    check_tickets = _missing_inhibitions if rules.need_inhibition else _early_tickets
+    try:
+        return [*_shared_groups(routing, alerts, rules.identity), *check_tickets(routing, alerts)]
+    except UnreadableMatcherError as error:
+        return [
+            f"can't check the routes and inhibit rules: unknown syntax in {shown(str(error))}. "
+            "Compare them with deploy/alertmanager/alertmanager.yml"
+        ]
+
+
+def _example(name: str, own: AlertLabels, test: AlertLabels) -> AlertLabels:
+    """Return the labels that an alert would have for the cluster and the member of the test alert."""
+    of_site = {label: value for label, value in test.items() if label not in _OF_ONE_ALERT}
+    of_member = dict.fromkeys(own.keys() & _OF_ONE_ALERT, test.get("peer", "n1"))
+    fixed = {label: own[label] for label in own.keys() & {"severity", "check"}}
+    return of_site | of_member | fixed | {"alertname": name}
+
+
+def _shared_groups(routing: Routing, alerts: Sequence[AlertLabels], identity: set[str]) -> Iterator[str]:
+    """An alert that joins a group waits for its next ``group_interval``."""
+    needed = {"alertname", "missing", "external_cluster", *identity}
+    lacking: defaultdict[tuple[str, str], set[str]] = defaultdict(set)
+    for page in (each for each in alerts if each.get("severity") == Severity.CRITICAL):
+        for route in routing.routes_of(page):
+            if "..." not in route.group_by and (absent := (needed & page.keys()) - set(route.group_by)):
+                lacking[route.receiver, route.group_interval] |= absent
+    for (receiver, interval), labels in lacking.items():
+        what = "the page about another missing voter" if labels == {"missing"} else "an outage"
+        yield (
+            f"{what} can wait up to {interval} behind another page. "
+            f"Add {', '.join(sorted(labels))} to group_by in Alertmanager's route to {receiver}"
+        )
+
+
+def _missing_inhibitions(routing: Routing, alerts: Sequence[AlertLabels]) -> Iterator[str]:
+    """Compare the effect with that of the example, so that the inhibit rules can have any form."""
+    example = parse_routing(alertmanager_text())
+    lacking = example.inhibitions(alerts) - routing.inhibitions(alerts) if example else set()
+    sent = {each["alertname"] for each in alerts if routing.routes_of(each)}
+    if pairs := sorted(pair for pair in lacking if sent.issuperset(pair)):
+        source, target = pairs[0]
+        yield (
+            "one incident can send several notifications: Alertmanager lacks inhibit rules, "
+            f"such as {source} for {target}. Copy inhibit_rules from deploy/alertmanager/alertmanager.yml, "
+            "or load the rules of 'raft-exporter rules --without-inhibition'"
+        )
+
+
+def _early_tickets(routing: Routing, alerts: Sequence[AlertLabels]) -> Iterator[str]:
+    """Without inhibition, a ticket can fire until the sidecars have confirmed the page of its incident."""
+    tickets = (each for each in alerts if each.get("severity") == Severity.WARNING)
+    waits = {(route.receiver, route.group_wait) for each in tickets for route in routing.routes_of(each)}
+    for receiver, wait in sorted(waits):
+        if _UNDER_30_SECONDS.fullmatch(wait):
+            yield (
+                f"one incident can send several notifications: tickets wait only {wait} for its page. "
+                f"Set group_wait to 30s for the severity warning in Alertmanager's route to {receiver}"
+            )

@@ -1,0 +1,152 @@
+"""What the routes and the inhibit rules of an Alertmanager do with an alert."""
+
+from __future__ import annotations
+
+import re
+import warnings
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from functools import cache
+from typing import Any, Final, TypeAlias
+
+import msgspec
+import yaml
+from msgspec import Struct, field
+from msgspec.structs import replace
+
+AlertLabels: TypeAlias = Mapping[str, str]
+
+_MATCHER: Final = re.compile(r'\s*(".+?"|[^\s=!]+)\s*(=~|!~|!=|=)\s*(.*?)\s*', re.DOTALL)
+_INHERITED: Final = ("receiver", "group_by", "group_wait", "group_interval")
+
+
+class UnreadableMatcherError(Exception):
+    """A matcher has a syntax that only Alertmanager knows. The argument is its text."""
+
+
+class Route(Struct):
+    """A route with its children."""
+
+    receiver: str = ""
+    group_by: tuple[str, ...] = ()
+    group_wait: str = ""
+    group_interval: str = ""
+    matchers: tuple[str, ...] = ()
+    match: dict[str, str] = field(default_factory=dict)
+    match_re: dict[str, str] = field(default_factory=dict)
+    continues: bool = field(default=False, name="continue")
+    mute_time_intervals: tuple[str, ...] = ()
+    active_time_intervals: tuple[str, ...] = ()
+    routes: tuple[Route, ...] = ()
+
+    def timed_receivers(self, inherited: str = "") -> set[str]:
+        """Return the receivers of the routes that send no notifications at some times."""
+        receiver = self.receiver or inherited
+        own = {receiver} if self.mute_time_intervals or self.active_time_intervals else set()
+        return own.union(*(each.timed_receivers(receiver) for each in self.routes))
+
+    def ends(self, alert: AlertLabels, parent: Route) -> list[Route]:
+        """Return the routes at which an alert ends, with the settings that they inherit."""
+        own = replace(self, **{name: getattr(self, name) or getattr(parent, name) for name in _INHERITED})
+        found: list[Route] = []
+        for child in self.routes:
+            if _selects(alert, child.matchers, child.match, child.match_re):
+                found += child.ends(alert, own)
+                if not child.continues:
+                    break
+        return found or [own]
+
+
+_DEFAULTS: Final = Route(group_wait="30s", group_interval="5m")
+
+
+class _InhibitRule(Struct):
+    source_matchers: tuple[str, ...] = ()
+    source_match: dict[str, str] = field(default_factory=dict)
+    source_match_re: dict[str, str] = field(default_factory=dict)
+    target_matchers: tuple[str, ...] = ()
+    target_match: dict[str, str] = field(default_factory=dict)
+    target_match_re: dict[str, str] = field(default_factory=dict)
+    equal: tuple[str, ...] = ()
+
+    def pairs(self, alerts: Sequence[AlertLabels]) -> set[tuple[str, str]]:
+        as_source = self.source_matchers, self.source_match, self.source_match_re
+        as_target = self.target_matchers, self.target_match, self.target_match_re
+        sources = [each for each in alerts if _selects(each, *as_source)]
+        targets = [each for each in alerts if _selects(each, *as_target)]
+        return {
+            (source["alertname"], target["alertname"])
+            for source in sources
+            for target in targets
+            if all(source.get(name, "") == target.get(name, "") for name in self.equal)
+            # Alerts that match both sides do not inhibit each other.
+            and not (source in targets and target in sources)
+        }
+
+
+class Routing(Struct):
+    """The configuration of an Alertmanager. The methods that take alerts can raise UnreadableMatcherError."""
+
+    receivers: list[dict[str, Any]]
+    route: Route = field(default_factory=Route)
+    inhibit_rules: tuple[_InhibitRule, ...] = ()
+
+    def integrations(self) -> dict[str, Counter[str]]:
+        """Return the integrations of each receiver."""
+        return {
+            str(receiver.get("name")): Counter(
+                key.removesuffix("_configs")
+                for key, entries in receiver.items()
+                if key.endswith("_configs")
+                for _ in entries
+            )
+            for receiver in self.receivers
+        }
+
+    def routes_of(self, alert: AlertLabels) -> list[Route]:
+        """Return the routes that send a notification for an alert."""
+        integrations = self.integrations()
+        return [each for each in self.route.ends(alert, _DEFAULTS) if integrations.get(each.receiver)]
+
+    def inhibitions(self, alerts: Sequence[AlertLabels]) -> set[tuple[str, str]]:
+        """Return the names of each two alerts of which the first inhibits the second."""
+        return {pair for rule in self.inhibit_rules for pair in rule.pairs(alerts)}
+
+
+def parse_routing(text: str) -> Routing | None:
+    """Read a configuration as Alertmanager reports it. Return None if the text is something else."""
+    try:  # BaseLoader creates only texts, lists and dictionaries
+        return msgspec.convert(yaml.load(text, yaml.BaseLoader), Routing, strict=False)  # noqa: S506 # nosec B506
+    except (yaml.YAMLError, msgspec.ValidationError, RecursionError):
+        return None
+
+
+def _selects(alert: AlertLabels, matchers: Iterable[str], values: AlertLabels, patterns: AlertLabels) -> bool:
+    """``values`` and ``patterns`` are the deprecated forms of matchers."""
+    return (
+        all(alert.get(name, "") == value for name, value in values.items())
+        and all(_compiled(pattern).fullmatch(alert.get(name, "")) for name, pattern in patterns.items())
+        and all(_matches(alert, each) for each in matchers)
+    )
+
+
+def _matches(alert: AlertLabels, matcher: str) -> bool:
+    parts = _MATCHER.fullmatch(matcher)
+    if parts is None:
+        raise UnreadableMatcherError(matcher)
+    value, operator, wanted = alert.get(_unquoted(parts[1]), ""), parts[2], _unquoted(parts[3])
+    is_equal = bool(_compiled(wanted).fullmatch(value)) if "~" in operator else value == wanted
+    return is_equal != operator.startswith("!")
+
+
+def _unquoted(text: str) -> str:
+    return re.sub(r'\\(["\\])', r"\1", text[1:-1]) if text.startswith('"') else text
+
+
+@cache
+def _compiled(pattern: str) -> re.Pattern[str]:
+    try:
+        with warnings.catch_warnings(action="error"):  # Python only warns about [[:alpha:]], and misreads it
+            return re.compile(pattern)
+    except (re.error, FutureWarning) as error:
+        raise UnreadableMatcherError(pattern) from error

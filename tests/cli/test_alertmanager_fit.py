@@ -1,0 +1,112 @@
+"""The warnings of ``test-alert`` about the configuration of an Alertmanager."""
+
+import subprocess
+
+import pytest
+import yaml
+
+from lab.alertmanager_example import SETTINGS
+from lab.monitoring import MINIMAL_ROUTES
+from lab.programs import find
+from raft_exporter.cli.alert_path.fit import LoadedRules, misfits
+from raft_exporter.cli.alert_path.routing import parse_routing
+from tests.rules.rulebook import ALERTS
+
+TEST = {"alertname": "RaftTestAlert", "severity": "critical", "cluster": "orders", "peer": "n1", "team": "db"}
+LABELS = {name: rule.source["labels"] for name, rule in ALERTS.items()}
+MINIMAL = yaml.safe_load(MINIMAL_ROUTES.read_text())
+RIGHT = ["cluster", "alertname", "missing"]
+
+
+def warnings(config, *, need_inhibition=False, labels=LABELS):
+    rules = LoadedRules(labels, {"cluster", "namespace"}, need_inhibition)
+    return misfits(parse_routing(yaml.safe_dump(config)), rules, TEST)
+
+
+def routed(**route):
+    return MINIMAL | {"route": {"receiver": "pager", "group_by": RIGHT} | route}
+
+
+@pytest.mark.parametrize(("config", "need"), [(SETTINGS, True), (SETTINGS, False), (MINIMAL, False)])
+def test_the_examples_fit_their_rules(config, need):
+    assert warnings(config, need_inhibition=need) == []
+
+
+@pytest.mark.parametrize(
+    ("group_by", "what", "labels"),
+    [
+        (["namespace"], "an outage", "alertname, cluster, missing"),
+        (["alertname", "missing"], "an outage", "cluster"),
+        (["alertname", "cluster"], "the page about another missing voter", "missing"),
+    ],
+)
+def test_the_labels_that_group_by_lacks_are_named(group_by, what, labels):
+    remedy = f"Add {labels} to group_by in Alertmanager's route to pager"
+    assert warnings(routed(group_by=group_by)) == [f"{what} can wait up to 5m behind another page. {remedy}"]
+
+
+def test_grouping_by_all_labels_fits():
+    assert warnings(routed(group_by=["..."])) == []
+
+
+@pytest.mark.parametrize(("receiver", "count"), [("pager", 1), ("none", 0)])
+def test_a_route_that_the_test_alert_does_not_take_counts_if_it_notifies(receiver, count):
+    route = {"match": {"check": "quorum_lost", "team": "db"}, "group_by": ["cluster"], "receiver": receiver}
+    found = warnings(routed(group_interval="2m", routes=[route]))
+    assert [each.startswith("an outage can wait up to 2m") for each in found] == [True] * count
+
+
+@pytest.mark.parametrize(
+    ("wait", "count"), [("0s", 1), ("500ms", 1), ("29s", 1), ("30s", 0), ("1m", 0), ("1m5s", 0)]
+)
+def test_without_inhibition_tickets_must_wait_30_seconds(wait, count):
+    found = warnings(routed(group_wait=wait))
+    assert [f"tickets wait only {wait}" in each for each in found] == [True] * count
+
+
+def test_missing_inhibit_rules_are_named_with_both_remedies():
+    others = [each for each in SETTINGS["inhibit_rules"] if "TwoClusters" not in str(each["source_matchers"])]
+    (found,) = warnings(SETTINGS | {"inhibit_rules": others}, need_inhibition=True)
+    assert "such as RaftTwoClusters for Raft" in found
+    assert "Copy inhibit_rules" in found
+    assert "--without-inhibition" in found
+
+
+@pytest.mark.parametrize(
+    ("change", "count"),
+    [({}, 0), ({"equal": ["alertname"]}, 1), ({"source_match": {}, "target_match_re": {}}, 1)],
+)
+def test_any_inhibit_rule_with_the_same_effect_on_the_loaded_alerts_fits(change, count):
+    rule = {"source_match": {"severity": "critical"}, "target_match_re": {"severity": "warning|info"}}
+    labels = {name: LABELS[name] for name in ("RaftQuorumLost", "RaftPeerOffline")}
+    config = MINIMAL | {"inhibit_rules": [rule | change]}
+    assert len(warnings(config, need_inhibition=True, labels=labels)) == count
+
+
+@pytest.mark.parametrize("matcher", [r'team=~"\\pL+"', 'team=~"[[:alpha:]]+"', "team"])
+def test_an_unreadable_matcher_is_reported(matcher):
+    (found,) = warnings(routed(routes=[{"matchers": [matcher]}]))
+    assert found.startswith("can't check the routes")
+
+
+@pytest.mark.parametrize(
+    "first",
+    [
+        {},
+        {"continue": True},
+        {"match": {"team": "web"}},
+        {"match_re": {"team": "d"}},
+        {"match_re": {"team": "web|db"}},
+        {"matchers": ['team!="db"']},
+        {"matchers": ['zone=""', 'team!~"w.*"']},
+        {"matchers": [r'peer=~"n\\d"']},
+        {"routes": [{"match": {"team": "db"}}]},
+        {"routes": [{"match": {"team": "web"}, "receiver": "pager"}]},
+    ],
+)
+def test_an_alert_takes_the_same_routes_as_in_amtool(first, tmp_path):
+    file = tmp_path / "alertmanager.yml"
+    file.write_text(yaml.safe_dump(routed(routes=[first | {"receiver": "ticket"}, {"receiver": "pager"}])))
+    command = [find("amtool"), "config", "routes", "test", f"--config.file={file}"]
+    real = subprocess.check_output([*command, *map("=".join, TEST.items())], text=True, timeout=30)
+    assert ",".join(each.receiver for each in parse_routing(file.read_text()).routes_of(TEST)) == real.strip()
