@@ -60,7 +60,7 @@ exam: setup $(call conda,servers oldest) ## Examine routine work and faults on a
 		$(if $(SECONDS),--seconds $(SECONDS)) $(if $(VARIANT),--variant $(VARIANT)) $(if $(STEPS),--steps "$(STEPS)") \
 		$(if $(EXPORTER),--exporter "$(EXPORTER)") $(if $(LOGS),--logs "$(LOGS)") \
 		$(if $(SHAPE),--shape $(SHAPE)) $(if $(MONTH),--month) $(if $(DAY),--day) \
-		$(if $(RESTART_TIME),--restart-time $(RESTART_TIME))
+		$(if $(RESTART_TIME),--restart-time $(RESTART_TIME)) $(if $(WITHOUT_INHIBITION),--without-inhibition)
 
 .PHONY: exam-short
 exam-short: setup $(call conda,servers) ## Examine the main faults on Vault, OpenBao and Nomad (root; ten minutes)
@@ -163,6 +163,8 @@ docs: setup ## Generate the reference pages, the table of rules and the OpenAPI 
 rules: setup ## Generate the rule files, and the PrometheusRule for Kubernetes
 	$(PYTHON_BIN) -m rules
 	$(VENV)/bin/raft-exporter rules --format kubernetes > deploy/kubernetes/monitoring/prometheusrule.yaml
+	$(PYTHON_BIN) -m generators.stack_values > deploy/alertmanager/kube-prometheus-stack.yaml
+	$(PYTHON_BIN) -m generators.chart_exceptions > deploy/helm/raft-exporter/files/without-inhibition.yml
 
 .PHONY: dashboards
 dashboards: setup ## Generate the Grafana dashboards in grafana/dashboards from grafana/
@@ -211,6 +213,17 @@ build/nfpm:
 # For the end-to-end tests; see docs/development/rules.md.
 build/prometheus3:
 	GOBIN="$(CURDIR)/$@" go install -tags remove_all_sd github.com/prometheus/prometheus/cmd/prometheus@v0.316.0
+
+# For the examination and the end-to-end tests. The module lacks the built web interface, so that is an empty page.
+# The link hides Debian's program on the PATH.
+ALERTMANAGER := github.com/prometheus/alertmanager@v0.35.0
+build/newest-alertmanager:
+	go mod download $(ALERTMANAGER)
+	source=$$(mktemp -d); trap 'rm -rf "$$source"' EXIT; cd "$$source"; \
+		cp -R "$$(go env GOMODCACHE)/$(ALERTMANAGER)/." . && chmod -R u+w .; \
+		mkdir ui/app/dist && touch ui/app/dist/index.html; \
+		GOWORK=off GOBIN="$(CURDIR)/$@" go install -trimpath ./cmd/alertmanager ./cmd/amtool
+	ln -s alertmanager $@/prometheus-alertmanager
 
 # The rules are tested with this version and with the installed one. Without service discovery, it builds much faster.
 build/promtool:
