@@ -1,11 +1,12 @@
 """How long each member that has stopped is away. For ``cluster.restart_time``, its problems do not notify.
 
 Over the network, a stop looks like a crash. A server that is back in time needed no action either way.
+An outage has its own page, so the time begins anew after it.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Final
 
 from msgspec import Struct
@@ -16,6 +17,7 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks.check import CheckInput, Key
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, remaining_voters
 from raft_exporter.health.maintenance import is_back
+from raft_exporter.health.outage_watch import OutageWatch, is_server_down
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.voters.standing import Absence
 
@@ -56,11 +58,18 @@ class Absences:
         """When the wait of this node ends, if it is sealed or starting, and has not reported its id yet."""
         self._notifying: set[tuple[Key, frozenset[str]]] = set()
         """The problems that have fired without a wait. A restart of their member does not silence them."""
+        self._overdue: set[str] = set()
+        """The members that have notified, and are not back. An outage gives them no new time."""
+        self._outage = OutageWatch()
+        self._introduced_at: float | None = None
+        """When another sidecar first told this one who its node is. In an outage, no sidecar may know."""
 
-    def update(self, seen: CheckInput, firing: Mapping[Key, Problem]) -> None:
-        """Follow the members. ``firing`` are the problems of this sidecar."""
+    def update(self, seen: CheckInput, firing: Mapping[Key, Problem], fired: Collection[Problem]) -> None:
+        """Follow the members. ``firing`` are the problems of this sidecar, ``fired`` those of its ledger."""
         now, expected = seen.now, seen.state.expected
         self._seen_back &= expected
+        self._overdue &= expected
+        self._outage.update(seen, fired)
         for peer in expected:
             self._follow(seen, peer)
         for received in seen.known.reports_within(seen.state.thresholds.gone_after).values():
@@ -68,7 +77,7 @@ class Absences:
                 if row.peer in expected or row.peer in self._clocks or row.peer == seen.state.node.id:
                     self._adopt(row, received.at)
         self._clocks = {peer: each for peer, each in self._clocks.items() if now - each.away_at < _SETTLED}
-        self._notify_at = {peer: _notify_at(seen, peer, clock) for peer, clock in self._clocks.items()}
+        self._update_waits(seen)
         self._stopping_until = {
             peer: self._stopping_until.get(peer, now + _STOPPING)
             for peer in seen.absent
@@ -76,8 +85,8 @@ class Absences:
         }
         self._voters = {member.server.id for member in seen.state.members.voters}
         self._remaining, self._vacant = remaining_voters(seen), set(seen.state.roster.vacancies)
-        self._unnamed_until = seen.state.started_at + seen.sidecar.restart_time if _is_new(seen) else NEVER
-        self._notifying = {_identity(each) for each in firing.values() if not self.wait_of(each, now)}
+        self._update_unnamed(seen)
+        self._note_notifying([each for each in firing.values() if not self.wait_of(each, now)], now)
 
     def waiting(self, now: float) -> dict[str, float]:
         """Return the members that wait, each with the seconds that are left."""
@@ -105,6 +114,44 @@ class Absences:
             if clock.began is not None
         )
 
+    def _update_waits(self, seen: CheckInput) -> None:
+        for peer, clock in self._clocks.items() if self._outage.seen_at == seen.now else ():
+            if self._is_in_time(seen, peer, clock.began):
+                clock.began = seen.now
+        before, own = self._notify_at, seen.state.node.id or ""
+        self._notify_at = {peer: _notify_at(seen, peer, clock) for peer, clock in self._clocks.items()}
+        if self._outage.is_suspected and own in before.keys() & self._clocks.keys():
+            self._notify_at[own] = before[own]  # no other sidecar ends the wait of this node's problems
+
+    def _is_in_time(self, seen: CheckInput, peer: str, began: float | None) -> bool:
+        """Return whether nothing shows that a member has used up its restart time."""
+        if peer in self._overdue:
+            return False
+        if began is not None:
+            return seen.now - began < seen.sidecar.restart_time
+        member = seen.state.members.get(peer)  # the database can have its state from before the start
+        long_ago = seen.state.started_at - seen.sidecar.restart_time
+        return member is not None and member.detected.since > long_ago
+
+    def _update_unnamed(self, seen: CheckInput) -> None:
+        if self._introduced_at is None and seen.sidecar.introduction.id:
+            self._introduced_at = seen.now
+        began = seen.state.started_at if self._introduced_at is None else self._introduced_at
+        self._unnamed_until = began + seen.sidecar.restart_time if _is_new(seen) else NEVER
+
+    def _note_notifying(self, problems: Collection[Problem], now: float) -> None:
+        """Take the problems without a wait. The page of an outage covers those that begin during it."""
+        identities = set(map(_identity, problems))
+        if self._outage.seen_at == now or self._outage.is_cold_start:
+            self._notifying &= identities
+        else:
+            self._notifying = identities
+            until = self._stopping_until | self._notify_at
+            absences = (each for each in problems if each.check.member_is_out or each.check is QUORUM_AT_RISK)
+            self._overdue |= {
+                peer for each in absences for peer in each.members if until.get(peer, now) <= now
+            }
+
     def _enough_until(self, missing: Mapping[str, float]) -> float:
         """Return the time until which enough missing voters wait to restore the failure tolerance."""
         ends = {**{peer: self._notify_at.get(peer, NEVER) for peer in self._vacant}, **missing}
@@ -119,12 +166,20 @@ class Absences:
     def _follow(self, seen: CheckInput, peer: str) -> None:
         if not _is_out(seen, peer) and is_back(seen, peer):
             self._seen_back.add(peer)
+            self._overdue.discard(peer)
         elif peer in self._clocks:
             self._clocks[peer].away_at = seen.now
         elif _has_stopped(seen, peer):
             self._clocks[peer] = _Clock(self._beginning(seen, peer), seen.now)
 
     def _beginning(self, seen: CheckInput, peer: str) -> float | None:
+        """A sidecar that was isolated, or did not know the members, finds an absence after the outage."""
+        stopped_at, outage_at = self._stopped_at(seen, peer), self._outage.seen_at
+        if outage_at == NEVER or not self._is_in_time(seen, peer, None):
+            return stopped_at
+        return outage_at if stopped_at is None else max(stopped_at, outage_at)
+
+    def _stopped_at(self, seen: CheckInput, peer: str) -> float | None:
         member = seen.state.members.get(peer)
         if peer not in self._seen_back:
             return seen.now if member and member.grace_until > seen.now else None
@@ -144,7 +199,7 @@ def _identity(problem: Problem) -> tuple[Key, frozenset[str]]:
 
 def _is_new(seen: CheckInput) -> bool:
     """Return whether the server has not been ready since this sidecar started, as in a new pod."""
-    return seen.state.node.id is None and (seen.sidecar.is_sealed or seen.sidecar.node_failure == "refused")
+    return seen.state.node.id is None and is_server_down(seen)
 
 
 def _is_out(seen: CheckInput, peer: str) -> bool:

@@ -127,7 +127,7 @@ class HealthChecks:
             seen = self._seen(state, now)
             self.findings.update(seen, self.ledger.open)
             self.maintenance.update(seen)
-            self.absences.update(seen, self.findings.firing)
+            self.absences.update(seen, self.findings.firing, self.ledger.fired.values())
             stuck_since = self._trends.state_machine.stuck_since
             self.measured = self._meter.update(state, now, works=self.writes.work, stuck_since=stuck_since)
             return self._enter_verdict(seen)

@@ -1,0 +1,47 @@
+"""When this sidecar last saw an outage. The restart time of the voters that are away begins after it."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.checks.check import CheckInput
+from raft_exporter.health.checks.node import NODE_ISOLATED
+from raft_exporter.health.checks.quorum import QUORUM_LOST
+from raft_exporter.health.problems.problem import Phase, Problem
+
+
+class OutageWatch:
+    """It needs no proof: a sidecar that has seen the cluster work reports an older absence, which wins."""
+
+    def __init__(self) -> None:
+        self.seen_at = NEVER
+        self.is_suspected = False
+        """Whether only this sidecar sees an outage at present. It may be cut off."""
+        self.is_cold_start = False
+        """Whether this sidecar has not seen a leader yet, and its server was down, sealed or without one."""
+        self._has_seen_leader = False
+
+    def update(self, seen: CheckInput, fired: Collection[Problem]) -> None:
+        """Take the agreed and the suspected problems of the last verdict. A muted outage does not count."""
+        firing = [problem for problem in fired if problem.phase is Phase.FIRING]
+        is_proven = any(problem.pages and problem.blocks_writes for problem in firing)
+        self.is_suspected = not is_proven and any(_suggests_outage(seen, problem) for problem in firing)
+        self._has_seen_leader |= bool(seen.leader.exists or seen.known.any_leader)
+        # A cluster that has a leader without this server may have had one all the time.
+        has_started = self.is_cold_start and self._has_seen_leader and not is_server_down(seen)
+        if is_proven or self.is_suspected or has_started:
+            self.seen_at = seen.now
+        was_down = self.is_cold_start or is_server_down(seen) or seen.leader.exists is False
+        self.is_cold_start = was_down and not self._has_seen_leader
+
+
+def is_server_down(seen: CheckInput) -> bool:
+    """Return whether the server beside this sidecar is sealed, or does not run."""
+    return seen.sidecar.is_sealed or seen.sidecar.node_failure == "refused"
+
+
+def _suggests_outage(seen: CheckInput, problem: Problem) -> bool:
+    if problem.check is NODE_ISOLATED:
+        return problem.own and QUORUM_LOST.name not in seen.sidecar.disabled
+    return problem.pages and problem.check.means_no_majority
