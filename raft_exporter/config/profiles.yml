@@ -10,6 +10,7 @@ vault: &vault
   raft_uses_api_certificate: false
   remove_peer: run vault operator raft remove-peer {id} on another server
   start: Start {member}, and unseal {it} if necessary. If that fails, run raft-exporter doctor there to see the log.
+  start_if_down: Start and unseal {it} if necessary.
   unseal: Unseal {member}, or restart {it} if the cluster uses auto-unseal.
   unseal_too: Unseal those that are sealed.
   after_start: Unseal each server that stays sealed.
@@ -31,6 +32,7 @@ vault: &vault
         after_start: Unseal each server.
       auto_unseal:
         start: Start {member}. If that fails, run raft-exporter doctor there to see the log, and check that the seal is reachable.
+        start_if_down: Start {it} if necessary.
         unseal: Check that {member} can reach the seal (KMS, HSM or transit server). Then restart {it} to trigger auto-unseal.
         unseal_too: Check that the seal is reachable, then restart those that are sealed.
         after_start: Auto-unseal needs the seal, so check that it is reachable.

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.absences import Absences
+from raft_exporter.health.alerts.covered_tickets import AFTER_TICKET, explaining_ticket
 from raft_exporter.health.checks.causes import ACCEPT_SIZE, HOST_SILENT
 from raft_exporter.health.checks.check import NO_WRITES, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
@@ -52,6 +53,7 @@ def notices_of(
 ) -> Notices:
     """Finish the problems of a verdict at the observed time ``now``."""
     overrides = all_overrides(state, now)
+    known = [problem.present for problem in (*verdict.problems, *verdict.pending, *verdict.suspected)]
 
     def wait_of(problem: Problem) -> float:
         if problem.phase is Phase.FIRING:
@@ -66,7 +68,7 @@ def notices_of(
                 is_muted = is_off or _is_overridden(problem, muted_members(problem, overrides), verdict)
                 found.append(
                     replace(
-                        worded(_with_count(problem, verdict), state, sidecar),
+                        worded(_with_count(problem, verdict), state, sidecar, known),
                         muted=is_muted or _introduced(problem, sidecar).is_muted,
                         waits_for=wait_of(problem),
                         is_mending=_is_mending(problem, verdict),
@@ -89,17 +91,33 @@ def _with_count(problem: Problem, verdict: Verdict) -> Problem:
     count = (
         f"The cluster needs {quorum.quorum} of its {quorum.voters} voters, and has {quorum.voters_online}."
     )
-    return replace(problem, detail=f"{count} {problem.detail}".strip())
+    latest = problem.latest and _with_count(problem.latest, verdict)
+    return replace(problem, detail=f"{count} {problem.detail}".strip(), latest=latest)
 
 
-def worded(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> Problem:
-    """Return a problem with its texts."""
-    check, about = problem.check, TemplateContext.of(state.members, state.name_of, sidecar, problem.members)
-    what = what_is_wrong(problem, about)
-    step = check.step_for(problem.cause, about, abandoned=problem.abandoned)
+def worded(
+    problem: Problem, state: ClusterState, sidecar: SidecarStatus, others: Iterable[Problem] = ()
+) -> Problem:
+    """Return a problem with its texts. A page can take its advice from a ticket among the ``others``."""
+
+    def about(subject: Problem) -> TemplateContext:
+        return TemplateContext.of(state.members, state.name_of, sidecar, subject.members)
+
+    check, present = problem.check, problem.present
+    words, detail = about(present), present.detail
+    what = what_is_wrong(present, words)
+    step = check.step_for(present.cause, words, abandoned=problem.abandoned)
+    if ticket := explaining_ticket(present, others):
+        advice = ticket.check.step_for(ticket.cause, about(ticket), abandoned=ticket.abandoned)
+        step = f"{advice} {words.text(AFTER_TICKET[check.name])}"
+        if (cause := what_is_wrong(ticket, about(ticket))) not in what:
+            detail = f"{cause} {detail}".strip()
+    history = (
+        _with_update(what_is_wrong(problem, about(problem)), what, check.summary) if problem.latest else what
+    )
     if check in {PEER_OFFLINE, QUORUM_AT_RISK} and ACCEPT_SIZE not in step and _has_removed(problem, state):
         step = f"{step} {ACCEPT_SIZE}"
-    detail, effect, introduced = problem.detail, check.effect, _introduced(problem, sidecar)
+    effect, introduced = check.effect, _introduced(problem, sidecar)
     if problem.phase is Phase.UNVERIFIED:
         why, first = _why_unverified(problem, state)
         detail, effect = f"This is unverified. {why}", effect and _MAY_BE_BLOCKED
@@ -109,12 +127,18 @@ def worded(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> Pro
         peer_label=problem.peer or introduced.id,
         name=state.name_of(problem.peer) if problem.peer else introduced.name,
         title=f"{what} {effect}".strip(),
-        summary=f"{what} {detail}".strip(),
+        summary=f"{history} {detail}".strip(),
         text=detail,
         effect=effect,
         step=for_system(step, sidecar.instance),
         part_of=None,
     )
+
+
+def _with_update(earlier: str, present: str, common: str) -> str:
+    """Return what was wrong, and what has changed. Both texts can end with the ``common`` sentence."""
+    news = present.removesuffix(common).strip()
+    return earlier if news in earlier else f"{earlier} Update: {news}"
 
 
 def _has_removed(problem: Problem, state: ClusterState) -> bool:

@@ -119,17 +119,17 @@ RETURNING: Final = Cause(
     is_recovery=True,
 )
 FULL_DISK: Final = Cause(
-    "full_disk", "Free up disk space on {member}, and start {it} if necessary.", "{member} {has} a full disk."
+    "full_disk", "Free up disk space on {member}. {start_if_down}", "{member} {has} a full disk."
 )
 NO_ENTRIES: Final = Cause(
     "no_entries",
-    "On {member}, run df to rule out a full disk, and ping -M do -s 1472 to the leader to rule out "
-    "the loss of large packets. If both look fine, read the server log.",
+    "On {member}, check for a full or hung disk (df, iostat -x 1), and for the loss of large packets "
+    "(ping -M do -s 1472 to the leader). If both look fine, read the server log.",
     "{member} {is} not receiving log entries.",
 )
 CRASHES: Final = Cause(
     "crashes",
-    f"{SEE_LOG} Fix the panic or the OOM kill, and start {{it}} if necessary.",
+    f"{SEE_LOG} Fix the panic or the OOM kill. {{start_if_down}}",
     "{member} {keeps} going offline.",
 )
 SNAPSHOT: Final = Cause(
@@ -261,6 +261,10 @@ def may_lead(seen: CheckInput, peer: str) -> bool:
     member = seen.state.members[peer]
     if seen.leader.exists is not None or not (member.is_voter and member.hangs):
         return False
+    if any(
+        each.leader not in {"", peer} or each.assessment.leaderless for each in seen.known.credible.values()
+    ):
+        return False  # the sidecar beside a hung server learns of a failover only from the others
     since = max(member.answered_at, member.evidence.armed_at) + seen.state.thresholds.suspect_after
     return not participation.any_log_changed(seen.known, since)
 

@@ -47,17 +47,17 @@ _NOT_ACTIVE: Final = Cause(
     "opened: repair its file or socket on all servers.",
     "Raft elects leaders, but no server becomes active.",
 )
-_NO_ELECTION_OR_AUDIT: Final = Cause(
+NO_ELECTION_OR_AUDIT: Final = Cause(
     "no_election_or_audit",
     f"{_SEE_LOGS} If elections fail, check the network. If a new leader does not become active, check the "
     "audit devices.",
 )
-_SHORT_LIVED: Final = Cause(
+SHORT_LIVED: Final = Cause(
     "short_lived",
     f"{_SEE_LOGS} If they show no panic or OOM kill, check CPU, disks and network.",
     "New leaders last only seconds.",
 )
-_PREVENT_ELECTIONS: Final = tuple(
+PREVENT_ELECTIONS: Final = tuple(
     cause for cause in causes.OBSERVED if cause not in {causes.REMOVED, causes.API_EXPIRED}
 )
 
@@ -92,13 +92,13 @@ def _why_no_leader(seen: CheckInput) -> Finding:
     if crashing := [peer for peer in seen.voters if state.members[peer].is_flapping(seen.now)]:
         return Finding(cause=causes.CRASHES, members=crashing)
     if has_seal:
-        return Finding(cause=_NO_ELECTION_OR_AUDIT)
-    return Finding(cause=_SHORT_LIVED if _leaders_keep_failing(seen) else None)
+        return Finding(cause=NO_ELECTION_OR_AUDIT)
+    return Finding(cause=SHORT_LIVED if _leaders_keep_failing(seen) else None)
 
 
 def _with_sign(seen: CheckInput) -> Finding | None:
     """Return the voters with the first cause of which there is a sign, if that can prevent an election."""
-    for cause in _PREVENT_ELECTIONS:
+    for cause in PREVENT_ELECTIONS:
         if voters := [peer for peer in seen.voters if causes.observed(seen, peer) is cause]:
             return Finding(cause=cause, members=voters, detail=causes.details(seen, voters))
     return None
@@ -117,7 +117,7 @@ NO_LEADER: Final = HealthCheck(
     show_pending=True,
     needs=(LEADER,),
     restart=Restart.NO_OTHER,
-    causes=(_NOT_ACTIVE, _NO_ELECTION_OR_AUDIT, *_PREVENT_ELECTIONS, causes.CRASHES, _SHORT_LIVED),
+    causes=(_NOT_ACTIVE, NO_ELECTION_OR_AUDIT, *PREVENT_ELECTIONS, causes.CRASHES, SHORT_LIVED),
     means_no_majority=True,
 )
 

@@ -171,8 +171,8 @@ DISK_FULL: Final = HealthCheck(
     raise_after=seconds(5),
     summary="{member}'s disk is full.",
     solved="{member}'s disk was full.",
-    step="Free up disk space on {member}, and start the server if it has stopped. Then check in its log "
-    "that it stores entries again.",
+    step="Free up disk space on {member}. {start_if_down} Then check in its log that it "
+    "stores entries again.",
     condition=lambda seen: [Finding()] if seen.disk_is_full else [],
     subject=Subject.NODE,
     show_pending=True,

@@ -23,6 +23,8 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     raft_uses_api_certificate: bool = True
     """The Raft port usually has the same certificate as the API."""
     start: str = "Start {member}. If that fails, run raft-exporter doctor there to see the log."
+    start_if_down: str = "Start {it} if necessary."
+    """The end of a repair that the server may have survived."""
     unseal: str = "Unseal {member}."
     """How to get a sealed server back."""
     unseal_too: str = ""

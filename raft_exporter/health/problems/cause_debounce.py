@@ -1,10 +1,11 @@
-"""A new cause must last before it replaces a confirmed one. So an alert ends with the incident's cause."""
+"""A new cause must last before it replaces a confirmed one. So a record ends with the incident's cause.
+
+A notification does not wait: the step for the old cause may be done.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-
-from msgspec.structs import replace
 
 from raft_exporter.health.checks.check import SETTLES_IN, CheckInput, Key
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
@@ -12,7 +13,7 @@ from raft_exporter.health.problems.problem import Problem
 
 
 class CauseDebounce:
-    """Keeps an alert's cause until a new one is stable."""
+    """Keeps a problem's cause until a new one is stable."""
 
     def __init__(self) -> None:
         self._since: dict[tuple[object, ...], float] = {}
@@ -27,11 +28,9 @@ class CauseDebounce:
     def _settled(self, new: Problem, old: Problem, seen: CheckInput) -> Problem:
         if _cause(new) == _cause(old) or _is_urgent(new, old, seen):
             return new
-        kept = replace(new, cause=old.cause, members=old.members, missing=old.missing, detail=old.detail)
+        kept = new.with_cause_of(old, latest=new)
         if old.cause and new.cause and new.cause.is_recovery and _are_in_time(new.members, seen):
-            return replace(
-                kept, detail=seen.about(*new.members).text("Update: {member} {is} responding again.")
-            )
+            return kept
         lasted = seen.now - self._since[_cause(new)]
         return new if lasted >= (new.cause.settles_in if new.cause else SETTLES_IN) else kept
 

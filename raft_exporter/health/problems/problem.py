@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from enum import Enum, auto
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raft_exporter.health.checks.check import Cause, HealthCheck, Key, Restart, Severity
 
@@ -49,6 +50,8 @@ class Problem(Struct, frozen=True, kw_only=True):
     missing: str = ""
     detail: str = ""
     abandoned: bool = False
+    latest: Problem | None = None
+    """What the check finds at present, while these fields keep an earlier cause. Notifications use it."""
 
     # What the vote adds.
     sidecars: frozenset[str] = frozenset()
@@ -98,6 +101,22 @@ class Problem(Struct, frozen=True, kw_only=True):
     def key(self) -> Key:
         """What identifies it at all sidecars."""
         return self.check.name, self.peer
+
+    @property
+    def present(self) -> Problem:
+        """The problem with the cause that it has now."""
+        return self.with_cause_of(self.latest) if self.latest else self
+
+    def with_cause_of(self, other: Problem, latest: Problem | None = None) -> Problem:
+        """Return it with what the check has found at another time."""
+        return replace(
+            self,
+            cause=other.cause,
+            members=other.members,
+            missing=other.missing,
+            detail=other.detail,
+            latest=latest,
+        )
 
     @property
     def notifies(self) -> bool:
