@@ -1,6 +1,7 @@
 """Sidecars and commands of several versions beside the same real nodes, and what a program sees of them."""
 
 import json
+import re
 import socket
 import socketserver
 import subprocess
@@ -40,7 +41,9 @@ _OF_PROBLEMS = {
     "raft_health_check_since_timestamp_seconds",
 }
 _CAUSED = {"peer_offline", "quorum_at_risk", "quorum_lost"}
-"""Those metrics are compared only for the problems that the tests cause. A busy machine adds others."""
+"""The problems that the tests cause. A busy machine adds others, which only one version may have seen."""
+_SERIES = re.compile(r"(\S+) (\w+)\{(.*)\}")
+_SUBJECT = re.compile(r"(?:^|,)(?:raft_)?(check|peer)=([^,]*)")
 _CAN_CHANGE = {"version", "cause"}
 """The labels whose values no release has promised. ``cause`` is a sentence for people."""
 _ADDED = {"raft_missing", "raft_part_of"}
@@ -121,8 +124,8 @@ class Version:
         for node, sidecar in self.sidecars.items():
             for family in text_string_to_metric_families(metrics_text(sidecar)):
                 for name, labels, value, *_ in family.samples:
-                    if _is_by_chance(name, labels, value):
-                        continue
+                    if name == "raft_cluster_leader_term" and not value:
+                        continue  # it can remain from a moment that only one version has seen
                     shown = _comparable(labels, sidecar.url)
                     found.add(f"{node} {name}{{{shown}}}")
                     if name in _STATES or (name == "raft_health_check" and labels["check"] in _CHECKS):
@@ -151,11 +154,19 @@ class Version:
         return found
 
 
-def _is_by_chance(name, labels, value):
-    """Return whether a series can remain from a moment that only one version has seen."""
-    if name == "raft_cluster_leader_term":
-        return not value
-    return name in _OF_PROBLEMS and labels.get("check", labels.get("raft_check")) not in _CAUSED
+def missing_series(released, present):
+    """Return the released series that have changed or gone. A problem counts if both versions have it."""
+    shared = {None, *map(_problem_by_chance, present)}
+    return {series for series in released - present if _problem_by_chance(series) in shared}
+
+
+def _problem_by_chance(series):
+    """Return the sidecar, metric, check and member of a problem that no test causes, or None."""
+    node, name, labels = _SERIES.match(series).groups()
+    subject = dict(_SUBJECT.findall(labels))
+    if name not in _OF_PROBLEMS or subject.get("check") in _CAUSED:
+        return None
+    return node, name, subject.get("check"), subject.get("peer")
 
 
 def _comparable(labels, own_url):

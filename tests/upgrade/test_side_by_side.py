@@ -11,7 +11,7 @@ from raft_exporter.demo.cluster import until
 from raft_exporter.runtime.errors import DemoError
 from tests.integration.scrape import PATIENCE
 from tests.upgrade.releases import RELEASES
-from tests.upgrade.side_by_side import WATCHED, Tee, Version
+from tests.upgrade.side_by_side import WATCHED, Tee, Version, missing_series
 from tests.upgrade.sidecars import ROOT
 
 pytestmark = pytest.mark.slow
@@ -25,12 +25,19 @@ def missing(release, present):
     commands = release.commands(release)
     return sorted(
         [
-            *(release.series() - present.series()),
+            *missing_series(release.series(), present.series()),
             *(release.routes() - present.routes()),
             *(f"new command: {each}" for each in commands - present.commands(present)),
             *(f"released command: {each}" for each in commands - release.commands(present)),
         ]
     )
+
+
+def test_a_problem_that_no_test_causes_is_compared_if_both_versions_have_it():
+    by_chance = {"n1 raft_cluster_alert{raft_check=no_leader,raft_step,raft_title}"}
+    caused = {"n1 raft_cluster_alert{raft_check=quorum_lost}", "n1 raft_up{} 1"}
+    assert missing_series(by_chance | caused, set()) == caused
+    assert missing_series(by_chance, {"n1 raft_cluster_alert{raft_check=no_leader,raft_title}"}) == by_chance
 
 
 def compare(moment, releases, present):
