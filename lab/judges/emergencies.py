@@ -4,9 +4,11 @@ from dataclasses import dataclass
 from itertools import groupby, pairwise
 from math import inf
 
+from lab.judges.belief import Effect
 from lab.timeline import Span
 from lab.writer import WRITE_TIMEOUT
 from raft_exporter.cluster.quorum import majority
+from raft_exporter.health.checks import CHECKS
 
 OUTAGE = 30.0
 """Seconds of failing writes that need a page."""
@@ -21,6 +23,10 @@ DELIVERY = 30.0
 RESOLUTION = 5.0
 """Seconds by which the writer and the readings of the logs can be late."""
 NO_WRITES = "writes failed"
+_OF_OUTAGES = {check.alert for check in CHECKS if check.affects_writes} | {
+    "RaftWritesUnknown",
+    "RaftNoReporters",
+}
 
 
 @dataclass(kw_only=True)
@@ -29,17 +35,28 @@ class Emergency(Span):
 
     serious: float
     """If it lasts until this time, it needs a page, and no sidecar may report ``ok`` from then on."""
+    follows: tuple = ()
+    """The pages of the outages after which it began anew. It needs one of its own."""
+
+    @property
+    def effect(self):
+        return Effect.BLOCKED if self.name == NO_WRITES else Effect.AT_RISK
+
+
+def failing_writes(history):
+    """Return the times in which writes fail through all servers, or through most."""
+    return [*history.blocked(), *_through_few(history)]
 
 
 def emergencies(history):
     """Return all emergencies, also the short ones. One that continues ends with its latest evidence."""
     outages = [
         Emergency(NO_WRITES, span.began, span.ended, serious=_outage_is_serious_at(history, span))
-        for span in _while_initialized(history, [*history.blocked(), *_through_few(history)])
+        for span in _while_initialized(history, failing_writes(history))
         if span.ended - span.began >= RESOLUTION
     ]
     risks = [
-        Emergency(span.name, span.began, span.ended, serious=_risk_is_serious_at(history, span))
+        _risk(history, span, outages)
         for span in _while_initialized(history, _without_tolerance(history))
         if not any(_contains(outage, span) for outage in outages)
     ]
@@ -60,6 +77,17 @@ def page_needed_from(history, emergency):
             latest = min(latest, poll.ended + UNKNOWN_FOR + RESOLUTION)
             needed_from += poll.ended - previous.ended
     return max(emergency.serious + wait, min(needed_from, latest))
+
+
+def _risk(history, span, outages):
+    """The restart time begins anew after an outage that has paged, unless it was over before."""
+    follows, pages = [], [each for each in history.alerts if each.name in _OF_OUTAGES and each.notified < inf]
+    for outage in sorted(outages, key=lambda each: each.began):
+        paged = [each for each in pages if each.overlaps(outage.began, outage.ended + DELIVERY)]
+        if paged and outage.overlaps(span.began, min(span.ended, span.began + history.restart_time)):
+            span, follows = Span(span.name, min(outage.ended, span.ended), span.ended), follows + paged
+    serious = _risk_is_serious_at(history, span)
+    return Emergency(span.name, span.began, span.ended, serious=serious, follows=tuple(follows))
 
 
 def _through_few(history):

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from math import inf
 
+from lab.judges.belief import Heard
 from lab.timeline import Span
 from lab.writer import WRITE_INTERVAL, WRITE_TIMEOUT, Write
 
@@ -25,6 +26,7 @@ class Rule(StrEnum):
     NO_SILENT_OUTAGE = "No silent outage"
     PAGE_FOLLOWS = "A page follows"
     PAGE_STAYS = "The page stays"
+    LAST_MESSAGE_IS_TRUE = "What the pager last heard is true"
     TICKET_STAYS = "The ticket stays"
     OK_IS_TRUE = "Ok is true"
     TOLERANCE_IS_TRUE = "The failure tolerance is true"
@@ -120,6 +122,10 @@ class History:
     steps: list[Step] = field(default_factory=list)
     alerts: list[Alert] = field(default_factory=list)
     messages: list[Message] = field(default_factory=list)
+    heard: list[Heard] = field(default_factory=list)
+    """Each alert in each notification, firing or resolved, with its texts."""
+    leaders: list[Span] = field(default_factory=list)
+    """Each moment at which most servers began to name another leader."""
     promises: list[Promise] = field(default_factory=list)
     readbacks: list[Readback] = field(default_factory=list)
     absences: list[Span] = field(default_factory=list)

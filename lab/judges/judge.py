@@ -4,7 +4,9 @@ from dataclasses import dataclass
 from itertools import groupby
 from math import inf
 
-from lab.judges.emergencies import DELIVERY, OUTAGE, RESOLUTION, emergencies, page_needed_from
+from lab.judges.belief import too_hopeful, untrue
+from lab.judges.counting import CHURN, COUNTING, FLAPPING, FLAPS, MEMORY, flaps_until
+from lab.judges.emergencies import DELIVERY, OUTAGE, RESOLUTION, emergencies, failing_writes, page_needed_from
 from lab.judges.history import Rule
 from lab.judges.needed import needless
 from lab.timeline import Span
@@ -25,11 +27,10 @@ CATCH_UP = 20.0
 """Seconds after its return in which a follower can still be behind: the leader retries after up to 10 s."""
 ENDED_WITHIN = 270.0
 """Seconds: the longest ``keep_firing_for``, a refresh of the targets, and one more minute."""
-MEMORY = 15 * 60.0
-"""Seconds for which the sidecars count elections, and how often a member went offline."""
-FLAPS = 4
+_TO_RECEIVER = 6.0
+"""Seconds from a scrape to its page: an evaluation, and ``group_wait``."""
 
-_AT_RISK, _CHURN, _FLAPPING = "RaftQuorumAtRisk", "RaftLeaderChurn", "RaftPeerFlapping"
+_AT_RISK = "RaftQuorumAtRisk"
 CLAIMS_OF_NO_WRITES = (NO_WRITES, APPLY_STALLED.effect)
 
 
@@ -51,6 +52,7 @@ def violations(history, now):
         *(Violation(Rule.FAULT_IS_NAMED, each.began, each.name) for each in history.unnamed),
         *_silent_outages(history, now),
         *_missed_emergencies(history, now),
+        *_untrue_messages(history, now),
         *_closed_tickets(history),
         *_broken_promises(history),
         *_refusals(history),
@@ -63,15 +65,17 @@ def violations(history, now):
 
 
 def is_about_the_past(history, alert, now):
-    """Return whether an alert that counts the events of the last 15 minutes still has a reason."""
+    """Return whether an alert that counts events still has a reason."""
     since = now - MEMORY - ENDED_WITHIN
-    if alert.name == _CHURN:
+    if alert.name == CHURN:
         return any(each.ended > since for each in history.steps)
-    if alert.name in {_FLAPPING, _AT_RISK}:
-        since = -inf if alert.name == _FLAPPING else since  # with a restart time, it counts a whole day
-        names = [each.name for each in (*_away(history, now), *history.crashes) if each.overlaps(since, now)]
+    stops = [each for each in (*_away(history, now), *history.crashes) if each.began <= now]
+    if alert.name == FLAPPING:
+        return now < flaps_until([each for each in stops if each.name == alert.member]) + ENDED_WITHIN
+    if alert.name == _AT_RISK:
+        names = [each.name for each in stops if each.ended >= since]
         flaps = any(names.count(name) >= FLAPS for name in names)
-        return flaps and any(each.name == _FLAPPING and each.ended > alert.began for each in history.alerts)
+        return flaps and any(each.name == FLAPPING and each.ended > alert.began for each in history.alerts)
     return False
 
 
@@ -80,7 +84,7 @@ def new_notifications(history, since, until=inf):
     return [
         each
         for each in history.alerts
-        if since <= each.began and each.notified < until and each.name not in {_CHURN, _FLAPPING}
+        if since <= each.began and each.notified < until and each.name not in COUNTING
     ]
 
 
@@ -198,7 +202,9 @@ def _silent_outages(history, now):
 
 def paged_at(history, emergency):
     """Return when the first page for an emergency was delivered, infinity without one."""
-    pages = [page for page in _pages(history) if page.ended > emergency.serious]
+    pages = [
+        page for page in _pages(history) if page.ended > emergency.serious and page not in emergency.follows
+    ]
     return min((page.notified for page in pages), default=inf)
 
 
@@ -214,6 +220,7 @@ def _missed_emergencies(history, now):
         for rule, texts in (
             (Rule.PAGE_FOLLOWS, _missing_page(history, emergency, now)),
             (Rule.PAGE_STAYS, _gap_between_pages(history, emergency)),
+            (Rule.LAST_MESSAGE_IS_TRUE, _false_hope(history, emergency)),
             (Rule.OK_IS_TRUE, _false_oks(history, emergency)),
         ):
             for text in texts:
@@ -235,6 +242,32 @@ def _gap_between_pages(history, emergency):
             firing_until = max(firing_until, page.ended)
     if firing_until < emergency.ended - RESOLUTION:
         yield f"the page ended after {firing_until - emergency.began:.0f} s"
+
+
+def _false_hope(history, emergency):
+    """Without any message, the page is missing. With two clusters, the page about them comes first."""
+    due = page_needed_from(history, emergency) + DELIVERY, emergency.ended - RESOLUTION
+    if history.heard and not history.step_at(emergency.serious).splits:
+        for began, _ in too_hopeful(history.heard, emergency.effect, [due]):
+            yield f"after {began - emergency.began:.0f} s, the last messages said something better"
+
+
+def _untrue_messages(history, now):
+    """RaftLeaderUnresponsive claims only that writes may fail. "No false page" counts the missing voters."""
+
+    def times(spans):
+        return [(each.began, each.ended) for each in spans]
+
+    away, blocked = times(_away(history, now)), times(failing_writes(history))
+    behind = [(each.at, each.at) for each in history.replication if each.missing]
+    flapping = times(each for each in history.alerts if each.name == FLAPPING)
+    at_risk = [*away, *behind, *flapping, *times(history.broken_links)]
+    delay = history.scrape_interval + _TO_RECEIVER
+    without_fault = [message for message, _ in untrue(history.heard, away, at_risk, delay)]
+    for message, why in untrue(history.heard, blocked, at_risk, delay):
+        if message.name != "RaftLeaderUnresponsive" or message in without_fault:
+            text = f"in {history.step_at(message.at).name}, {why}: {message}"
+            yield Violation(Rule.LAST_MESSAGE_IS_TRUE, message.at, text)
 
 
 def _false_oks(history, emergency):

@@ -3,6 +3,7 @@
 from itertools import permutations
 from math import inf
 
+from lab.judges.counting import COUNTING, adds_up_steps, is_true
 from lab.judges.history import Rule, Step
 from raft_exporter.health.checks import CHECKS
 
@@ -19,8 +20,6 @@ _OUTAGES = {check.alert for check in CHECKS if check.affects_writes}
 _BLAMING = {check.alert for check in CHECKS if check.lowers_tolerance} | {"RaftStateUnknown"}
 _TOKEN_EXPIRES = "RaftTokenExpiring", "RaftTokenRefused"
 """A warning, and the failure that it announces. The step shortens the days between them to a minute."""
-COUNTING = {"RaftLeaderChurn", "RaftPeerFlapping"}
-"""These count the events of several steps. "Everything ends" judges them."""
 
 
 def needless(history, away):
@@ -28,7 +27,7 @@ def needless(history, away):
 
     ``away`` are the times in which a server was stopped or impaired, or in which writes through it failed.
     """
-    sent = [each for each in history.alerts if each.notified < inf and each.name not in COUNTING]
+    sent = [each for each in history.alerts if each.notified < inf and not is_of_several_steps(history, each)]
     for alert in sent:
         step = history.step_at(alert.began)
         spans = (*away, *history.broken_links, *history.unreachable)
@@ -36,13 +35,22 @@ def needless(history, away):
         late = max((each.ended for each in faults), default=inf) + LATE + history.longer_scrape
         if _is_of_routine_work(history, step, alert, faults):
             yield Rule.NEEDS_A_PERSON, alert, "this is routine work"
+        elif alert.name in COUNTING:
+            if not is_true(history, alert):
+                yield Rule.NEEDS_A_PERSON, alert, "that has not happened often enough"
         elif alert.notified > late and _is_of_absence(alert):
             yield Rule.NOT_AFTER_THE_REPAIR, alert, "all servers were back"
         elif _blames(alert) and alert.member not in {each.name for each in faults}:
             yield Rule.NEEDS_A_PERSON, alert, f"{alert.member} works"
-    for first, second in permutations(sent, 2):
+    # That a fault keeps returning is news.
+    for first, second in permutations([each for each in sent if each.name not in COUNTING], 2):
         if not second.is_resumed and _repeats(history, first, second):
             yield Rule.ONLY_ONCE, second, f"{first.name} had notified about the same fault"
+
+
+def is_of_several_steps(history, alert):
+    """Return whether an alert fires only because the steps follow each other so closely."""
+    return alert.name in COUNTING and adds_up_steps(history, alert)
 
 
 def _is_of_routine_work(history, step, alert, faults):
@@ -73,16 +81,21 @@ def _effect(alert):
     return (alert.severity == "critical") + (alert.name in _OUTAGES) + (alert.name == "RaftQuorumLost")
 
 
-def _is_of_stopped_sidecar(history, first, second):
-    stopped = {each.name for each in history.stopped_sidecars if first.began < each.began < second.began}
-    return second.name == "RaftExporterDown" and second.member in stopped
+def _is_of_stopped_sidecar(history, alert):
+    """A sidecar that stops beside a running server is a fault of its own, before or after another one."""
+    stopped = {
+        each.name for each in history.stopped_sidecars if each.overlaps(alert.began - LATE, alert.began)
+    }
+    return alert.name == "RaftExporterDown" and alert.member in stopped
 
 
 def _repeats(history, first, second):
     """Return whether the second alert notified beside the first, with no new fault or worse effect."""
     if not first.notified <= second.notified < first.ended or _effect(second) > _effect(first):
         return False
-    if (first.name, second.name) == _TOKEN_EXPIRES or _is_of_stopped_sidecar(history, first, second):
+    if (first.name, second.name) == _TOKEN_EXPIRES or any(
+        _is_of_stopped_sidecar(history, each) for each in (first, second)
+    ):
         return False
     if first.notified == second.notified and (_effect(first), first.name) <= (_effect(second), second.name):
         return False

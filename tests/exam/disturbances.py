@@ -3,6 +3,7 @@
 import time
 from contextlib import contextmanager
 
+from lab.faults import frozen
 from lab.judges import emergencies
 from lab.waiting import require
 from tests.exam.examination import recorded
@@ -30,9 +31,8 @@ def sidecar_dies(exam, server):
 def sidecar_pauses(exam, server):
     sidecar, seconds = exam.cluster.sidecars[server.id], exam.random.choice((3, 10, 30))
     exam.say(f"pause the sidecar of {server.name} for {seconds} s")
-    sidecar.freeze()
-    time.sleep(seconds)
-    sidecar.thaw()
+    with recorded(exam.history.stopped_sidecars, [server]), frozen(sidecar):
+        time.sleep(seconds)
     yield
 
 

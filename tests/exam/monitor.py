@@ -16,6 +16,7 @@ import yaml
 from lab.alertmanager_example import CONFIG
 from lab.judges.claims import contradictions, denies_writes
 from lab.judges.history import Alert, Message, Poll
+from lab.judges.received import heard_in
 from lab.monitoring import MINIMAL_ROUTES, Alerting
 from lab.programs import ENDS_WITH_PARENT
 from lab.servers.variants import EXAMPLES
@@ -196,7 +197,9 @@ class Monitor:
                 self._open.pop(key, None)
                 if alert.status == "firing":
                     self._open[key] = notification.at
-                self._timeline.note(f"{notification.receiver} receives: {alert.name} is {alert.status}")
+            for message in heard_in(notification):
+                self._history.heard.append(message)
+                self._timeline.note(f"{notification.receiver} receives: {message}")
 
     def _begin(self, found):
         labels = found["labels"]
@@ -228,12 +231,14 @@ class Monitor:
 
     def _read_sidecars(self):
         began, online, failed, statuses = time.time(), Counter(), Counter(), {}
+        leaders = Counter()
         for server in self._cluster.servers:
             sidecar = self._cluster.sidecars.get(server.id)
             view = sidecar and sidecar.view()
             if not view or "members" not in view:
                 continue
             statuses[server.name] = view["health"]["status"]
+            leaders[view["node"]["leader"]] += 1
             for member in view["members"]:
                 with suppress(DemoError):
                     named = self.names[member["id"]] = self._cluster.by_address(member["address"])
@@ -246,6 +251,10 @@ class Monitor:
         self._history.opinions.append((time.time(), healthy))
         most = majority(len(self._cluster.servers))
         self._history.blames += [Span(name, began, began) for name, count in failed.items() if count >= most]
+        known = {None, *(each.name for each in self._history.leaders[-1:])}
+        self._history.leaders += [
+            Span(each, began, began) for each in leaders.keys() - known if leaders[each] >= most
+        ]
         polls = self._history.polls
         if not polls or statuses != polls[-1].statuses:
             self._timeline.note(f"health: {statuses}")

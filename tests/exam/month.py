@@ -1,6 +1,6 @@
 """A month in an hour, or a day: routine work sends nothing, and each incident sends one notification."""
 
-from lab.judges.needed import COUNTING, PAUSE
+from lab.judges.needed import PAUSE, is_of_several_steps
 from tests.exam.examination import Examination
 
 _ROUTINE = (
@@ -60,8 +60,13 @@ def miscounted(history):
 
 
 def _count(history, step):
-    """Alerts that count the events of several steps are left out: a real month has days between them."""
-    return sum(message.alert not in COUNTING for message in history.messages_of(step))
+    """Alerts that need the events of several steps are left out: a real month has days between them."""
+    added_up = {
+        each.name
+        for each in history.alerts
+        if history.step_at(each.notified) is step and is_of_several_steps(history, each)
+    }
+    return sum(message.alert not in added_up for message in history.messages_of(step))
 
 
 def _allowed(history, step):

@@ -5,6 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from lab.judges.belief import Heard
 from lab.judges.emergencies import ongoing
 from lab.judges.history import Alert, Poll, Replication, Rule
 from lab.judges.judge import violations
@@ -156,3 +157,43 @@ def test_the_removal_of_a_dead_voter_can_restore_the_failure_tolerance(size, rul
     for reading in replication:
         reading.removed = reading.missing
     assert broken(history(replication=replication)) == rules
+
+
+@pytest.mark.parametrize(
+    ("began", "repaired", "at_risk", "rules"),
+    [
+        pytest.param(100, 350, [], [], id="repaired in time"),
+        pytest.param(100, 500, [], NO_PAGE, id="forgotten"),
+        pytest.param(100, 500, [page("RaftQuorumAtRisk", 355)], [], id="forgotten, with a page"),
+        pytest.param(150, 350, [], GAP, id="its time was over before the outage"),
+    ],
+)
+def test_a_voter_that_went_away_with_an_outage_gets_its_time_after_it(began, repaired, at_risk, rules):
+    alerts = [page(LOST, began + 10, 330), *at_risk]
+    failures = (SERVERS, began, 300), (("n2",), 100, repaired)
+    assert broken(history(*failures, replication=readings(repaired), alerts=alerts)) == rules
+
+
+def heard(name, at, *, firing=True, **texts):
+    return Heard(at, {"alertname": name, "severity": "critical"}, firing, **texts)
+
+
+@pytest.mark.parametrize(
+    ("messages", "is_true"),
+    [
+        pytest.param([heard(LOST, 111), heard(LOST, 330, firing=False)], True, id="a page and its end"),
+        pytest.param([heard(LOST, 111, summary="Ended: n1 is down.")], False, id="it says ended"),
+        pytest.param([heard("RaftQuorumAtRisk", 111)], False, id="too mild"),
+        pytest.param([heard(LOST, 111), heard(LOST, 200, firing=False)], False, id="resolved too early"),
+        pytest.param([heard(LOST, 111), heard(NO_LEADER, 330)], False, id="after the repair"),
+    ],
+)
+def test_the_messages_at_the_receiver_must_be_true(messages, is_true):
+    rules = set(broken(outage(alerts=[page(LOST, 110)], heard=messages)))
+    assert rules == (set() if is_true else {Rule.LAST_MESSAGE_IS_TRUE})
+
+
+def test_a_leader_that_refuses_its_own_clients_may_page_while_the_others_write():
+    messages = [heard("RaftLeaderUnresponsive", 120)]
+    assert broken(history((("n1",), 100, 200), heard=messages)) == []
+    assert broken(history(heard=messages)) == [Rule.LAST_MESSAGE_IS_TRUE]

@@ -142,6 +142,7 @@ def test_a_ticket_may_name_the_server_that_another_one_cannot_reach():
     "stopped, broken",
     {
         "a further fault": ([Span("n1", 90, 190)], []),
+        "it stopped before the first alert": ([Span("n1", 75, 190)], []),
         "another sidecar": ([Span("n2", 90, 190)], [Rule.ONLY_ONCE]),
         "it died with its host": ([], [Rule.ONLY_ONCE]),
     },
