@@ -22,6 +22,7 @@ from typing import Final, Self
 import requests
 
 from lab.alert_log import AlertLog
+from lab.judges.received import heard_in
 from lab.raftnodes.expected_states import World
 from lab.raftnodes.fault_kinds import (
     LINK_FAULTS,
@@ -39,6 +40,7 @@ from raft_exporter.demo.receiver import Notification
 from raft_exporter.demo.writer import Writer
 from raft_exporter.runtime.errors import DemoError
 from tests.chaos import verdict
+from tests.chaos.pages import wrong_pages
 from tests.chaos.reader import Reader
 from tests.chaos.timeline import Timeline
 from tests.chaos.verdict import Usage, Violation
@@ -128,7 +130,7 @@ class Campaign:
     def __enter__(self) -> Self:
         with ExitStack() as stack:
             stack.enter_context(self._cluster)
-            stack.enter_context(Writer(self._cluster.nodes.values()))
+            self._writer = stack.enter_context(Writer(self._cluster.nodes.values()))
             reader = Reader(self._cluster.hosts, _POLL, self._timeline.add)
             stack.callback(reader.stop)
             reader.start()
@@ -158,7 +160,7 @@ class Campaign:
             self.usable = False
             result.violations.append(Violation("no recovery", time.monotonic(), str(error)))
         result.pages = _pages(self._cluster.monitoring.notifications[notified:])
-        result.violations += verdict.pages(result.faults, result.pages, time.monotonic())
+        result.violations += self._wrong_pages(result)
         seconds = time.monotonic() - result.began
         result.cpu_wait = max(
             (total - waited.get(pid, 0.0)) / seconds for pid, total in self._cpu_waits().items()
@@ -232,6 +234,14 @@ class Campaign:
             any(host.clear_override(member) for host in self._cluster.hosts)
         for host in self._cluster.hosts:
             self._usage[host.id, host.sidecar.pid].append(_usage(host.sidecar.pid))
+
+    def _wrong_pages(self, result: Round) -> Iterator[Violation]:
+        offset = time.monotonic() - time.time()
+        heard = [message for page in result.pages for message in heard_in(page, offset)]
+        failed = (each for each in self._writer.recent() if not each.committed)
+        return wrong_pages(
+            result.faults, heard, [(each.began + offset, each.ended + offset) for each in failed]
+        )
 
     def _new_logs(self) -> dict[str, str]:
         """Return what each sidecar logged since the last call."""

@@ -6,9 +6,11 @@ from collections.abc import Iterable
 
 import pytest
 
+from lab.judges.belief import Heard
+from lab.judges.history import Rule
 from lab.raftnodes.fault_kinds import NODES, Fault, Kind
-from raft_exporter.demo.receiver import Notification, NotifiedAlert
 from tests.chaos import verdict
+from tests.chaos.pages import wrong_pages
 from tests.chaos.timeline import Span
 from tests.chaos.verdict import Usage, Violation
 
@@ -156,8 +158,8 @@ def test_errors_in_the_log_are_crashes_except_those_about_a_full_disk() -> None:
     assert rules(verdict.crashes([full], {"n2": "Traceback (most recent call last):\n"}, END)) == ["crash"]
 
 
-def page(name: str, status: str = "firing") -> Notification:
-    return Notification("pager", status, name, (NotifiedAlert(status, {"alertname": name}, {}),))
+def page(name: str, at: float = 15.0, *, firing: bool = True) -> Heard:
+    return Heard(at, {"alertname": name, "severity": "critical"}, firing)
 
 
 def killed(count: int, seconds: float) -> list[Fault]:
@@ -166,28 +168,38 @@ def killed(count: int, seconds: float) -> list[Fault]:
 
 def test_a_lost_quorum_causes_exactly_one_page() -> None:
     faults = killed(3, 20.0)
-    once = [page("RaftQuorumLost"), page("RaftQuorumLost", "resolved")]
-    assert rules(verdict.pages(faults, once, END)) == []
-    assert rules(verdict.pages(faults, [], END)) == ["missing page"]
-    assert rules(verdict.pages(faults, once + once, END)) == ["duplicate page"]
+    once = [page("RaftQuorumLost"), page("RaftQuorumLost", 40, firing=False)]
+    assert rules(wrong_pages(faults, once)) == []
+    assert rules(wrong_pages(faults, [])) == [Rule.PAGE_FOLLOWS]
+    assert rules(wrong_pages(faults, [page("RaftQuorumLost", 13), *once])) == [Rule.ONLY_ONCE]
+    assert rules(wrong_pages(faults, [*once, page("RaftQuorumLost", 45)])) == [Rule.LAST_MESSAGE_IS_TRUE]
+    assert rules(wrong_pages(killed(3, 35.0), once)) == [Rule.PAGE_FOLLOWS]
+
+
+def test_a_page_about_the_leader_needs_a_failed_write() -> None:
+    assert rules(wrong_pages(killed(1, 20.0), [page("RaftNoLeader")])) == [Rule.LAST_MESSAGE_IS_TRUE]
+    assert rules(wrong_pages(killed(1, 20.0), [page("RaftNoLeader")], [(10.0, 14.0)])) == []
 
 
 def test_a_page_without_its_cause_is_false() -> None:
-    assert rules(verdict.pages(killed(1, 20.0), [page("RaftQuorumLost")], END)) == ["false page"]
-    assert rules(verdict.pages(killed(2, 20.0), [page("RaftQuorumAtRisk")], END)) == []
-    assert rules(verdict.pages(killed(3, 20.0), [page("RaftSplitBrain")], END)) == ["false page"]
+    assert rules(wrong_pages(killed(1, 20.0), [page("RaftQuorumLost")])) == [Rule.LAST_MESSAGE_IS_TRUE]
+    assert rules(wrong_pages(killed(2, 20.0), [page("RaftQuorumAtRisk")])) == []
+    assert rules(wrong_pages(killed(3, 20.0), [page("RaftSplitBrain")])) == [
+        Rule.PAGE_FOLLOWS,
+        Rule.LAST_MESSAGE_IS_TRUE,
+    ]
 
 
 def test_a_broken_link_can_cost_one_voter() -> None:
     cut, at_risk = Fault(Kind.ONE_WAY_CUT, "n2", "n5", 1.0, 15.0), [page("RaftQuorumAtRisk")]
-    assert rules(verdict.pages([cut], at_risk, END)) == ["false page"]
-    assert rules(verdict.pages(killed(1, 20.0), at_risk, END)) == ["false page"]
-    assert rules(verdict.pages([cut, *killed(1, 20.0)], at_risk, END)) == []
+    assert rules(wrong_pages([cut], at_risk)) == [Rule.LAST_MESSAGE_IS_TRUE]
+    assert rules(wrong_pages(killed(1, 20.0), at_risk)) == [Rule.LAST_MESSAGE_IS_TRUE]
+    assert rules(wrong_pages([cut, *killed(1, 20.0)], at_risk)) == []
 
 
 def test_a_cluster_whose_nodes_are_all_isolated_has_lost_its_quorum() -> None:
     faults = [Fault(Kind.KILL, "n5", "", 1.0, 9.0), Fault(Kind.PARTITION, "n1", "n3", 2.0, 7.0)]
-    assert rules(verdict.pages(faults, [page("RaftQuorumLost")], END)) == []
+    assert rules(wrong_pages(faults, [page("RaftQuorumLost")])) == []
 
 
 @pytest.mark.parametrize("name", ["memory", "threads", "descriptors"])

@@ -6,8 +6,8 @@ After each change, a sidecar has the documented detection time, and ``MARGIN`` f
 from __future__ import annotations
 
 import re
-from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import pairwise
 from statistics import median
 from typing import Final
@@ -17,7 +17,6 @@ from msgspec import Struct
 from lab.raftnodes.expected_states import ABSENT, Expected, World, changes, expected
 from lab.raftnodes.fault_kinds import NODES, SIDECAR_FAULTS, Fault, Kind
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.demo.receiver import Notification
 from tests.chaos.timeline import Span
 
 MARGIN: Final = 2.0
@@ -199,73 +198,6 @@ def crashes(faults: Sequence[Fault], logs: Mapping[str, str], at: float) -> Iter
         for line in _PROBLEM.findall(log):
             if not (full and _FULL_DISK.search(line)):
                 yield Violation("crash", at, f"sidecar of {reporter}: {line}")
-
-
-_PAGED_AFTER: Final = 12.0
-"""Seconds after which a lost quorum must have caused a page, with the accelerated rules."""
-
-_SPARE_VOTERS: Final = {"RaftQuorumLost": -1, "RaftQuorumAtRisk": 0}
-"""At most so many voters may fail before the quorum is lost, or the alert is false."""
-
-_NEVER: Final = frozenset({"RaftSplitBrain", "RaftNoReporters"})
-"""No fault of the schedule justifies these alerts."""
-
-
-def pages(faults: Sequence[Fault], notifications: Iterable[Notification], end: float) -> Iterator[Violation]:
-    """Yield pages that are repeated, unjustified or missing. The notifications are those of the pager."""
-    sent: defaultdict[str, list[Notification]] = defaultdict(list)
-    for each in notifications:
-        if each.status == "firing":
-            sent[each.alerts[0].name].append(each)
-    worlds = [World(faults, fault.began) for fault in faults]
-    for name, notified in sent.items():
-        spare = min((_fewest_spare_voters(world, name) for world in worlds), default=2)
-        incidents = len({alert.labels.get("peer", "") for each in notified for alert in each.alerts})
-        if len(notified) > incidents:
-            yield Violation("duplicate page", end, f"{len(notified)} pages {name} for {incidents} incidents")
-        if name in _NEVER or spare > _SPARE_VOTERS.get(name, spare):
-            yield Violation("false page", end, f"{name}, but the failure tolerance was {spare} or more")
-    lost = _longest_quorum_loss(faults, end)
-    if lost > _PAGED_AFTER and not sent:
-        yield Violation("missing page", end, f"the quorum was lost for {lost:.0f} s")
-
-
-def _fewest_spare_voters(world: World, alert: str) -> int:
-    """One end of a broken link can be the leader. The other end is then online, but stores no entries."""
-    is_unfed = alert == "RaftQuorumAtRisk" and any(map(world.broken_link, world.voters))
-    return _spare_voters(world, _possibly_down) - is_unfed
-
-
-def _spare_voters(world: World, is_down: Callable[[frozenset[str]], bool]) -> int:
-    """Return the failure tolerance that most sidecars report, or -1 if no node reaches a majority."""
-    if all(world.isolated(each) or world.dead(each) for each in NODES):
-        return -1
-    votes = Counter(
-        member
-        for member in world.voters
-        for reporter in NODES
-        if is_down(expected(world, reporter, member).states)
-    )
-    down = sum(count > len(NODES) // 2 for count in votes.values())
-    return len(world.voters) - down - world.quorum
-
-
-def _possibly_down(states: frozenset[str]) -> bool:
-    return bool(states & {State.OFFLINE, State.STALLED})
-
-
-def _certainly_down(states: frozenset[str]) -> bool:
-    return states <= {State.OFFLINE, State.STALLED}
-
-
-def _longest_quorum_loss(faults: Sequence[Fault], end: float) -> float:
-    longest, since = 0.0, None
-    for at in [*sorted({each.began for each in faults} | {each.ended for each in faults}), end]:
-        lost = at < end and _spare_voters(World(faults, at), _certainly_down) < 0
-        if since is not None and not lost:
-            longest = max(longest, at - since)
-        since = (since or at) if lost else None
-    return longest
 
 
 class Usage(Struct, frozen=True):
