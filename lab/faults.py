@@ -6,8 +6,14 @@
 import os
 import signal
 import subprocess
+import sys
 import threading
 from contextlib import ExitStack, contextmanager, suppress
+from itertools import permutations
+
+from lab.programs import ENDS_WITH_PARENT, find
+from lab.raftnodes import switch
+from raft_exporter.demo.cluster import Process, until
 
 SERVERS_GROUP = "64000"
 """A server on a host of its own runs in this group, so that a firewall can tell it from its sidecar."""
@@ -195,3 +201,21 @@ def slow_entries(cluster, *servers, kilobits_per_second):
     """Limit the rate at which log entries and snapshots reach these servers."""
     slow = cluster.network.slow
     return together(*(slow(server.number, server.raft_port, kilobits_per_second) for server in servers))
+
+
+@contextmanager
+def slow_links(cluster):
+    """Yield a function that delays all frames between the servers by some seconds. It needs no netem."""
+    network, control = cluster.network, cluster.home / "switch.sock"
+    links = list(permutations([server.number for server in cluster.servers], 2))
+    control.unlink(missing_ok=True)
+    with network.unbridged() as ports:
+        script = [sys.executable, switch.__file__, str(control), "0", *ports]
+        command = [find("ip"), "netns", "exec", network.outside, *ENDS_WITH_PARENT, *script]
+        process = Process("switch", command, cluster.home / "switch.log")
+        process.start()
+        try:
+            until("the switch listens", control.is_socket)
+            yield lambda seconds: switch.send_command(control, {}, dict.fromkeys(links, seconds))
+        finally:
+            process.stop()

@@ -189,6 +189,18 @@ class Network:
         finally:
             self._execute(self.outside, f"tc qdisc del {device} root")
 
+    @contextmanager
+    def unbridged(self):
+        """Let the bridge connect the hosts only to ``outside``. Yield their ports, for another switch."""
+        ports = [self._port(host) for host in self._hosts]
+        with ExitStack() as stack:
+            for port in ports:
+                with suppress(OSError):  # a host that is off is not on the bridge
+                    isolated = f"ip link set dev {port} type bridge_slave isolated"
+                    self._execute(self.outside, f"{isolated} on")
+                    stack.callback(self._execute, self.outside, f"{isolated} off")
+            yield ports
+
     def _make(self):
         for command in (
             "link add name bridge address 02:00:00:00:01:00 type bridge",

@@ -23,6 +23,7 @@ class NomadServer(AgentServer):
     token_header = "X-Nomad-Token"
     config_flag = "-config"
     tls_name = "server.global.nomad"
+    has_short_lease = True
     has_regions = True
     gossip_port = 4648
     prometheus_setting = "prometheus_metrics = true"

@@ -74,6 +74,8 @@ class Server(RaftNode):
     election_timeout: ClassVar[float] = 1.0
     no_promotions: ClassVar[dict[str, Any]] = {}
     """Settings with which the autopilot regards no follower as stable. Empty without an autopilot."""
+    has_short_lease: ClassVar[bool] = False
+    """A leader steps down if its followers need over a second to answer."""
     has_regions: ClassVar[bool] = False
     gossip_port: ClassVar[int] = 0
     trailing_logs_setting: ClassVar[str] = ""

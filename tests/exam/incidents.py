@@ -39,17 +39,21 @@ def _spare_followers(exam):
     return exam.random.sample(exam.cluster.followers(), (len(exam.cluster.servers) - 1) // 2)
 
 
+def replace_all_pods(cluster):
+    """The servers keep their data, and are sealed. The sidecars have no store."""
+    for server in cluster.servers:
+        cluster.sidecars[server.id].kill()
+    for server in cluster.servers:
+        server.kill()
+    for server in cluster.servers:
+        server.start()
+        cluster.replace_sidecar(server)
+
+
 def all_new_and_sealed(exam):
-    """All pods are replaced. The servers keep their data, and the sidecars have no store."""
     cluster = exam.cluster
     with incident(exam, "all servers restart sealed, with new sidecars", *cluster.servers):
-        for server in cluster.servers:
-            cluster.sidecars[server.id].kill()
-        for server in cluster.servers:
-            server.kill()
-        for server in cluster.servers:
-            server.start()
-            cluster.replace_sidecar(server)
+        replace_all_pods(cluster)
         await_page(exam)
         time.sleep(judge.ALERT_DELAY)
 

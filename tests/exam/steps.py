@@ -19,6 +19,7 @@ from tests.exam import (
     outages,
     pods,
     recovery,
+    repairs,
     routine,
     unannounced,
 )
@@ -208,6 +209,10 @@ STEPS = {
     "hosts-destroyed": Kind(recovery.hosts_destroyed, shrinks=True),
     "data-destroyed": Kind(recovery.data_destroyed, shrinks=True),
     "old-sidecars-stay": Kind(recovery.old_sidecars_stay, stops=2, shrinks=True),
+    "leader-volume-hangs": Kind(repairs.leader_volume_hangs, needs="has_audit_log keeps_dead_servers"),
+    "links-slow-down": Kind(repairs.links_slow_down, stops=3, needs="has_short_lease"),
+    "voters-return-in-turn": Kind(repairs.voters_return_in_turn, needs="five_or_more keeps_dead_servers"),
+    "pods-unsealed-in-turn": Kind(repairs.pods_unsealed_in_turn, needs="has_seal unseal_keys three_voters"),
 }
 BASIC = (
     *(
