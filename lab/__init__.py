@@ -10,6 +10,7 @@
 | write through each server | ``writer`` |
 | receive notifications | ``monitoring.Alerting`` |
 | ask what the example for Alertmanager inhibits | ``alertmanager_example`` |
+| get notifications without processes, with a driven clock | ``delivery`` |
 | judge what happened | ``judges`` |
 | get the files of a release | ``commits`` |
 """

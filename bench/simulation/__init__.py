@@ -2,9 +2,10 @@
 
 The runs have three or five voters, writes, maintenances with clocks that differ, sidecars without reports,
 and firewalls. A fifth of them have an incident of about two minutes, in which sidecars die, pause and
-restart, and hosts reboot. Some others have unannounced restarts, with a restart time of 45 s.
-The sidecars run the product's code. The rules of their checks are a model, and so is Alertmanager, which
-reads the shipped file. The alerts that only Prometheus raises are missing.
+restart, and hosts reboot. Some others have unannounced restarts, with a restart time of 45 s, outages in
+bursts, or slow links. The sidecars run the product's code until their last alert has ended. ``lab.delivery``
+models the way to the receiver: scrapes every 5, 15 and 60 s, a ``group_wait`` of 1 and 30 s, with and without
+direct alerts.
 
 Each sidecar is asked twice per second. Its answer may be about the last 5 s, because it needs that long to
 notice a change. The rules:
@@ -17,6 +18,8 @@ notice a change. The rules:
   The restart time is added to both.
 * Each notification needs a person, as in the examination: none in routine work, none about a healthy member,
   no second one unless the effect got worse, and none after the repair. Each ends within 90 s of the repair.
+* What the pager last heard is true. Once a page is due, the person believes nothing better. A first page
+  claims nothing worse than what was true just before it, and no firing message says that it has ended.
 * While a leader commits, no sidecar has a ``peers.json``, or reports the quorum as lost.
 * Sidecars that receive the reports of the same sidecars agree on leader, writes and problems within 4 s.
   They are not compared while one of them still counts a late report.

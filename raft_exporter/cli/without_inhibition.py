@@ -14,8 +14,7 @@ from raft_exporter.health.alerts.repair import PAGE_RANGE
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.problems.covers import COVERS, Cover, Reach
 
-_NO_PART: Final = 'raft_part_of=~"|writes_unknown"'
-"""Prometheus can overrule that check. Its parts must then fire."""
+_NO_PART: Final = 'raft_part_of=""'
 
 _CHECK_OF: Final = {check.alert: check.name for check in CHECKS}
 _KNOWN_TO_SIDECARS: Final = _CHECK_OF.keys() - {"RaftWritesUnknown", "RaftNodeIsolated"}

@@ -23,7 +23,8 @@ _OF_ALERTS: Final = {"alertname", "check", "instance", "name", "peer", "severity
 _OF_METRICS: Final = {"address", "cause", "external_cluster", "id", "role", "suffrage", "version"}
 """The other labels that the rules read or set."""
 OF_VERDICT: Final = {
-    f"raft_{each}" for each in ("check", "peer", "member", "override", "title", "text", "step", "more", "url")
+    f"raft_{each}"
+    for each in ("check", "peer", "member", "override", "title", "text", "step", "more", "resolution", "url")
 }
 """The labels that the alerts read, and then remove."""
 

@@ -105,7 +105,7 @@ class VerdictMetrics:
 
 def _can_stand_for(whole: AlertSeries, part: AlertSeries) -> bool:
     """A problem that goes on is no part of one that has ended, or that other sidecars can overrule."""
-    is_weaker = whole.weight < Witness.STARTING <= part.weight
+    is_weaker = whole.weight < Witness.STARTING <= part.weight or whole.problem.check.doubts_writes
     return not is_weaker and (part.has_ended or not whole.has_ended)
 
 

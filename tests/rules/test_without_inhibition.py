@@ -128,7 +128,7 @@ def test_a_page_that_prometheus_overrules_hides_no_ticket(blind, alert, run):
     for node in cluster.nodes[:blind]:
         cluster.sight(node, Witness.STARTING)
         report(cluster, node, "writes_unknown", {120: 2.3})
-        report(cluster, node, "token_refused", {120: 4.3}, peer=node, part_of="writes_unknown")
+        report(cluster, node, "token_refused", {120: 4.3}, peer=node)
     scenario.firing(180, alert)
     run(scenario)
 

@@ -26,7 +26,7 @@ spec:
     {{- include "raft-exporter.adaptRule" (dict "rule" . "site" $site) }}
     {{- if and $withoutInhibition (eq (dig "labels" "severity" "" .) "warning") (dig "labels" "check" "" .) }}
     {{- $own := printf "raft_check=%q" .labels.check }}
-    {{- $_ := set . "expr" (replace $own (print $own `, raft_part_of=~"|writes_unknown"`) .expr) }}
+    {{- $_ := set . "expr" (replace $own (print $own `, raft_part_of=""`) .expr) }}
     {{- end }}
     {{- end }}
     {{- end }}
