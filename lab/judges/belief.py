@@ -20,6 +20,9 @@ _ENDING: Final = 45.0
 """Seconds from the last text of an alert to its resolved message: ``keep_firing_for``, ``group_interval``."""
 
 _OUTAGES: Final = {check.alert for check in CHECKS if check.affects_writes}
+_CLAIMING: Final = {*_OUTAGES, "RaftQuorumAtRisk"}
+_UNSURE: Final = "Writes may be blocked."
+"""A page with this sentence claims only that the cluster is not well."""
 _BLIND: Final = {"RaftWritesUnknown", "RaftNoReporters", "RaftQuorumUnknown"}
 """These pages claim no outage, but the person must assume one."""
 _ENDED: Final = re.compile(r"Ended:|Resolved:|This problem has ended|Writes work again")
@@ -101,7 +104,7 @@ def untrue(
 ) -> Iterator[tuple[Heard, str]]:
     """Yield each untrue message with the reason. ``delay`` is a scrape, an evaluation and ``group_wait``."""
     blocked = list(blocked)
-    truth = dict.fromkeys(_OUTAGES, blocked) | {"RaftQuorumAtRisk": [*blocked, *at_risk]}
+    not_well = [*blocked, *at_risk]
     for message in heard:
         since = message.at - delay - NOTICED - _ENDING
         if message.firing and message.says_ended:
@@ -110,9 +113,10 @@ def untrue(
             began < since and message.at < end for began, end in blocked
         ):
             yield message, "it claims a repair, and writes fail"
-    for message in (each for each in first_messages(heard) if each.effect and each.name in truth):
+    for message in (each for each in first_messages(heard) if each.effect and each.name in _CLAIMING):
+        is_sure = message.name in _OUTAGES and _UNSURE not in message.summary
         since = message.at - delay - NOTICED
-        if not any(began <= message.at and since <= end for began, end in truth[message.name]):
+        if not any(began <= message.at and since <= end for began, end in (blocked if is_sure else not_well)):
             yield message, f"that was not true in the last {delay + NOTICED:g} s"
 
 

@@ -187,7 +187,8 @@ class HealthChecks:
 
     def witness(self, state: ClusterState, verdict: Verdict) -> Witness:
         """Return how much this sidecar knows about its cluster."""
-        return witness_of(state, verdict, started=self.findings.has_started)
+        has_suspected = self.published.has_suspected(verdict.vote.now)
+        return witness_of(state, verdict, started=self.findings.has_started, has_suspected=has_suspected)
 
     def ending(self, now: float) -> list[Problem]:
         """Return the problems that are solved, although their alerts still fire."""

@@ -193,8 +193,8 @@ WITNESS: Final = Metric(
     "raft_cluster_witness",
     _G,
     "How much this sidecar knows. 4: it has the reports of most voters. 3: it has fewer. "
-    "2: it is still starting, has no list of members, or sees no leader. 1: it finds no majority, and too "
-    "few sidecars confirm that. 0: its node is not a member. "
+    "2: it is still starting, has no list of members, or sees no lasting leader. 1: it finds no majority, "
+    "and too few sidecars confirm that. 0: its node is not a member. "
     "The labels name its node, and the address at which it was scraped.",
     ("raft_peer", "raft_member", "raft_url"),
 )

@@ -3,6 +3,7 @@
 from lab.judges.belief import Effect, Heard, too_hopeful, untrue
 from tests.cluster.story import examples
 
+DOUBT = "prod: The cluster has no leader. Writes may be blocked."
 REPAIRED = "prod: Writes work again, after a minute."
 
 
@@ -41,6 +42,7 @@ def test_the_person_must_believe_in_an_outage_that_is_due(heard, wrong):
         "after the repair": ([page(222)], [222]),
         "a repetition": ([page(110), page(230)], []),
         "worse than the truth": ([page(60), page(61, "RaftQuorumAtRisk")], [60]),
+        "a doubt": ([page(60, summary=DOUBT), page(240, "RaftNoLeader", DOUBT)], [240]),
         "firing and ended": ([page(110, summary=REPAIRED)], [110]),
         "a false repair": ([page(110), resolved(190, resolution=REPAIRED)], [190]),
     },

@@ -50,13 +50,16 @@ class Witness(IntEnum):
     NO_MEMBER = 0
     ALONE = 1
     STARTING = 2
-    """It starts, does not know the members, or has not seen a working cluster for a minute."""
+    """It starts, does not know the members, or has no proof that the cluster works."""
     FEW_REPORTS = 3
     MOST_REPORTS = 4
 
 
-def witness_of(state: ClusterState, verdict: Verdict, *, started: bool) -> Witness:
-    """Return how much this sidecar knows. Before it has ``started``, its problems stay pending."""
+def witness_of(state: ClusterState, verdict: Verdict, *, started: bool, has_suspected: bool) -> Witness:
+    """Return how much this sidecar knows. Before it has ``started``, its problems stay pending.
+
+    If it ``has_suspected`` an outage just now, its leader may last only a moment, as on slow links.
+    """
     if state.is_member is False or state.was_removed or state.identities.is_outsider:
         return Witness.NO_MEMBER
     if verdict.quorum is None or not started:
@@ -66,7 +69,9 @@ def witness_of(state: ClusterState, verdict: Verdict, *, started: bool) -> Witne
     if any(problem.check is WRITES_UNKNOWN for problem in verdict.suspected):
         return Witness.STARTING
     has_most = len(verdict.vote.credible.keys() & verdict.voters.keys()) >= majority(verdict.quorum.voters)
-    return Witness.MOST_REPORTS if has_most else Witness.FEW_REPORTS
+    if has_most:
+        return Witness.MOST_REPORTS
+    return Witness.STARTING if has_suspected else Witness.FEW_REPORTS
 
 
 class AlertSeries(NamedTuple):
@@ -157,12 +162,17 @@ class Published:
         """
         series, now = [*self.series.values()], seen.now
         self.repairs.update(verdict, [each.problem for each in series if not each.has_ended], now)
-        outages = [(each.problem.since, each.at) for each in series if each.problem.check.is_about_writes]
+        outages = [(each.problem, each.at) for each in series if each.problem.check.is_about_writes]
         self.resolutions.update(verdict, outages)
         for each in series:
             is_told = each.has_ended and each.covered_at < now
             text = self.resolutions.of(each.problem, seen, verdict) if is_told else ""
             self.series[each.problem.key] = each._replace(resolution=text)
+
+    def has_suspected(self, now: float) -> bool:
+        """Return whether this sidecar was alone lately, and suspected an outage."""
+        suspicions = (each for each in self.series.values() if each.weight < Witness.STARTING)
+        return any(now - each.at < OUTAGE_HELD for each in suspicions)
 
     def covering(self, now: float) -> tuple[Key, ...]:
         """Return the alerts that can hide others, and that fire because of this sidecar."""
@@ -255,7 +265,7 @@ def _with_labels_of(first: Problem, problem: Problem) -> Problem:
 
 def _is_held(series: AlertSeries, witness: Witness, now: float) -> bool:
     can_judge = witness > Witness.ALONE or series.problem.check.subject is Subject.NODE
-    return can_judge and now < series.held_until
+    return (can_judge or series.weight < Witness.STARTING) and now < series.held_until
 
 
 def _ended(series: AlertSeries) -> AlertSeries:

@@ -32,16 +32,18 @@ class Resolutions:
         self._ended = 0.0
         self._is_exact = False
         """A sidecar has seen writes work before the outage."""
+        self._was_sealed = False
 
-    def update(self, verdict: Verdict, outages: Sequence[tuple[float, float]]) -> None:
-        """Take the beginning and the last moment of each outage that has a series."""
+    def update(self, verdict: Verdict, outages: Sequence[tuple[Problem, float]]) -> None:
+        """Take each outage that has a series, with the time at which it last fired."""
         if not outages:
-            self._began = None
+            self._began, self._was_sealed = None, False
             self._has_seen_writes |= bool(verdict.writes)
             return
         if self._began is None:
-            self._began, self._is_exact = min(began for began, _ in outages), self._has_seen_writes
+            self._began, self._is_exact = min(each.since for each, _ in outages), self._has_seen_writes
         self._ended = max(at for _, at in outages)
+        self._was_sealed |= any(each.cause is ALL_SEALED for each, _ in outages)
         for received in verdict.vote.fresh.values():
             if not self._is_exact and (age := received.assessment.outage_age) is not None:
                 self._began, self._is_exact = min(self._began, received.at - age), True
@@ -55,9 +57,9 @@ class Resolutions:
         check = problem.check
         if not verdict.writes:
             return if_no_writes(verdict)
-        if check.affects_writes or problem.cause is ALL_SEALED:
+        if check.affects_writes or (check.doubts_writes and self._was_sealed):
             beginning = f"Writes work again{self._after()}."
-        elif check.is_about_writes:
+        elif check.doubts_writes:
             beginning = "The sidecars can see a leader again. Writes work."
         elif not _is_solved(problem, verdict):
             return ""

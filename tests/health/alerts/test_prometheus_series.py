@@ -1,5 +1,7 @@
 """What Prometheus gets from each sidecar, and which of it raises an alert."""
 
+from itertools import permutations
+
 import pytest
 from msgspec.structs import replace
 
@@ -199,6 +201,15 @@ def test_a_sidecar_that_is_cut_off_reports_a_lost_quorum_only_if_no_other_one_an
     for _ in range(20):
         assert "quorum_lost" not in firing(sidecars.run(0.5))
     assert "node_isolated n3" not in firing(sidecars.run(5))
+
+
+def test_a_leader_that_one_sidecar_sees_for_a_moment_overrules_no_suspicion():
+    sidecars = Sidecars()
+    sidecars.deaf, sidecars.leader = set(permutations(sidecars.stories, 2)), ""
+    assert firing(sidecars.run(15)) == {"no_leader"}
+    sidecars.leader = "n1"
+    assert sight(sidecars.run(15)["n2"]) is Witness.STARTING
+    assert sight(sidecars.run(10)["n2"]) is Witness.FEW_REPORTS
 
 
 def test_a_lost_quorum_that_is_turned_off_is_not_suspected():
