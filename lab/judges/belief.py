@@ -13,11 +13,14 @@ from math import inf
 from typing import Final, NamedTuple
 
 from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.checks.check import NO_WRITES
 
 NOTICED: Final = 10.0
 """Seconds until the sidecars trust a change."""
 _ENDING: Final = 45.0
 """Seconds from the last text of an alert to its resolved message: ``keep_firing_for``, ``group_interval``."""
+_HANDOVER: Final = 30.0
+"""Seconds for which a resolved message that names a problem stands in for the page about it."""
 
 _OUTAGES: Final = {check.alert for check in CHECKS if check.affects_writes}
 _CLAIMING: Final = {*_OUTAGES, "RaftQuorumAtRisk"}
@@ -75,6 +78,12 @@ class Heard(NamedTuple):
             return Effect.WELL
         return Effect.BLOCKED if self.name in _OUTAGES | _BLIND else Effect.AT_RISK
 
+    @property
+    def remaining(self) -> Effect:
+        """What a resolved message says is still wrong."""
+        text = "" if self.firing else self.resolution
+        return Effect.BLOCKED if NO_WRITES in text else Effect(" is still " in text)
+
 
 def first_messages(heard: Sequence[Heard]) -> Iterator[Heard]:
     """Yield the messages that open an alert at the receiver."""
@@ -94,6 +103,8 @@ def too_hopeful(heard: Sequence[Heard], effect: Effect, due: Times) -> Iterator[
     hopeful = [
         (began, ended) for (began, knows), (ended, _) in pairwise([*changes, (inf, False)]) if not knows
     ]
+    warned = {each.at for each in heard if each.remaining >= effect}
+    hopeful = [(began + _HANDOVER if began in warned else began, ended) for began, ended in hopeful]
     for start, end in due:
         common = ((max(start, began), min(end, ended)) for began, ended in hopeful)
         yield from (span for span in common if span[0] < span[1])

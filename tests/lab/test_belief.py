@@ -23,6 +23,10 @@ def resolved(at, name="RaftQuorumLost", resolution=""):
         "a page that says ended": ([page(50, summary="Ended: n1 is down.")], [(100, 200)]),
         "a milder page": ([page(50, "RaftQuorumAtRisk")], [(100, 200)]),
         "a gap": ([page(50), resolved(130), page(160)], [(130, 160)]),
+        "no page follows a warning": (
+            [page(50), resolved(130, resolution="No writes are possible.")],
+            [(160, 200)],
+        ),
         "another page is open": ([page(40, "RaftNoLeader"), page(50), resolved(60)], []),
         "a repair outdates it": (
             [page(40, "RaftNoLeader"), page(50), resolved(60, resolution=REPAIRED)],

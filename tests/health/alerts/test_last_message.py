@@ -5,11 +5,11 @@ import pytest
 from lab.delivery.exports import SCRAPE_INTERVAL, Exports, Reader
 from lab.delivery.setups import SETUPS, SHIPPED, Setup, deliver
 from lab.judges.belief import Effect, too_hopeful
-from raft_exporter.cluster.evidence import Configuration
+from raft_exporter.cluster.evidence import Configuration, StatusLost
 from raft_exporter.health.alerts.prometheus_series import LAST_STEP
 from raft_exporter.health.alerts.repair import Repair
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from tests.cluster.story import N1, N2, unreachable
+from tests.cluster.story import N1, N2, Story, leading, probe, unreachable
 from tests.health.sidecars import Sidecars
 
 LOST, AT_RISK = "RaftQuorumLost", "RaftQuorumAtRisk"
@@ -144,3 +144,20 @@ def test_a_new_sidecar_knows_that_the_page_of_the_others_still_covers_a_ticket(a
     without(without(sidecars, "n3", seconds=apart), seconds=75)
     for setup in (each for each in SETUPS if each.scrape_interval < 60):
         assert sidecars.sent(setup) == [AT_RISK, *tickets], setup
+
+
+@pytest.mark.parametrize(
+    ("blind", "beginning"),
+    [
+        (SidecarStatus(node_failure="sealed"), "Writes work again, after"),
+        (SidecarStatus(refused_token="403."), "The sidecars can see a leader again. Writes work."),
+    ],
+)
+def test_a_blind_sidecar_speaks_of_an_outage_only_if_its_server_was_sealed(blind, beginning):
+    story, answers = Story(), [probe(peer) for peer in ("n1", "n2", "n3")]
+    story.run(5.0, leading(), *answers)
+    story.sidecar, story.table.inputs.up["node"] = blind, False
+    story.run(70.0, StatusLost(), *answers, every=1.0)
+    story.sidecar, story.table.inputs.up["node"] = SidecarStatus(), True
+    story.run(80.0, leading(), *answers)
+    assert story.health.published.series["writes_unknown", ""].resolution.startswith(beginning)
