@@ -209,13 +209,13 @@ def slow_links(cluster):
     network, control = cluster.network, cluster.home / "switch.sock"
     links = list(permutations([server.number for server in cluster.servers], 2))
     control.unlink(missing_ok=True)
-    with network.unbridged() as ports:
-        script = [sys.executable, switch.__file__, str(control), "0", *ports]
-        command = [find("ip"), "netns", "exec", network.outside, *ENDS_WITH_PARENT, *script]
-        process = Process("switch", command, cluster.home / "switch.log")
-        process.start()
-        try:
-            until("the switch listens", control.is_socket)
+    script = [sys.executable, switch.__file__, str(control), "0", *network.ports()]
+    command = [find("ip"), "netns", "exec", network.outside, *ENDS_WITH_PARENT, *script]
+    process = Process("switch", command, cluster.home / "switch.log")
+    process.start()
+    try:
+        until("the switch listens", control.is_socket)
+        with network.unbridged():
             yield lambda seconds: switch.send_command(control, {}, dict.fromkeys(links, seconds))
-        finally:
-            process.stop()
+    finally:
+        process.stop()

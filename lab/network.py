@@ -189,17 +189,20 @@ class Network:
         finally:
             self._execute(self.outside, f"tc qdisc del {device} root")
 
+    def ports(self):
+        """Return the interfaces in ``outside`` that lead to the hosts 1, 2, ..."""
+        return [self._port(host) for host in self._hosts]
+
     @contextmanager
     def unbridged(self):
-        """Let the bridge connect the hosts only to ``outside``. Yield their ports, for another switch."""
-        ports = [self._port(host) for host in self._hosts]
+        """Let the bridge connect the hosts only to ``outside``. Another switch can connect their ports."""
         with ExitStack() as stack:
-            for port in ports:
+            for port in self.ports():
                 with suppress(OSError):  # a host that is off is not on the bridge
                     isolated = f"ip link set dev {port} type bridge_slave isolated"
                     self._execute(self.outside, f"{isolated} on")
                     stack.callback(self._execute, self.outside, f"{isolated} off")
-            yield ports
+            yield
 
     def _make(self):
         for command in (
