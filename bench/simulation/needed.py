@@ -14,8 +14,9 @@ from bench.shared.simulator.world import World
 from lab.delivery.rules import RaisedAlert
 from lab.delivery.setups import SHIPPED, Setup
 from lab.judges.belief import Heard, first_messages
+from lab.judges.counting import COUNTING
 from lab.judges.history import Alert, History, Rule, Step
-from lab.judges.needed import COUNTING, needless
+from lab.judges.needed import needless
 from lab.timeline import Span
 from lab.writer import Write
 
