@@ -9,7 +9,10 @@ pytestmark = pytest.mark.slow
 
 
 def prometheus_restarts(run):
-    """Kill one of three nodes, and restart Prometheus while the alerts fire."""
+    """Kill one of three nodes, and restart Prometheus while the alerts fire.
+
+    Prometheus needs 5 s until its first scrape. The minute of RaftExporterDown must stay longer than that.
+    """
     victim = run.cluster.followers()[0]
     victim.kill()
     expected = {AT_RISK}
@@ -38,9 +41,7 @@ def rolling_restart(run):
     return set()
 
 
-@pytest.mark.parametrize(
-    ("run", "size", "speed"), [(prometheus_restarts, 3, 15.0), (rolling_restart, 5, 2.0)]
-)
+@pytest.mark.parametrize(("run", "size", "speed"), [(prometheus_restarts, 3, 5.0), (rolling_restart, 5, 2.0)])
 def test_only_the_expected_alerts_fire_and_only_once(run, size, speed, alerting_parts, tmp_path):
     scenario = Scenario("restart", run, size, Settings("500ms", "500ms", "250ms", store="bolt"))
     expected, alert_log = run_scenarios(tmp_path, [scenario], speed)["restart"]

@@ -44,11 +44,13 @@ _CAUSED = {"peer_offline", "quorum_at_risk", "quorum_lost"}
 """The problems that the tests cause. A busy machine adds others, which only one version may have seen."""
 _SERIES = re.compile(r"(\S+) (\w+)\{(.*)\}")
 _SUBJECT = re.compile(r"(?:^|,)(?:raft_)?(check|peer)=([^,]*)")
+_OF_MOMENT = re.compile(r",(raft_text|raft_more|step=\w*)")
+"""The labels that depend on the cause and the phase of a problem."""
 _CAN_CHANGE = {"version", "cause"}
 """The labels whose values no release has promised. ``cause`` is a sentence for people."""
-_ADDED = {"raft_missing", "raft_part_of"}
+_ADDED = {"raft_missing", "raft_part_of", "raft_resolution"}
 """The labels that a later version has added to a released series."""
-_SENTENCES = {"raft_title", "raft_text", "raft_step"}
+_SENTENCES = {"raft_title", "raft_text", "raft_step", "raft_more"}
 """The labels that must stay, but whose wording can change."""
 
 
@@ -157,7 +159,14 @@ class Version:
 def missing_series(released, present):
     """Return the released series that have changed or gone. A problem counts if both versions have it."""
     shared = {None, *map(_problem_by_chance, present)}
-    return {series for series in released - present if _problem_by_chance(series) in shared}
+    # Each version can have been scraped at another moment. A problem that has ended has no text.
+    present = present | {series.replace(",raft_text", "") for series in present}
+    by_chance = {_OF_MOMENT.sub("", series) for series in present if _problem_by_chance(series)}
+    return {
+        series
+        for series in released - present
+        if _problem_by_chance(series) in shared and _OF_MOMENT.sub("", series) not in by_chance
+    }
 
 
 def _problem_by_chance(series):
