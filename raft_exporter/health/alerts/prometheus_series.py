@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
-from raft_exporter.health.alerts.notifications import Notices
+from raft_exporter.health.alerts.notifications import Notices, if_no_writes
 from raft_exporter.health.alerts.repair import Repairs
 from raft_exporter.health.alerts.resolution import Resolutions
 from raft_exporter.health.checks.check import CheckInput, Key, Subject
@@ -87,7 +87,14 @@ class AlertSeries(NamedTuple):
     """When an alert of any sidecar last inhibited it."""
     has_lasted: bool = False
     """Its problem has fired for ``GROUP_WAIT`` without a cover."""
+    doubted_at: float = NEVER
+    """When it was last unknown whether writes work, as in the election after a hung leader."""
     resolution: str = ""
+
+    @property
+    def last_doubt(self) -> float:
+        """When an outage was over, as far as the sidecar knows."""
+        return max(self.at, self.doubted_at)
 
     @property
     def has_ended(self) -> bool:
@@ -156,18 +163,14 @@ class Published:
             self._outage_at = now
 
     def conclude(self, seen: CheckInput, verdict: Verdict) -> None:
-        """Say what is true now for each series that has ended.
-
-        A covered one gets no text. Alertmanager sends its end only after that of the cover, minutes later.
-        """
-        series, now = [*self.series.values()], seen.now
-        self.repairs.update(verdict, [each.problem for each in series if not each.has_ended], now)
-        outages = [(each.problem, each.at) for each in series if each.problem.check.is_about_writes]
-        self.resolutions.update(verdict, outages)
-        for each in series:
-            is_told = each.has_ended and each.covered_at < now
-            text = self.resolutions.of(each.problem, seen, verdict) if is_told else ""
-            self.series[each.problem.key] = each._replace(resolution=text)
+        """Add what the verdict says about the writes to each series."""
+        series = {key: _with_doubt(each, verdict, seen.now) for key, each in self.series.items()}
+        self.repairs.update(
+            verdict, [each.problem for each in series.values() if not each.has_ended], seen.now
+        )
+        outages = (each for each in series.values() if each.problem.check.is_about_writes)
+        self.resolutions.update(verdict, [(each.problem, each.last_doubt) for each in outages])
+        self.series = {key: self._with_texts(each, seen, verdict) for key, each in series.items()}
 
     def has_suspected(self, now: float) -> bool:
         """Return whether this sidecar was alone lately, and suspected an outage."""
@@ -182,6 +185,16 @@ class Published:
     def for_alertmanager(self, state: ClusterState) -> list[AlertSeries]:
         """Return the series that this sidecar sends by itself."""
         return [series for series in self.series.values() if _is_sent_directly(series, state)]
+
+    def _with_texts(self, series: AlertSeries, seen: CheckInput, verdict: Verdict) -> AlertSeries:
+        """Alertmanager sends a covered alert, or its end, after the cover. Old news would then be wrong."""
+        problem = series.problem
+        if series.covered_at == seen.now:
+            text = problem.text.removesuffix(if_no_writes(verdict)).strip()
+            return series._replace(problem=replace(problem, text=text), resolution="")
+        return series._replace(
+            resolution=self.resolutions.of(problem, seen, verdict) if series.has_ended else ""
+        )
 
     def _still_covering(self, muted: Key, now: float) -> dict[Key, AlertSeries]:
         known = self.series.get(muted)
@@ -212,6 +225,12 @@ def _with_covers(series: AlertSeries, firing: Set[Key], now: float) -> AlertSeri
     return series._replace(has_lasted=True) if has_lasted else series
 
 
+def _with_doubt(series: AlertSeries, verdict: Verdict, now: float) -> AlertSeries:
+    """The time is limited, because some set-ups can never prove that writes work."""
+    is_open = verdict.writes is None and now - series.at < OUTAGE_HELD
+    return series._replace(doubted_at=now) if is_open else series
+
+
 def _held_until(series: AlertSeries, present: Mapping[Key, AlertSeries], notices: Notices) -> float:
     """Return the end of a series. One that was not delivered must not be sent after the repair."""
     check = series.problem.check
@@ -224,7 +243,7 @@ def _held_until(series: AlertSeries, present: Mapping[Key, AlertSeries], notices
     is_next_due = any(
         each.pages and each.notifies and not each.check.affects_writes for each in notices.problems
     )
-    return max(series.at + OUTAGE_HELD, NEVER if is_next_due else series.since + SHORTEST)
+    return max(series.last_doubt + OUTAGE_HELD, NEVER if is_next_due else series.since + SHORTEST)
 
 
 def _hidden_until(series: AlertSeries, present: Mapping[Key, AlertSeries]) -> float:

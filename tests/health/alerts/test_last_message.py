@@ -6,10 +6,10 @@ from lab.delivery.exports import SCRAPE_INTERVAL, Exports, Reader
 from lab.delivery.setups import SETUPS, SHIPPED, Setup, deliver
 from lab.judges.belief import Effect, too_hopeful
 from raft_exporter.cluster.evidence import Configuration, StatusLost
-from raft_exporter.health.alerts.prometheus_series import LAST_STEP
+from raft_exporter.health.alerts.prometheus_series import LAST_STEP, OUTAGE_HELD
 from raft_exporter.health.alerts.repair import Repair
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from tests.cluster.story import N1, N2, Story, leading, probe, unreachable
+from tests.cluster.story import N1, N2, Story, leading, probe, unanswered, unreachable
 from tests.health.sidecars import Sidecars
 
 LOST, AT_RISK = "RaftQuorumLost", "RaftQuorumAtRisk"
@@ -99,6 +99,25 @@ def test_an_outage_that_only_an_isolated_sidecar_has_seen_ends_with_its_text():
     sidecars.blocked, sidecars.deaf, sidecars.leader = {}, set(), "n1"
     _, end = (each for each in sidecars.run(40).heard() if each.name == LOST)
     assert end.resolution == "Writes work again, after less than a minute. All voters work."
+
+
+def test_a_page_that_follows_an_outage_does_not_say_that_writes_fail():
+    sidecars = Watched()
+    sidecars.dead, sidecars.leader = {"n3"}, ""
+    sidecars.run(25).leader = "n1"
+    outage, risk = (each for each in sidecars.run(40).heard() if each.firing)
+    assert (outage.name, risk.name) == ("RaftNoLeader", AT_RISK)
+    assert risk.description.startswith("Start n3")
+
+
+def test_an_outage_is_held_from_the_end_of_the_election():
+    sidecars = Sidecars()
+    sidecars.blocked = {(node, "n1"): unanswered for node in sidecars.stories}
+    sidecars.run(60)
+    sidecars.blocked, sidecars.dead, sidecars.leader = {}, {"n1"}, ""
+    sidecars.run(5).leader = "n2"
+    series = sidecars.run(5)["n2"].health.published.series["leader_stalled", "n1"]
+    assert series.at < sidecars.now - 5 <= series.held_until - OUTAGE_HELD
 
 
 def test_voters_that_return_without_a_leader_are_no_repair():
