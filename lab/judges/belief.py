@@ -28,7 +28,7 @@ _UNSURE: Final = "Writes may be blocked."
 """A page with this sentence claims only that the cluster is not well."""
 _BLIND: Final = {"RaftWritesUnknown", "RaftNoReporters", "RaftQuorumUnknown"}
 """These pages claim no outage, but the person must assume one."""
-_ENDED: Final = re.compile(r"Ended:|Resolved:|This problem has ended|Writes work again")
+_ENDED: Final = re.compile(r"Ended:|That is over|This problem has ended|Writes work again")
 _WRITES_WORK: Final = "Writes work"
 
 Times = Iterable[tuple[float, float]]

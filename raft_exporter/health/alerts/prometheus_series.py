@@ -150,8 +150,8 @@ class Published:
             elif series := self._series(problem, level, now):
                 kept[problem.key] = series
         present = {key: series for key, series in kept.items() if not _is_new_part(key, kept)}
-        firing = {*present, *self.covering(now), *others}
-        present = {key: _with_covers(series, firing, now) for key, series in present.items()}
+        own = {*present, *self.covering(now)}
+        present = {key: _with_covers(series, own, others, now) for key, series in present.items()}
         self.series = {
             key: series._replace(held_until=_held_until(series, present, notices))
             for key, series in present.items()
@@ -218,9 +218,11 @@ class Published:
         return None
 
 
-def _with_covers(series: AlertSeries, firing: Set[Key], now: float) -> AlertSeries:
-    if any(is_covered(series.problem.key, other) for other in firing):
-        return series._replace(covered_at=now)
+def _with_covers(series: AlertSeries, own: Set[Key], others: Set[Key], now: float) -> AlertSeries:
+    """A cover can overtake a ticket on its way. That of another sidecar may be an overruled suspicion."""
+    if covers := {cover for cover in own | others if is_covered(series.problem.key, cover)}:
+        is_sure = series.problem.pages or covers.isdisjoint(own)
+        return series._replace(covered_at=now, has_lasted=series.has_lasted and is_sure)
     has_lasted = series.at - max(series.since, series.covered_at) >= GROUP_WAIT
     return series._replace(has_lasted=True) if has_lasted else series
 

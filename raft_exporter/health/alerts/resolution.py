@@ -66,7 +66,7 @@ class Resolutions:
         elif check is QUORUM_AT_RISK:
             beginning = "Writes work."
         else:
-            beginning = f"Resolved: {past_summary(check.name, problem.name)} Writes work."
+            beginning = f"{past_summary(check.name, problem.name)} That is over. Writes work."
         return " ".join((beginning, *_voters(seen, verdict)))
 
     def _after(self) -> str:

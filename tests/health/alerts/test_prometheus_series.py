@@ -51,6 +51,16 @@ def test_a_ticket_stays_only_if_alertmanager_has_sent_it(seconds, held):
     assert firing(sidecars.run(3)) == held
 
 
+@pytest.mark.slow
+def test_a_ticket_that_a_page_may_have_overtaken_ends_before_that_page():
+    sidecars = Sidecars(5)
+    sidecars.dead = {"n3"}
+    sidecars.run(33).dead = {"n2", "n3"}
+    sidecars.run(20).dead = {"n3"}
+    sidecars.run(20).dead = set()
+    assert firing(sidecars.run(30)) == {"quorum_at_risk"}
+
+
 def test_a_ticket_comes_first_from_the_sidecar_that_knows_its_details():
     sidecars = Sidecars()
     sidecars.run(6)["n1"].sidecar = SidecarStatus(reload_failed=True)
