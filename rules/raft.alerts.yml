@@ -579,7 +579,7 @@ groups:
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
           last_over_time(raft_cluster_alert{raft_check="leader_deposed"}[210s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="leader_deposed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_deposed"}) < 75)
         )
@@ -719,7 +719,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="peer_offline"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="peer_offline"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_offline"}) < 75)
         )
@@ -753,7 +753,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="peer_stalled"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="peer_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_stalled"}) < 75)
         )
@@ -787,7 +787,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="replication_stalled"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="replication_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="replication_stalled"}) < 75)
         )
@@ -851,7 +851,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="commit_slow"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="commit_slow"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="commit_slow"}) < 75)
         )
@@ -881,7 +881,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="voters_missing"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="voters_missing"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="voters_missing"}) < 75)
         )
@@ -911,7 +911,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="peer_flapping"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="peer_flapping"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_flapping"}) < 75)
         )
@@ -945,7 +945,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="peer_unreachable"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="peer_unreachable"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_unreachable"}) < 75)
         )
@@ -979,7 +979,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="follower_lagging"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="follower_lagging"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="follower_lagging"}) < 75)
         )
@@ -1013,7 +1013,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="term_too_high"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="term_too_high"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="term_too_high"}) < 75)
         )
@@ -1047,7 +1047,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="leader_unstable"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="leader_unstable"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_unstable"}) < 75)
         )
@@ -1077,7 +1077,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="certificate_expiring"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="certificate_expiring"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="certificate_expiring"}) < 75)
         )
@@ -1114,7 +1114,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="node_isolated"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="node_isolated"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="node_isolated"}) < 75)
         )
@@ -1148,7 +1148,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="node_removed"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="node_removed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="node_removed"}) < 75)
         )
@@ -1182,7 +1182,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="address_changed"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="address_changed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="address_changed"}) < 75)
         )
@@ -1246,7 +1246,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="disk_full"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="disk_full"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="disk_full"}) < 75)
         )
@@ -1280,7 +1280,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="disk_full_soon"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="disk_full_soon"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="disk_full_soon"}) < 75)
         )
@@ -1344,7 +1344,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="source_down"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="source_down"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="source_down"}) < 75)
         )
@@ -1378,7 +1378,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="token_refused"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="token_refused"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="token_refused"}) < 75)
         )
@@ -1412,7 +1412,7 @@ groups:
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="token_expiring"}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 2
+          unless on (cluster, namespace) raft_cluster_repair >= 1
           or
           (raft_cluster_alert{raft_check="token_expiring"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="token_expiring"}) < 75)
         )
@@ -1477,7 +1477,7 @@ groups:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="state_unknown"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="state_unknown"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="state_unknown"}) < 75)
           )

@@ -61,7 +61,7 @@ def _title(alert: Alert) -> str:
 
 def _alert(first: Heard, heard: Sequence[Heard]) -> Alert:
     ends = (
-        each.at for each in heard if each.labels == first.labels and not each.firing and each.at > first.at
+        each.ended for each in heard if each.labels == first.labels and not each.firing and each.at > first.at
     )
     severity, peer, missing = (first.labels[name] for name in ("severity", "peer", "missing"))
     span = first.began, next(ends, inf)

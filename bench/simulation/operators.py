@@ -112,6 +112,8 @@ def ask(world: World, until: float) -> Answers:
     simulation.at(INTERVAL, ask_all)
     simulation.at(1, read_all)
     simulation.run()
+    for states in answers.states.values():
+        states[:] = [each for each in states if each.at < until]
     return answers
 
 

@@ -29,6 +29,8 @@ class Effects(NamedTuple):
 
     blocked: Spans
     at_risk: Spans
+    strained: Spans
+    """When the present leader reached only a bare majority. That allows a page, but does not demand one."""
 
 
 def wrong_notifications(world: World, history: Answers) -> Iterator[Violation]:
@@ -76,21 +78,33 @@ def _wrong_beliefs(heard: Sequence[Heard], setup: Setup, effects: Effects, due: 
 def _untrue_messages(
     world: World, heard: Sequence[Heard], setup: Setup, effects: Effects
 ) -> Iterator[Violation]:
-    at_risk = [*effects.at_risk, *world.script.maintenances.values(), *world.script.slow_links]
+    at_risk = [
+        *effects.at_risk,
+        *effects.strained,
+        *world.script.maintenances.values(),
+        *world.script.slow_links,
+    ]
     for message, why in untrue(heard, effects.blocked, at_risk, setup.delay):
         yield Violation(Invariant.UNTRUE_MESSAGE, f"{message.name} at {message.at:.0f} s, but {why}")
 
 
 def effects_of(world: World, committing: Sequence[str]) -> Effects:
     """Return the truth. ``committing`` has the leader that can commit at each step."""
-    blocked, at_risk = [], []
+    blocked, at_risk, strained = [], [], []
     for step, leader in enumerate(committing):
         span = step * STEP, (step + 1) * STEP
         if not leader or not world.serves(leader, span[0]):
             blocked.append(span)
         elif not all(world.has_quorum(span[0], without=node) for node in world.script.nodes):
             at_risk.append(span)
-    return Effects(Spans(blocked), Spans(at_risk))
+        elif _followers(world, leader, span[0]) < world.script.majority:
+            strained.append(span)
+    return Effects(Spans(blocked), Spans(at_risk), Spans(strained))
+
+
+def _followers(world: World, leader: str, at: float) -> int:
+    others = (node for node in world.script.nodes if node != leader)
+    return sum(world.works(node, at) and world.reaches(leader, node, at) for node in others)
 
 
 def page_is_due(world: World, effects: Effects) -> Spans:

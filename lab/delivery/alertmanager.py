@@ -52,7 +52,9 @@ class Alertmanager:
                 self._sent[key] = free & firing
                 for labels in sorted(news | self._sent[key]):
                     alert = self._alerts[labels]
-                    yield Heard(now, labels._asdict(), labels in firing, *alert.texts, began=alert.starts_at)
+                    yield Heard(
+                        now, labels._asdict(), labels in firing, *alert.texts, alert.starts_at, alert.ends_at
+                    )
             group.alerts &= firing
             group.due = now + group.interval
             if not group.alerts:

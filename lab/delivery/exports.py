@@ -77,9 +77,9 @@ class Exports:
 
     @property
     def is_quiet(self) -> bool:
-        """Whether the last scrape of each sidecar has no problem."""
+        """Whether the last scrape of each sidecar has no problem, and no repair that is half done."""
         last = (recorded[max(recorded)] for recorded in self.scrapes.values())
-        return not any(scrape and any(scrape.weights.values()) for scrape in last)
+        return not any(scrape and (any(scrape.weights.values()) or scrape.repair == 1) for scrape in last)
 
 
 class Reader:

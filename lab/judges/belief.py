@@ -41,7 +41,7 @@ class Effect(IntEnum):
 
 
 class Heard(NamedTuple):
-    """An alert in a notification that a receiver got ``at`` a time. The alert ``began`` earlier."""
+    """An alert in a notification that a receiver got ``at`` a time. ``began`` and ``ended`` are its own."""
 
     at: float
     labels: Mapping[str, str]
@@ -50,6 +50,7 @@ class Heard(NamedTuple):
     description: str = ""
     resolution: str = ""
     began: float = 0.0
+    ended: float = inf
 
     def __str__(self) -> str:
         if self.firing:

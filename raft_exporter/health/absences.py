@@ -23,8 +23,8 @@ from raft_exporter.health.voters.standing import Absence
 
 _SETTLED: Final = 20.0
 """Seconds for which an absence outlasts the return of its member. Its problems end within this time."""
-_FIRST_REPORTS: Final = 10.0
-"""Seconds in which a new sidecar learns the age of an absence from the others."""
+FIRST_REPORTS: Final = 10.0
+"""Seconds in which a new sidecar learns from the others what it has missed."""
 _STOPPING: Final = 10.0
 """Seconds for which a server that shuts down can look hung. A hang by itself pages later anyway."""
 _IN_TRANSIT: Final = 2.0
@@ -228,5 +228,5 @@ def _notify_at(seen: CheckInput, peer: str, clock: _Clock) -> float:
     if not _may_wait(seen, peer):
         return NEVER
     if clock.began is None:
-        return seen.state.started_at + _FIRST_REPORTS
+        return seen.state.started_at + FIRST_REPORTS
     return clock.began + seen.sidecar.restart_time

@@ -14,6 +14,7 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.absences import Absences
 from raft_exporter.health.alerts.notifications import Notices, loss_by_isolation, notices_of
 from raft_exporter.health.alerts.prometheus_series import Published, Witness, witness_of
+from raft_exporter.health.alerts.repair import Repairs
 from raft_exporter.health.alerts.status import HealthStatus, status_of
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.checks.check import CheckInput, HealthCheck, Need
@@ -57,6 +58,7 @@ class HealthChecks:
         self.findings = Findings()
         self.ledger = Ledger()
         self.published = Published()
+        self.repairs = Repairs()
         self.maintenance = Maintenance()
         self.absences = Absences()
         self.sidecar = _NOTHING
@@ -262,6 +264,7 @@ class HealthChecks:
             notices, witness, self._loss_by_isolation(state), now, others=verdict.vote.covering
         )
         self.published.conclude(seen, verdict)
+        self.repairs.update(verdict, self.ledger.resolved, now)
         if any(problem.pages for problem in (*notices.problems, *notices.suspected)):
             self._critical_at = now
         is_well = is_sure and not verdict.alone and now - self._critical_at >= _JUST_CRITICAL

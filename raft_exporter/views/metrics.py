@@ -220,8 +220,8 @@ WAIT: Final = Metric(
 REPAIR: Final = Metric(
     "raft_cluster_repair",
     _G,
-    "Exists for about five minutes after the sidecars have seen an incident end. 1: no outage is open. "
-    "2: no critical problem is open. The rules then ignore the last samples of a silent sidecar.",
+    "Exists for about five minutes after the sidecars have seen a problem end. 1: writes worked then. "
+    "2: a voter could also fail. The rules then ignore the last samples of a silent sidecar.",
 )
 VETO: Final = Metric(
     "raft_cluster_veto",

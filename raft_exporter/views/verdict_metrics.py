@@ -59,7 +59,7 @@ class VerdictMetrics:
             metrics.WAIT,
             [((peer, short(state.name_of(peer))), round(left)) for peer, left in waiting.items()],
         )
-        repair = self._health.published.repairs.recent(now)
+        repair = self._health.repairs.recent(now)
         yield metrics.REPAIR, [((), int(repair))] if repair else []
         yield metrics.VETO, [((), int(witness))]
         yield metrics.SHARE, [((), 1 / len(members) if present and state.knows_members else 0)]
@@ -105,7 +105,7 @@ class VerdictMetrics:
 
 def _can_stand_for(whole: AlertSeries, part: AlertSeries) -> bool:
     """A problem that goes on is no part of one that has ended, or that other sidecars can overrule."""
-    is_weaker = whole.weight < Witness.STARTING <= part.weight or whole.problem.check.doubts_writes
+    is_weaker = (whole.is_suspicion and not part.is_suspicion) or whole.problem.check.doubts_writes
     return not is_weaker and (part.has_ended or not whole.has_ended)
 
 

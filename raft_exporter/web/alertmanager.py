@@ -103,7 +103,9 @@ def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[
         "peer": problem.peer_label,
         "severity": check.severity,
     }
-    left = max(series.held_until - now, 0.0) + check.keep_firing + _MARGIN_SECONDS
+    # A suspicion may be false, and then hides true alerts whose sidecars do not know of it.
+    held = 0.0 if series.is_suspicion else max(series.held_until - now, 0.0) + check.keep_firing
+    left = held + _MARGIN_SECONDS
     text, span = f"{problem.text} {problem.step}".strip(), (wall - (now - series.since), wall + left)
     return _alert(labels, problem.title, text, origin, span=span, resolution=series.resolution)
 

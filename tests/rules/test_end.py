@@ -15,12 +15,17 @@ NEVER = 10**6
 
 @pytest.mark.parametrize(
     ("repair", "firing"),
-    [(None, ["RaftNoLeader", "RaftPartialPartition"]), (1, ["RaftPartialPartition"]), (2, [])],
+    [
+        (None, ["RaftNoLeader", "RaftPartialPartition", "RaftQuorumAtRisk"]),
+        (1, ["RaftQuorumAtRisk"]),
+        (2, []),
+    ],
 )
 def test_a_repair_ends_only_the_covered_alerts_of_a_silent_sidecar(run, repair, firing):
     scenario = Scenario()
     cluster = scenario.cluster()
     cluster.report("no_leader", n3=1)
+    cluster.report("quorum_at_risk", n3=1)
     cluster.report("peer_unreachable", "n2", n3=1)
     cluster.report("seal_failing", "n3", n3=1)
     cluster.report("disk_full", "n1", n1=1)

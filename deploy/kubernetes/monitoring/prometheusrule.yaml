@@ -702,7 +702,7 @@ spec:
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="leader_deposed"}[210s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="leader_deposed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_deposed"}) < 75)
           )
@@ -838,7 +838,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="peer_offline"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="peer_offline"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_offline"}) < 75)
           )
@@ -871,7 +871,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="peer_stalled"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="peer_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_stalled"}) < 75)
           )
@@ -904,7 +904,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="replication_stalled"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="replication_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="replication_stalled"}) < 75)
           )
@@ -966,7 +966,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="commit_slow"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="commit_slow"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="commit_slow"}) < 75)
           )
@@ -995,7 +995,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="voters_missing"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="voters_missing"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="voters_missing"}) < 75)
           )
@@ -1024,7 +1024,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="peer_flapping"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="peer_flapping"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_flapping"}) < 75)
           )
@@ -1057,7 +1057,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="peer_unreachable"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="peer_unreachable"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_unreachable"}) < 75)
           )
@@ -1090,7 +1090,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="follower_lagging"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="follower_lagging"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="follower_lagging"}) < 75)
           )
@@ -1123,7 +1123,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="term_too_high"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="term_too_high"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="term_too_high"}) < 75)
           )
@@ -1156,7 +1156,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="leader_unstable"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="leader_unstable"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_unstable"}) < 75)
           )
@@ -1185,7 +1185,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="certificate_expiring"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="certificate_expiring"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="certificate_expiring"}) < 75)
           )
@@ -1221,7 +1221,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="node_isolated"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="node_isolated"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="node_isolated"}) < 75)
           )
@@ -1254,7 +1254,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="node_removed"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="node_removed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="node_removed"}) < 75)
           )
@@ -1287,7 +1287,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="address_changed"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="address_changed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="address_changed"}) < 75)
           )
@@ -1349,7 +1349,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="disk_full"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="disk_full"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="disk_full"}) < 75)
           )
@@ -1382,7 +1382,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="disk_full_soon"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="disk_full_soon"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="disk_full_soon"}) < 75)
           )
@@ -1444,7 +1444,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="source_down"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="source_down"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="source_down"}) < 75)
           )
@@ -1477,7 +1477,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="token_refused"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="token_refused"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="token_refused"}) < 75)
           )
@@ -1510,7 +1510,7 @@ spec:
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="token_expiring"}[150s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
+            unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="token_expiring"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="token_expiring"}) < 75)
           )
@@ -1573,7 +1573,7 @@ spec:
               # The range keeps the ticket while a sidecar restarts, and finds the problem again.
               last_over_time(raft_cluster_alert{raft_check="state_unknown"}[150s]) >= 2
               # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-              unless on (cluster, namespace) raft_cluster_repair >= 2
+              unless on (cluster, namespace) raft_cluster_repair >= 1
               or
               (raft_cluster_alert{raft_check="state_unknown"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="state_unknown"}) < 75)
             )

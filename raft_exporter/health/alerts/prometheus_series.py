@@ -16,8 +16,8 @@ from msgspec.structs import replace
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.absences import FIRST_REPORTS
 from raft_exporter.health.alerts.notifications import Notices, if_no_writes
-from raft_exporter.health.alerts.repair import Repairs
 from raft_exporter.health.alerts.resolution import Resolutions
 from raft_exporter.health.checks.check import CheckInput, Key, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
@@ -84,7 +84,7 @@ class AlertSeries(NamedTuple):
     held_until: float = NEVER
     """When it ends, unless its problem goes on."""
     covered_at: float = NEVER
-    """When an alert of any sidecar last inhibited it."""
+    """When an alert last inhibited it."""
     has_lasted: bool = False
     """Its problem has fired for ``GROUP_WAIT`` without a cover."""
     doubted_at: float = NEVER
@@ -103,8 +103,8 @@ class AlertSeries(NamedTuple):
 
     @property
     def is_suspicion(self) -> bool:
-        """Whether the rules let another sidecar overrule it."""
-        return self.weight < Witness.STARTING or self.problem.check is WRITES_UNKNOWN
+        """Whether its sidecar was alone, so that the rules let another one overrule it."""
+        return self.weight < Witness.STARTING
 
     @property
     def is_delivered(self) -> bool:
@@ -122,13 +122,15 @@ class Published:
         self.series: dict[Key, AlertSeries] = {}
         self.fires_until: dict[Key, float] = {}
         """When the alert of each series ends in Prometheus, unless its problem goes on."""
-        self.repairs = Repairs()
         self.resolutions = Resolutions()
         self._muted_at: dict[Key, float] = {}
         self._relayed_since: dict[Key, float] = {}
         """The tickets that another sidecar can export with their details."""
         self._outage_at = NEVER
         """When an outage last had a series."""
+        self._blind_at: float | None = None
+        self._missed: Set[Key] = set()
+        """The covers of other sidecars that began while this one was blind. It has or overrules any other."""
 
     def update(
         self, notices: Notices, witness: Witness, lost: Problem | None, now: float, *, others: Set[Key]
@@ -138,6 +140,9 @@ class Published:
         ``lost`` is the lost quorum that an isolated node suspects. ``others`` are the :meth:`covering` alerts
         of the other sidecars.
         """
+        if self._blind_at is None or witness < Witness.MOST_REPORTS:
+            self._blind_at = now
+        self._missed = others if now - self._blind_at < FIRST_REPORTS else self._missed & others
         self._muted_at = {key: at for key, at in self._muted_at.items() if now - at < _UNMUTED}
         relayed = (problem.key for problem in notices.problems if _awaits_details(problem, notices))
         self._relayed_since = {key: self._relayed_since.get(key, now) for key in relayed}
@@ -150,8 +155,8 @@ class Published:
             elif series := self._series(problem, level, now):
                 kept[problem.key] = series
         present = {key: series for key, series in kept.items() if not _is_new_part(key, kept)}
-        own = {*present, *self.covering(now)}
-        present = {key: _with_covers(series, own, others, now) for key, series in present.items()}
+        firing = {*present, *self.covering(now), *self._missed}
+        present = {key: _with_covers(series, firing, now) for key, series in present.items()}
         self.series = {
             key: series._replace(held_until=_held_until(series, present, notices))
             for key, series in present.items()
@@ -165,16 +170,13 @@ class Published:
     def conclude(self, seen: CheckInput, verdict: Verdict) -> None:
         """Add what the verdict says about the writes to each series."""
         series = {key: _with_doubt(each, verdict, seen.now) for key, each in self.series.items()}
-        self.repairs.update(
-            verdict, [each.problem for each in series.values() if not each.has_ended], seen.now
-        )
         outages = (each for each in series.values() if each.problem.check.is_about_writes)
         self.resolutions.update(verdict, [(each.problem, each.last_doubt) for each in outages])
         self.series = {key: self._with_texts(each, seen, verdict) for key, each in series.items()}
 
     def has_suspected(self, now: float) -> bool:
         """Return whether this sidecar was alone lately, and suspected an outage."""
-        suspicions = (each for each in self.series.values() if each.weight < Witness.STARTING)
+        suspicions = (each for each in self.series.values() if each.is_suspicion)
         return any(now - each.at < OUTAGE_HELD for each in suspicions)
 
     def covering(self, now: float) -> tuple[Key, ...]:
@@ -218,11 +220,10 @@ class Published:
         return None
 
 
-def _with_covers(series: AlertSeries, own: Set[Key], others: Set[Key], now: float) -> AlertSeries:
-    """A cover can overtake a ticket on its way. That of another sidecar may be an overruled suspicion."""
-    if covers := {cover for cover in own | others if is_covered(series.problem.key, cover)}:
-        is_sure = series.problem.pages or covers.isdisjoint(own)
-        return series._replace(covered_at=now, has_lasted=series.has_lasted and is_sure)
+def _with_covers(series: AlertSeries, firing: Set[Key], now: float) -> AlertSeries:
+    if any(is_covered(series.problem.key, other) for other in firing):
+        # A ticket has only just left its group_wait by then, so the cover may have overtaken it.
+        return series._replace(covered_at=now, has_lasted=series.has_lasted and series.problem.pages)
     has_lasted = series.at - max(series.since, series.covered_at) >= GROUP_WAIT
     return series._replace(has_lasted=True) if has_lasted else series
 
@@ -264,7 +265,8 @@ def _is_sent_directly(series: AlertSeries, state: ClusterState) -> bool:
         return state.knows_members and is_most(len(problem.sidecars), len(state.members.voters))
     if series.is_suspicion:
         is_mere_isolation = not problem.sidecars
-        return not is_mere_isolation and all(member.sidecar_at == NEVER for member in state.members.values())
+        is_only_sidecar = all(member.sidecar_at == NEVER for member in state.members.values())
+        return is_only_sidecar and not (is_mere_isolation or series.has_ended)
     return problem.own or problem.phase is Phase.UNVERIFIED
 
 
@@ -286,7 +288,7 @@ def _with_labels_of(first: Problem, problem: Problem) -> Problem:
 
 def _is_held(series: AlertSeries, witness: Witness, now: float) -> bool:
     can_judge = witness > Witness.ALONE or series.problem.check.subject is Subject.NODE
-    return (can_judge or series.weight < Witness.STARTING) and now < series.held_until
+    return (can_judge or series.is_suspicion) and now < series.held_until
 
 
 def _ended(series: AlertSeries) -> AlertSeries:

@@ -55,8 +55,8 @@ class Resolutions:
     def of(self, problem: Problem, seen: CheckInput, verdict: Verdict) -> str:
         """Return the text for a problem that has ended. It is empty without evidence of a repair."""
         check = problem.check
-        if not verdict.writes:
-            return if_no_writes(verdict)
+        if not verdict.writes:  # any other alert may be about to get a cover, and is then resolved much later
+            return if_no_writes(verdict) if check.is_about_writes and not verdict.alone else ""
         if check.affects_writes or (check.doubts_writes and self._was_sealed):
             beginning = f"Writes work again{self._after()}."
         elif check.doubts_writes:

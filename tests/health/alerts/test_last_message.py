@@ -124,7 +124,7 @@ def test_voters_that_return_without_a_leader_are_no_repair():
     sidecars = without(Sidecars(), "n2", "n3", seconds=10)
     sidecars.dead = set()
     assert resolutions(sidecars.run(12), "quorum_lost") == {"No writes are possible."}
-    assert sidecars["n1"].health.published.repairs.recent(sidecars.now) is None
+    assert sidecars["n1"].health.repairs.recent(sidecars.now) is None
 
 
 def test_a_voter_that_has_left_is_not_forgotten_at_the_end_of_another_problem():
@@ -153,7 +153,27 @@ def test_the_last_sample_of_a_dead_sidecar_sends_nothing_after_the_repair():
     sidecars.blocked, sidecars.deaf = {}, set()
     assert sidecars.run(80).sent() == [AT_RISK]
     assert sidecars.heard()[-1].resolution == "Writes work. All voters work."
-    assert sidecars["n3"].health.published.repairs.recent(sidecars.now) is Repair.ALL_PAGES
+    assert sidecars["n3"].health.repairs.recent(sidecars.now) is Repair.TOLERANCE
+
+
+def test_only_a_spare_voter_ends_the_old_samples_of_a_risk_and_a_new_page_does_not_revive_them():
+    sidecars = without(Sidecars(), "n2", "n3", seconds=6)
+    repairs = sidecars["n1"].health.repairs
+    assert repairs.recent(without(sidecars, "n3", seconds=8).now) is Repair.WRITES
+    assert repairs.recent(without(sidecars, seconds=8).now) is Repair.WRITES
+    assert repairs.recent(sidecars.run(10).now) is Repair.TOLERANCE
+    assert repairs.recent(without(sidecars, "n2", seconds=20).now) is Repair.TOLERANCE
+    sidecars.block("n1", unreachable, reports=True)
+    assert repairs.recent(sidecars.run(10).now) is None
+
+
+def test_a_suspicion_that_was_overruled_does_not_shorten_the_page_of_the_others():
+    sidecars = Sidecars()
+    sidecars.block("n3", unreachable, reports=True)
+    sidecars.run(25)
+    sidecars.blocked, sidecars.deaf = {}, set()
+    page = sidecars.run(15)["n1"].health.published.series["quorum_at_risk", ""]
+    assert page.resolution == "Writes work. All voters work."
 
 
 @pytest.mark.slow
