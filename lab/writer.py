@@ -65,7 +65,8 @@ class Writer:
                 key, value, began = f"{server.name}-{count % _KEYS}", next(values), time.time()
                 error = _put(server, session, key, str(value), WRITE_TIMEOUT)
                 self._record(Write(server.name, began, acknowledged=not error, key=key, value=value))
-                count += not error
+                # A write that hangs locks its key in Vault. Further writes to that key would not reach Raft.
+                count += error in {"", "ReadTimeout"}
                 if worked == bool(error):
                     self._timeline.note(
                         f"writes through {server.name} {f'fail: {error}' if error else 'work'}"

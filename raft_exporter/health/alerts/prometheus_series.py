@@ -222,7 +222,7 @@ class Published:
 
 def _with_covers(series: AlertSeries, firing: Set[Key], now: float) -> AlertSeries:
     if any(is_covered(series.problem.key, other) for other in firing):
-        # A ticket has only just left its group_wait by then, so the cover may have overtaken it.
+        # A scrape and an evaluation add to its group_wait, so the cover may have overtaken a ticket.
         return series._replace(covered_at=now, has_lasted=series.has_lasted and series.problem.pages)
     has_lasted = series.at - max(series.since, series.covered_at) >= GROUP_WAIT
     return series._replace(has_lasted=True) if has_lasted else series
