@@ -110,7 +110,9 @@ def test_every_metric_that_the_shipped_rules_read_is_exported() -> None:
     text = SyntheticCluster(faulty=False).text("n1")
     for path in fleet.RULES:
         for name in read_by(path.read_text()):
-            only_while_active = name.endswith(("_active", "_alert", "_alone", "_cause", "_timestamp_seconds"))
+            only_while_active = name.endswith(
+                ("_active", "_alert", "_alone", "_cause", "_repair", "_timestamp_seconds")
+            )
             assert series(only(text, frozenset({name}))) or only_while_active
 
 

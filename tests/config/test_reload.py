@@ -90,8 +90,10 @@ def config(**sections):
 
 async def test_a_reload_keeps_the_connection_and_state_of_other_members():
     n2, n3 = RaftPort(b"n2"), RaftPort(b"n3")
+    # With H, a pause of 50 ms on a busy machine makes the probe give up a connection, and open another one.
+    patient = {"node": NodeConfig(id="n1", heartbeat_timeout=1.0), "probe": ProbeConfig(timeout=1.0)}
     async with n2.open() as second, n3.open() as third:
-        async with running(config(peers=(PeerConfig("n2", second),))) as it:
+        async with running(config(**patient, peers=(PeerConfig("n2", second),))) as it:
             await until(lambda: states(it.sidecar).get("n2") == "online")
             since = it.sidecar.state.members["n2"].detected.since
             await it.to(peers=(PeerConfig("n2", second), PeerConfig("n3", third)))

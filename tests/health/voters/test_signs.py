@@ -272,7 +272,7 @@ def after_a_crash():
     return story
 
 
-def test_a_page_keeps_its_cause_until_the_member_has_caught_up():
+def test_the_record_of_a_page_keeps_its_cause_until_the_member_has_caught_up():
     story = after_a_crash()
     assert returns(story, 50, ahead=99_000, log=lambda second: 14 if second < 40 else 99_000 + second) == [
         "refused",
@@ -280,7 +280,8 @@ def test_a_page_keeps_its_cause_until_the_member_has_caught_up():
     ]
     page = story.health.published.series["quorum_at_risk", ""]
     assert page.has_ended
-    assert page.problem.title.startswith("n3 is down.")
+    assert page.problem.summary.startswith("n3 is down.")
+    assert page.problem.title.startswith("n3 is probably installing a snapshot.")
 
 
 @examples(
