@@ -2,6 +2,7 @@
 
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from functools import partial
 
 import pytest
 import requests
@@ -42,17 +43,15 @@ def test_a_problem_that_no_test_causes_is_compared_if_both_versions_have_it():
 
 def compare(moment, releases, present):
     """Return a line for each difference that lasts."""
-    left = dict.fromkeys(releases, ())
+    left = {}
 
-    def same():
-        for name in list(left):
-            left[name] = missing(releases[name], present)
-            if not left[name]:
-                del left[name]
-        return not left
+    def same(name):
+        left[name] = missing(releases[name], present)
+        return not left[name]
 
-    with suppress(DemoError):
-        until("no difference", same, SETTLE)
+    for name in releases:
+        with suppress(DemoError):
+            until("no difference", partial(same, name), SETTLE)
     return [f"{moment}, {name}: {each}" for name, lines in left.items() for each in lines]
 
 
@@ -98,6 +97,9 @@ def raise_and_clear_a_check(versions, cluster):
     until("its ticket", lambda: all(each in "\n".join(versions[-1].series()) for each in tickets), PATIENCE)
     cluster.nodes["n3"].restart()
     until_all(versions, "n1 raft_health_check{check=peer_offline,peer=n3} 0", *all_online(cluster))
+    # It has lost its log, and the leader waits for up to 10 s until it sends entries again.
+    for version in (each for each in versions if each.package.name != "d4fa789"):
+        until("n3 has caught up", lambda v=version: v.run("health", "--url", v.url)[0] == 0, PATIENCE)
 
 
 def test_a_program_for_a_release_works_with_this_version(released, home):
