@@ -177,8 +177,8 @@ class SimulatedProber(Prober[float]):
         super().__init__(way[1], (way[1], 7000), TIMING, lambda result: take(result, task.time))
         self.clock, self._world, self._way = task, world, way
 
-    async def _open(self) -> _Channel:
-        opened = self._world.connect(*self._way, Service.RAFT, self.clock.time, TIMING.timeout)
+    async def _open(self, timing: Timing) -> _Channel:
+        opened = self._world.connect(*self._way, Service.RAFT, self.clock.time, timing.timeout)
         await self.clock.wait(opened.at, timer=not (opened.open or opened.refused))
         if not opened.open:
             raise ConnectionRefusedError if opened.refused else TimeoutError

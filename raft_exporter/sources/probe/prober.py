@@ -106,7 +106,7 @@ class Prober(ABC, Generic[R]):
                 await self._connection.close(patience=self.timing.timeout)
 
     @abstractmethod
-    async def _open(self) -> Channel[R]:
+    async def _open(self, timing: Timing) -> Channel[R]:
         """Open a new connection. OSError if that fails."""
 
     @abstractmethod
@@ -155,14 +155,17 @@ class Prober(ABC, Generic[R]):
         return self.lacks_tls or (is_recent and self._unanswered >= _LOGGED_AFTER and not self._ever_answered)
 
     async def _connect(self) -> Channel[R] | None:
+        began = self.clock.now()
         try:
-            self._connection = await self._open()
+            self._connection = await self._open(self._schedule.for_connect(self.timing))
         except OSError as error:
             outcome = outcome_of(error)
             sign = Sign.UNRESOLVED if isinstance(error, socket.gaierror) else None
             self._report(outcome, host_age=0.0 if outcome is Outcome.REFUSED else None, sign=sign)
             self._unanswered = 0
             return None
+        finally:
+            self._schedule.add_connect(self.clock.now() - began, self.timing)
         if ip := self._connection.ip:
             self._ip, self._has_new_ip = ip, self._ip not in {"", ip}
         return self._connection

@@ -151,9 +151,9 @@ class RaftProber(Prober[Reply]):
         self.is_ignored = False
         """The main loop of the member works, but the open request has no answer."""
 
-    async def _open(self) -> RaftConnection:
+    async def _open(self, timing: Timing) -> RaftConnection:
         self._opened_at = time.monotonic()
-        return await RaftConnection.open(*self.address, self.timing, self._protocol)
+        return await RaftConnection.open(*self.address, timing, self._protocol)
 
     def _knock(self, connection: Channel[Reply]) -> None:
         if self.only_touches and isinstance(connection, Connection):

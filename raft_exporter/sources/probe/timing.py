@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Outcome
 from raft_exporter.sources.member_tasks import MAX_INTERVALS, next_turn
@@ -13,6 +14,10 @@ _GONE_FOR: Final = 4
 """After so many intervals (2 T), a failed member that answers again counts as returned."""
 _RETURN_TAKES: Final = 8
 """For so many intervals (4 T), it is then probed more often."""
+_SLOW_CONNECTS: Final = 4
+"""After so many slow attempts to connect, the link may be slow. Fewer can be lost packets."""
+_SLOWEST_LINK: Final = 1.0
+"""Seconds for a round trip."""
 
 
 class Timing(Struct, frozen=True):
@@ -53,7 +58,7 @@ class Schedule:
     """Decides when to probe a member again, from the outcomes so far."""
 
     def __init__(self) -> None:
-        self._refusals = self._bad_answers = 0
+        self._refusals = self._bad_answers = self._slow_connects = 0
         self._failing_since: float | None = None
         self._returned_at = float("-inf")
 
@@ -67,6 +72,16 @@ class Schedule:
             if now - self._failing_since >= _GONE_FOR * timing.interval:
                 self._returned_at = now
             self._failing_since = None
+
+    def add_connect(self, seconds: float, timing: Timing) -> None:
+        """Use the time that an attempt to connect has taken, with or without success."""
+        self._slow_connects = self._slow_connects + 1 if seconds > timing.timeout / 2 else 0
+
+    def for_connect(self, timing: Timing) -> Timing:
+        """Return the timing of the next attempt to connect. A slow link must not look like a firewall."""
+        if self._slow_connects < _SLOW_CONNECTS or timing.timeout >= _SLOWEST_LINK:
+            return timing
+        return replace(timing, timeout=min(2 * timing.timeout, _SLOWEST_LINK))
 
     def due(self, began: float, now: float, timing: Timing) -> float:
         """Return when to begin the next probe. The last one began at ``began``."""

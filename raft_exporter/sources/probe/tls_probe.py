@@ -94,8 +94,8 @@ class TlsProber(Prober[TlsAlert]):
 
     kind = ProbeKind.TLS
 
-    async def _open(self) -> HelloConnection:
-        return await HelloConnection.open(*self.address, self.timing)
+    async def _open(self, timing: Timing) -> HelloConnection:
+        return await HelloConnection.open(*self.address, timing)
 
     async def _evaluate(self, reply: TlsAlert) -> None:
         await self._disconnect()

@@ -48,3 +48,20 @@ def test_the_default_interval_is_half_of_the_heartbeat_timeout():
     assert Timing.of(1.0, 60.0, 90.0) == Timing(interval=1 / 1.2, timeout=1.0, retry=0.27)
     assert Timing.of(1.0, None, None).dead_after == 4.0
     assert Timing.of(0.1, None, None).dead_after == 3.0
+
+
+@pytest.mark.parametrize(
+    ("unit", "attempts", "timeout"),
+    [
+        pytest.param(1.0, [0.5] * 3, 0.5, id="lost packets"),
+        pytest.param(1.0, [0.5] * 4, 1.0, id="the link may be slow"),
+        pytest.param(1.0, [0.5] * 4 + [0.6], 1.0, id="it is slow"),
+        pytest.param(1.0, [0.5] * 4 + [0.001], 0.5, id="it is fast again"),
+        pytest.param(5.0, [2.5] * 4, 2.5, id="the timeout is long enough"),
+    ],
+)
+def test_a_slow_link_gets_more_time_to_connect(schedule, unit, attempts, timeout):
+    timing = Timing.of(unit, None, None)
+    for seconds in attempts:
+        schedule.add_connect(seconds, timing)
+    assert schedule.for_connect(timing).timeout == timeout
