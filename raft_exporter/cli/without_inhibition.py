@@ -11,13 +11,12 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from raft_exporter.health.alerts.repair import PAGE_RANGE
-from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.checks import CHECK_OF_ALERT
 from raft_exporter.health.problems.covers import COVERS, Cover, Reach
 
 _NO_PART: Final = 'raft_part_of=""'
 
-_CHECK_OF: Final = {check.alert: check.name for check in CHECKS}
-_KNOWN_TO_SIDECARS: Final = _CHECK_OF.keys() - {"RaftWritesUnknown", "RaftNodeIsolated"}
+_KNOWN_TO_SIDECARS: Final = CHECK_OF_ALERT.keys() - {"RaftWritesUnknown", "RaftNodeIsolated"}
 """A sidecar that reports one of those two does not know what the others report."""
 _SUSPICIONS: Final = {"RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown"}
 """The weight of these problems does not show whether their alert fires."""
@@ -32,9 +31,9 @@ def _needs_prometheus(row: Cover, hidden: str) -> bool:
 def _source(row: Cover) -> str:
     """Prefer the problem to its alert: that can be hidden too, and some engines do not store ALERTS."""
     matcher = row.source_matcher.replace(" ", "")
-    if row.alert in _SUSPICIONS or row.alert not in _CHECK_OF:
+    if row.alert in _SUSPICIONS or row.alert not in CHECK_OF_ALERT:
         return f'ALERTS{{alertname="{row.alert}", alertstate="firing"{matcher and f", {matcher}"}}}'
-    check = f'raft_check="{_CHECK_OF[row.alert]}"'
+    check = f'raft_check="{CHECK_OF_ALERT[row.alert]}"'
     if matcher:  # the last sample of a dead sidecar must not hide a new page
         return f"raft_cluster_alert{{{check}, raft_{matcher}}} >= 2"
     return f"last_over_time(raft_cluster_alert{{{check}}}[{PAGE_RANGE}s]) >= 2"

@@ -13,9 +13,10 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.absences import Absences
 from raft_exporter.health.alerts.notifications import Notices, loss_by_isolation, notices_of
-from raft_exporter.health.alerts.prometheus_series import Published, Witness, witness_of
+from raft_exporter.health.alerts.prometheus_series import Published
 from raft_exporter.health.alerts.repair import Repairs
 from raft_exporter.health.alerts.status import HealthStatus, status_of
+from raft_exporter.health.alerts.witness import Witness, witness_of
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.checks.check import CheckInput, HealthCheck, Need
 from raft_exporter.health.checks.members import COMMIT_STALLED, PEER_UNREACHABLE, REPLICATION_STALLED

@@ -9,7 +9,8 @@ from typing import Final
 
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.alerts.prometheus_series import AlertSeries, Witness
+from raft_exporter.health.alerts.prometheus_series import AlertSeries
+from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
 from raft_exporter.health.pipeline import HealthChecks

@@ -9,7 +9,7 @@ import yaml
 
 from lab.monitoring import ADDED_LABEL, with_added_label
 from raft_exporter import __version__
-from raft_exporter.health.alerts.prometheus_series import Witness
+from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.runtime.packaged_files import ALERT_FILE, rule_texts

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_exporter.health.alerts.prometheus_series import Witness
+from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from tests.rules.scenario import WITHOUT_DETAILS, Scenario, other, sidecar_down

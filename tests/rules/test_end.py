@@ -6,7 +6,7 @@ import pytest
 
 from lab.delivery.exports import Scrape, Series, Texts
 from lab.delivery.rules import Prometheus
-from raft_exporter.health.alerts.prometheus_series import Witness
+from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks.check import Severity
 from tests.rules.scenario import Scenario, other
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_exporter.health.alerts.prometheus_series import Witness
+from raft_exporter.health.alerts.witness import Witness
 from tests.cli.commands import printed
 from tests.rules.scenario import Scenario, sidecar_down
 

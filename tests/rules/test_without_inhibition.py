@@ -12,7 +12,7 @@ from lab.monitoring import MINIMAL_ROUTES
 from lab.programs import find
 from raft_exporter.cli.site_rules import RuleEngine
 from raft_exporter.cli.without_inhibition import EXCEPTIONS, need_inhibition
-from raft_exporter.health.alerts.prometheus_series import Witness
+from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.problems.covers import COVERS
 from raft_exporter.health.problems.inhibition import is_covered

@@ -50,6 +50,7 @@ CHECKS: Final = (
 """The most important check comes first."""
 
 BY_NAME: Final = {check.name: check for check in CHECKS}
+CHECK_OF_ALERT: Final = {check.alert: check.name for check in CHECKS}
 
 ABOUT_WRITES: Final = frozenset(check.name for check in CHECKS if check.affects_writes)
 """The names of the checks during which writes fail, or may fail."""

@@ -131,6 +131,9 @@ def can_tell(seen: CheckInput, finding: Finding) -> bool:
 
 def _failed_connections(seen: CheckInput) -> Iterator[Finding]:
     state = seen.state
+    if any(participation.may_be_blocked_here(seen.known, member) for member in seen.failing.values()):
+        yield _one_way(seen, seen.leader.id or "")
+        return
     for peer, member in state.members.items():
         # Its heartbeats arrive. But a follower forwards writes to the Raft port of its leader.
         known = member.evidence

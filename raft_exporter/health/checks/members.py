@@ -36,6 +36,7 @@ from raft_exporter.health.history.log_lag import CATCH_UP_TIME, CAUGHT_UP, has_a
 from raft_exporter.health.history.trends import CHURN
 from raft_exporter.health.inputs.durations import in_words
 from raft_exporter.health.voters.following import following
+from raft_exporter.health.voters.participation import may_be_blocked_here
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence, is_rolling_restart
 
 _BEHIND: Final = 15.0
@@ -56,7 +57,7 @@ def _in_state(seen: CheckInput, states: Collection[State]) -> Iterator[Finding]:
     """Yield the members in one of these states, with the reason."""
     for peer, member in seen.failing.items():
         detected = member.detected
-        if detected.state not in states or seen.is_refuted(peer):
+        if detected.state not in states or seen.is_refuted(peer) or may_be_blocked_here(seen.known, member):
             continue
         cause = None
         if causes.may_lead(seen, peer):

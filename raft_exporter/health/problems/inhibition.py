@@ -5,19 +5,18 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Sequence
 from typing import Final
 
-from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.checks import CHECK_OF_ALERT
 from raft_exporter.health.checks.check import Key
 from raft_exporter.health.problems.covers import COVERS, Cover, Reach
 
 _BROKEN_LINK: Final = "peer_unreachable"
 """Both ends of a broken link have this problem."""
 
-_CHECK_OF: Final = {check.alert: check.name for check in CHECKS}
 _ROWS: Final = {
-    (_CHECK_OF[hidden], _CHECK_OF[row.alert]): row
+    (CHECK_OF_ALERT[hidden], CHECK_OF_ALERT[row.alert]): row
     for row in COVERS
     for hidden in row.hides
-    if {row.alert, hidden} <= _CHECK_OF.keys() and not (row.source_matcher or row.target_matcher)
+    if {row.alert, hidden} <= CHECK_OF_ALERT.keys() and not (row.source_matcher or row.target_matcher)
 }
 COVERED: Final = frozenset(hidden for hidden, _ in _ROWS)
 COVERING: Final = frozenset(cover for _, cover in _ROWS)

@@ -20,13 +20,12 @@ from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.ledger import Ledger
 from raft_exporter.health.verdict.vote import Vote
 from raft_exporter.health.voters.failure_tolerance import Quorum, quorum_of
-from raft_exporter.health.voters.standing import Standing, Voter
+from raft_exporter.health.voters.standing import UNPROVEN, Standing, Voter
 from raft_exporter.health.voters.voter_input import VoterInput
 
 QUORUM_IS_LOST: Final = "The quorum is lost."
 
 _NO_LEADER: Final = NO_LEADER.name, ""
-_UNPROVEN: Final = Voter(Standing.UNKNOWN, "may be down, or cut off from this node")
 
 
 class Verdict(Struct, frozen=True, kw_only=True):
@@ -136,7 +135,7 @@ def _is_alone(vote: Vote, agreed: Iterable[Problem]) -> bool:
 
 def _without_unproven_losses(vote: Vote, voters: Mapping[str, Voter]) -> dict[str, Voter]:
     return {
-        peer: _UNPROVEN if voter.standing is Standing.LOST and not vote.is_down(peer) else voter
+        peer: UNPROVEN if voter.standing is Standing.LOST and not vote.is_down(peer) else voter
         for peer, voter in voters.items()
     }
 

@@ -172,7 +172,9 @@ class Vote:
         failing = self.failing | self._without_leader(without_quorum)
         for key in failing.keys() | pending.keys():
             sidecars = failing.get(key, set())
-            problem = own.get(key) or self._reported(key, sidecars, voters)
+            problem = own.get(key)
+            if problem is None or self._has_other_cause(problem, sidecars):
+                problem = self._reported(key, sidecars, voters)
             awaits_proof = problem.check.means_no_majority and pending[key] and not self.proves(sidecars)
             sees_worse = without_quorum if problem.check is QUORUM_AT_RISK else set()
             if self._is_agreed(problem, sidecars, sees_worse) and not awaits_proof:
@@ -264,12 +266,22 @@ class Vote:
         counts = Counter(peer for named in lists for peer in {*named} & self._state.expected)
         return tuple(sorted(peer for peer, count in counts.items() if is_most(count, len(lists))))
 
+    def _has_other_cause(self, own: Problem, sidecars: set[str]) -> bool:
+        """Return whether a problem that is only pending here fires at these sidecars for another reason."""
+        if not own.check.needs_one_sidecar or own.cause is None or self._state.node.id in sidecars:
+            return False
+        named = self._causes(own.key, sidecars)
+        return bool(named) and own.cause.name not in named
+
+    def _causes(self, key: Key, sidecars: set[str]) -> Counter[str]:
+        return Counter(
+            row[2] for reporter in sidecars for row in self.recent[reporter].report.causes if row[:2] == key
+        )
+
     def _reported(self, key: Key, sidecars: set[str], voters: Mapping[str, Voter]) -> Problem:
         """Return a problem that only other sidecars have, with the cause that most of them name."""
         check, peer = BY_NAME[key[0]], key[1]
-        named = Counter(
-            row[2] for reporter in sidecars for row in self.recent[reporter].report.causes if row[:2] == key
-        )
+        named = self._causes(key, sidecars)
         causes = (cause for cause in check.causes if named[cause.name])
         members = self._missing(check, voters) if check.subject is Subject.CLUSTER else [peer]
         cause = max(causes, key=lambda cause: named[cause.name], default=None)

@@ -6,6 +6,7 @@ from collections.abc import Collection, Set
 from typing import TypeAlias
 
 from raft_exporter.cluster.reports import ReceivedReport
+from raft_exporter.health.voters.participation import may_be_blocked_here
 from raft_exporter.health.voters.voter_input import VoterInput
 
 Ends: TypeAlias = frozenset[str]
@@ -60,6 +61,8 @@ def failed_connections(known: VoterInput) -> dict[str, dict[str, float | None]]:
     others = {peer: member for peer, member in known.members.items() if member is not known.own}
     if not all(member.never_connected for member in others.values()):
         found[known.own_id or ""] = {
-            peer: member.unconnected_for(known.thresholds, known.now) for peer, member in others.items()
+            peer: member.unconnected_for(known.thresholds, known.now)
+            for peer, member in others.items()
+            if not may_be_blocked_here(known, member)
         }
     return found

@@ -87,6 +87,20 @@ def is_behind_firewall(known: VoterInput, member: Member) -> bool:
     return contact is None or not contact.unanswered
 
 
+def may_be_blocked_here(known: VoterInput, member: Member) -> bool:
+    """Return whether a firewall of this host can explain a failed member, and no report can tell.
+
+    The connections to the leader began to fail at the same moment, although its heartbeats still arrive.
+    """
+    leader = known.members.get(known.leader.id or "")
+    if leader is None or known.credible or member is leader or known.own in (leader, member):
+        return False
+    to_leader, to_member = (each.unconnected_for(known.thresholds, known.now) for each in (leader, member))
+    if to_leader is None or to_member is None or abs(to_leader - to_member) >= known.thresholds.suspect_after:
+        return False
+    return leader.detected.state in {State.ONLINE, State.RECOVERING}
+
+
 def _are_members_confirmed(known: VoterInput) -> bool:
     """Return whether the voters are those of a Raft configuration: of this node, or in a report."""
     voters = {member.server.id for member in known.members.voters}

@@ -82,6 +82,7 @@ class MemberFaults(Struct, frozen=True):
 
 _COUNTS: Final = Voter(Standing.COUNTS, takes_part=True)
 UNKNOWN_LOG: Final = Voter(Standing.UNKNOWN, "has a log that the sidecar can't see", takes_part=True)
+UNPROVEN: Final = Voter(Standing.UNKNOWN, "may be down, or cut off from this node")
 _UNREACHABLE: Final = Voter(Standing.AT_RISK, "works, but this node can't connect to it", takes_part=True)
 _NOT_FOLLOWING: Final = Voter(Standing.AT_RISK, "has no contact with the leader", Absence.NOT_FOLLOWING)
 _NOT_CAUGHT_UP: Final = "is back, but has not caught up yet"
@@ -181,6 +182,8 @@ def _unless_refuted(failure: Voter, known: VoterInput, member: Member, log: LogH
     """Progress beats inference: a voter that takes part is not lost, whatever refusals or free space say."""
     if participation.is_behind_firewall(known, member) or participation.sends_entries(known, member):
         return _UNREACHABLE
+    if participation.may_be_blocked_here(known, member):
+        return UNPROVEN
     if not participation.stores_entries(member, log, known.now):
         may_confirm = participation.may_take_part(known, member)
         return replace(failure, standing=Standing.AT_RISK) if may_confirm else failure

@@ -5,7 +5,8 @@ from itertools import permutations
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.health.alerts.prometheus_series import Published, Witness
+from raft_exporter.health.alerts.prometheus_series import Published
+from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Phase
 from tests.cluster.story import N2, N3, Configuration, Story, greeted, unanswered, unreachable

@@ -221,6 +221,39 @@ def test_one_follower_that_can_not_forward_is_a_ticket():
     assert {each.writes for each in sidecars.run(10).verdicts()} == {None}, "n2 may fail too"
 
 
+@pytest.mark.parametrize(
+    ("result", "size", "ticket"),
+    [
+        (refused, 3, "peer_unreachable n1"),
+        (refused, 5, "peer_unreachable n1"),
+        (unreachable, 3, "peer_unreachable n1"),
+        (unreachable, 5, "node_isolated n2"),
+    ],
+)
+def test_a_follower_that_can_open_no_connection_calls_no_other_member_down(result, size, ticket):
+    sidecars = Sidecars(size)
+    sidecars.block("n2", result, ways=["out"], reports=True)
+    assert {answer[2:] for answer in sidecars.run(40).answers()} == {(ticket,)}
+    assert size == 5 or sidecars.released() <= {"n2"}
+
+
+def test_a_member_that_died_before_such_a_firewall_stays_down():
+    sidecars = Sidecars()
+    sidecars.dead = {"n3"}
+    sidecars.run(5).block("n2", ways=["out"], reports=True)
+    assert ("peer_offline", "n3") in {each.key for each in sidecars.run(30)["n2"].verdict().problems}
+
+
+def test_the_cause_that_has_fired_beats_one_that_is_still_pending():
+    sidecars = Sidecars()
+    failing = ServerOpinion(cannot_forward=True, requests_fail=True)
+    sidecars.evidence |= {"n2": [replace(failing, failed_in_gossip=("n1",))], "n3": [failing]}
+    sidecars.run(15)
+    assert {alert(sidecars, node, "leader_unresponsive").cause.name for node in sidecars.stories} == {
+        "gossip"
+    }
+
+
 def test_sidecars_that_could_never_connect_prove_nothing_about_forwarding(story):
     story.run(70.0, status(), probe("n1"), unreachable("n2"), probe("n3"))
     assert "leader_unresponsive n2" not in story.names()
