@@ -1,5 +1,9 @@
 """The sidecar of a server."""
 
+import os
+import signal
+from contextlib import contextmanager
+
 import requests
 import yaml
 from msgspec.structs import asdict
@@ -37,6 +41,22 @@ class Sidecar(Process):
         if not server.on_host:
             flags += ["--listen", f"{server.host}:{SIDECAR_PORT}"]
         return cls(server, program, flags)
+
+    @contextmanager
+    def expecting(self, voters):
+        """Accept a smaller cluster, as the docs say."""
+        usual = self.config.read_text()
+        config = yaml.safe_load(usual)
+        config["cluster"]["expected_voters"] = voters
+        self._reload(yaml.safe_dump(config))
+        try:
+            yield
+        finally:
+            self._reload(usual)
+
+    def _reload(self, text):
+        self.config.write_text(text)
+        os.kill(self.pid, signal.SIGHUP)
 
     def view(self):
         """Return the cluster state, None if the sidecar does not answer."""

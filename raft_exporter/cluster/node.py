@@ -177,6 +177,8 @@ class Node:
 
     def set_leader(self, leader_id: str, address: str, at: float, term: int | None = None) -> bool:
         """Set the leader, with an empty id for none, and return whether it changed."""
+        if leader_id and address and self._last_leader_id == address:
+            self._last_leader_id = leader_id  # its address has stood for its unknown id
         self.leader_address = address
         self.leader_reported_at = max(self.leader_reported_at, at)
         if leader_id and leader_id != self._last_leader_id:

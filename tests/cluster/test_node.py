@@ -45,6 +45,10 @@ LOST = LeaderChanged(leader_id="", leader_address="")
     {
         "same leader, same term": ([LOST, status()], 0),
         "same leader, reported without a term": ([LOST, LeaderChanged("n2", ""), status()], 0),
+        "a new leader, at first known by its address": (
+            [LeaderChanged("new:7000", "new:7000"), LeaderChanged("n3", "new:7000")],
+            1,
+        ),
         "same leader, new term": ([LOST, status(term=4)], 1),
         "same leader, new term, contact never lost": ([status(term=4)], 1),
         "new leader": ([status(leader="n3", term=4)], 1),

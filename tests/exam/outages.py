@@ -287,16 +287,23 @@ def voters_leave(exam):
 
 
 def address_changes(exam):
-    """The only server restarts with another address. Its configuration keeps the old one."""
+    """The only server stops, and returns with another address. Its configuration keeps the old one."""
     server = shrink_to_one(exam)
-    with outage(exam, f"{server.name} gets another Raft port", "new address.*old address", server) as named:
-        for changed in (server.other_raft_port, {}):
+    sidecar, what = exam.cluster.sidecars[server.id], f"{server.name} starts with another Raft port"
+    with sidecar.expecting(voters=1):
+        require("the sidecar knows one member", lambda: len((sidecar.view() or {}).get("members", ())) == 1)
+        with exam.away(server):
             server.kill()
-            server.changed = changed
+            began = time.time()
+            _expect_cause(exam, "quorum is lost", began, lambda: judge.new_notifications(exam.history, began))
+        with outage(exam, what, "new address.*old address", server) as named:
+            server.changed = server.other_raft_port
             server.start()
-            if changed:
-                named()
-    exam.add_servers(exam.cluster.variant.voters - 1)
+            named()
+            server.kill()
+            server.changed = {}
+            server.start()
+        exam.add_servers(exam.cluster.variant.voters - 1)
 
 
 def member_moves(exam, *, at_once=False):

@@ -107,7 +107,7 @@ def judge(
     leader = None if alone or is_denied else vote.leader
     suspected = _suspected(vote, findings, alone=alone)
     has_leader = None if alone else _has_leader(state, leader, proven.values(), now)
-    is_led = has_leader and not _is_back_as_follower(state, vote)
+    is_led = has_leader and not (_is_back_as_follower(state, vote) or _may_not_be_active(vote, voters))
     writes = _writes(vote, voters, quorum, [*proven.values()], has_leader=is_led)
     return Verdict(
         leader=leader,
@@ -196,6 +196,18 @@ def _is_back_as_follower(state: ClusterState, vote: Vote) -> bool:
     """
     is_back = state.node.id not in vote.cannot_connect(vote.leader or "")
     return is_back and may_have_restarted(state, vote.leader, vote.now)
+
+
+def _may_not_be_active(vote: Vote, voters: Mapping[str, Voter]) -> bool:
+    """Return whether the leader's API is silent after a failover, and no check has explained that yet.
+
+    Beside a frozen predecessor, OpenBao can need 15 s from its election to the first write.
+    """
+    received = vote.credible.get(vote.leader or "")
+    if received is None or not received.report.api_down:
+        return False
+    is_explained = any(peer == vote.leader for _, peer in received.report.checks)
+    return not is_explained and any(voter.absence for voter in voters.values())
 
 
 def _writes(

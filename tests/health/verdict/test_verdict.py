@@ -254,6 +254,15 @@ def test_the_cause_that_has_fired_beats_one_that_is_still_pending():
     }
 
 
+@pytest.mark.parametrize(("api_answers", "writes"), [(True, True), (False, None)])
+def test_a_new_leader_whose_api_is_silent_proves_no_writes(api_answers, writes):
+    sidecars = Sidecars()
+    sidecars.frozen, sidecars.leader = {"n1"}, "n2"
+    sidecars.status["n2"] = {} if api_answers else None
+    sidecars["n2"].table.inputs.up["node"] = api_answers
+    assert {each.writes for each in sidecars.run(12).verdicts()} == {writes}
+
+
 def test_sidecars_that_could_never_connect_prove_nothing_about_forwarding(story):
     story.run(70.0, status(), probe("n1"), unreachable("n2"), probe("n3"))
     assert "leader_unresponsive n2" not in story.names()
