@@ -38,9 +38,9 @@ def doctor(sidecars: SidecarChoice, *, no_log: bool, unit: str | None) -> None:
     """Diagnose a running sidecar.
 
     Shows first what to fix, then what you can add, then all other checks: the data sources, the token's
-    permissions, the members' Raft ports and sidecars, the clocks and the database. The problems of the
-    cluster follow. If the server on this host is in trouble, the end of its log comes last. That needs the
-    right to read the journal. The exit code is 1 if a check fails.
+    permissions, the members' Raft ports and sidecars, the network, the clocks and the database. The problems
+    of the cluster follow. If the server on this host is in trouble, the end of its log comes last. That needs
+    the right to read the journal. The exit code is 1 if a check fails.
     """
     client = sidecars.one()
     checkup = client.checkup()
@@ -55,6 +55,8 @@ def doctor(sidecars: SidecarChoice, *, no_log: bool, unit: str | None) -> None:
         terminal.print(checks_table(failed))
     else:
         terminal.show(Styled("The sidecar works. No check fails.", "bold"))
+    if checkup.network:
+        terminal.show(Styled(checkup.network, "bold yellow"))
     for title, section in (("Optional:", optional), ("Other checks:", passed + notes)):
         if section:
             terminal.show("", Styled(title, "bold"))

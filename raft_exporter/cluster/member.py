@@ -22,6 +22,7 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.facts import MemberEvidence, probe_unanswered
 from raft_exporter.cluster.histogram import Histogram
+from raft_exporter.cluster.recent_probes import RecentProbes
 from raft_exporter.cluster.reports import ReportSummary
 from raft_exporter.cluster.rules import detect
 from raft_exporter.cluster.saved_state import RememberedMember
@@ -83,6 +84,7 @@ class ProbeRecord(Struct):
     total: int = 0
     failures: Counter[Outcome] = field(default_factory=Counter)
     durations: Histogram = field(default_factory=Histogram)
+    recent: RecentProbes = field(default_factory=RecentProbes)
 
 
 class Member:
@@ -334,6 +336,7 @@ class Member:
         at = now - result.age
         record = self.probes[result.kind]
         record.total += 1
+        record.recent.add(result.round_trip, now)
         if result.round_trip is not None:
             record.durations.observe(result.round_trip)
         if result.outcome is not Outcome.OK:

@@ -144,3 +144,5 @@ class Checkup(Struct, frozen=True, omit_defaults=True):
 
     checks: tuple[Check, ...]
     troubled: TroubledServer | None = None
+    network: str = ""
+    """One sentence if members answer far more slowly than usual."""

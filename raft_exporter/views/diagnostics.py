@@ -33,6 +33,7 @@ from raft_exporter.sources.node_api.adapter import NO_SETTING, OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of
 from raft_exporter.views.api_responses import NOT_USED, Check, Checkup, TroubledServer
 from raft_exporter.views.cluster_view import setting_for
+from raft_exporter.views.network import network_checks, network_warning
 from raft_exporter.views.wording import duration
 
 _MAX_LAG = 0.5
@@ -119,10 +120,12 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
             *_certificates(around),
             _source("telemetry", state, around),
             *_members(state, around, now),
+            *network_checks(state, now),
             *_missing_sources(state, around, now, api_fails=api_fails),
             *_sidecar(around),
         ),
         around.server if _needs_log(state, around, now) else None,
+        network_warning(state, now),
     )
 
 

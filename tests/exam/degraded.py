@@ -1,10 +1,11 @@
-"""Faults of servers that keep running. Each must raise its health check."""
+"""Faults of servers that keep running. A health check or ``doctor`` must show each."""
 
 import time
+from functools import partial
 
-from lab.faults import failing_snapshots, raft_ports_cut, slow_entries
+from lab.faults import failing_snapshots, firewall, raft_ports_cut, slow_entries
 from lab.timeline import Span
-from lab.waiting import require
+from lab.waiting import require, within
 from lab.writer import importing
 from tests.exam import faults
 from tests.exam.outages import outage
@@ -84,3 +85,22 @@ def endless_statement(exam):
         leader.status("POST", "/db/execute", timeout=1, json=[f"CREATE TABLE endless AS {endless}"])
         _raises(exam, "an SQL statement never ends", "leader_unresponsive", leader, 30)
     raise UnrecoveredError
+
+
+def host_loses_packets(exam):
+    """Raft may survive that without a problem, so ``doctor`` must show it on both sides."""
+    leader, follower = exam.cluster.leader(), exam.follower()
+    loss = "-m statistic --mode random --probability 0.3 -j DROP"
+    rules = [f"INPUT -s {other.host} {loss}" for other in exam.cluster.followers()]
+    exam.say(f"the leader {leader.name} loses 30 % of the packets from the other servers")
+    with exam.away(*exam.cluster.servers), firewall(exam.cluster, leader, *rules):
+        for server, words in (
+            (leader, "check this host for packet loss"),
+            (follower, "check there for packet loss"),
+        ):
+            if not within(120, partial(_doctor_says, exam, server, words), interval=10):
+                exam.complain(f"doctor on {server.name} does not say: {words}")
+
+
+def _doctor_says(exam, server, words):
+    return words in exam.command(server, "doctor", "--no-log").stdout

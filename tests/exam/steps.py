@@ -213,6 +213,7 @@ STEPS = {
     "links-slow-down": Kind(repairs.links_slow_down, stops=3, needs="has_short_lease"),
     "voters-return-in-turn": Kind(repairs.voters_return_in_turn, needs="five_or_more keeps_dead_servers"),
     "pods-unsealed-in-turn": Kind(repairs.pods_unsealed_in_turn, needs="has_seal unseal_keys three_voters"),
+    "host-loses-packets": Kind(degraded.host_loses_packets),
 }
 BASIC = (
     *(
