@@ -41,11 +41,12 @@ class _Bundle(Struct, frozen=True):
 @click.option(
     "--last", "seconds", type=Duration(), default="24h", show_default=True, help="Only this period."
 )
-def report(file: Path, seconds: float) -> None:
+@click.option("--all-events", is_flag=True, help="List each event, with the sidecars that reported it.")
+def report(file: Path, seconds: float, *, all_events: bool) -> None:
     """Write the timeline of an incident as Markdown.
 
     FILE is a bundle. The report begins with the time in which writes were blocked, the time in which that is
-    unknown, and each incident with its cause. It then lists what to do, all problems, and all events.
+    unknown, and each incident with its cause. It then lists what to do, all problems, and a timeline.
 
     Limits: the files events.json, cluster.json and writes.json can have 64 MiB each and 256 MiB together. The
     whole bundle can have 10,000 files and 4 GiB after unpacking.
@@ -57,7 +58,9 @@ def report(file: Path, seconds: float) -> None:
         until = max([bundle.written_at, *(each[-1].at for each in events.values() if each)])
         writes = [period for sidecar in bundle.sidecars for period in sidecar.writes.periods]
         measured = [period for sidecar in bundle.sidecars for period in sidecar.writes.measured]
-        text = incident.report(events, health, until - seconds, until, writes, measured=measured)
+        text = incident.report(
+            events, health, until - seconds, until, writes, measured=measured, all_events=all_events
+        )
         if gaps := [f"- {incident.escaped(each)}\n" for each in _gaps(bundle, until - seconds)]:
             text += f"\n## Not in this report\n\n{''.join(gaps)}"
     except MemoryError as error:

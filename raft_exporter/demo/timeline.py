@@ -54,7 +54,7 @@ def from_sidecar(node: str, events: Iterable[Event]) -> Iterator[Notice]:
     for event in events:
         if event.kind is EntryKind.STATE:
             text = f"{event.peer} is {event.after} ({event.reason}), was {event.before}"
-            yield Notice(event.at, f"sidecar of {node}", event.text if event.leads else text)
+            yield Notice(event.at, f"sidecar of {node}", event.text if event.leads or event.sealed else text)
 
 
 def from_alertmanager(notifications: Iterable[Notification]) -> Iterator[Notice]:

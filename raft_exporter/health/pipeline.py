@@ -198,7 +198,7 @@ class HealthChecks:
         return [
             problem
             for key, problem in self.ledger.resolved.items()
-            if problem.has_notified and self.published.fires_until.get(key, NEVER) > now
+            if problem.notified_at is not None and self.published.fires_until.get(key, NEVER) > now
             if not problem.replaced_by and key not in self.ledger.pending_or_suspected
         ]
 

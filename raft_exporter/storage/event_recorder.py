@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Final
 
 from raft_exporter.cluster.leadership import leadership
-from raft_exporter.cluster.member import Transition
+from raft_exporter.cluster.member import Member, Transition
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
@@ -45,6 +45,7 @@ class EventRecorder:
         self._store = store
         self._leader: str | None = None
         self._leaderless_since: float | None = None
+        self._sealed: set[str] = set()
 
     def record(self, kind: EntryKind) -> None:
         """Record an event of this node: it started, is isolated, or is no longer isolated."""
@@ -60,21 +61,18 @@ class EventRecorder:
         member = state.members.get(leader.id or "")
         if member is not None and leader.id != self._leader:
             if self._leader is not None:
-                entry = self._entry(
-                    EntryKind.STATE,
-                    peer=leader.id,
-                    name=_unless_id(state.name_of(member.server.id), member.server.id),
-                    before=member.detected.state,
-                    after=member.detected.state,
-                    reason=member.detected.reason,
-                    before_for=max(now - member.detected.since, 0.0),
-                    leads=True,
-                    leaderless_for=None if since is None else now - since,
-                )
-                self._record([entry])
+                pause = None if since is None else now - since
+                self._record([self._of_member(state, member, now, leads=True, leaderless_for=pause)])
             self._leader, since = leader.id, None
         missing = leader.exists is False or (member is not None and member.detected.state in _FAILED)
         self._leaderless_since = (since or now) if missing and not state.isolated else None
+
+    def record_seals(self, state: ClusterState, now: float) -> None:
+        """Record each member that runs, but is sealed, once for each time that it is offline."""
+        offline = {peer for peer, member in state.members.items() if member.detected.state is State.OFFLINE}
+        new = sorted(peer for peer in offline - self._sealed if state.is_sealed(peer, now))
+        self._sealed = offline & {*self._sealed, *new}
+        self._record([self._of_member(state, state.members[peer], now, sealed=True) for peer in new])
 
     def raised(self, problems: Iterable[Problem]) -> None:
         """Record that problems of the verdict began."""
@@ -94,6 +92,7 @@ class EventRecorder:
                     problem,
                     before_for=max(problem.resolved_at - problem.since, 0.0),
                     replaced_by=problem.replaced_by or None,
+                    alerted_for=problem.alerted_for(problem.resolved_at),
                 )
                 for problem in ended
             ]
@@ -120,6 +119,20 @@ class EventRecorder:
             evidence=evidence_ages(evidence, now) if evidence else {},
         )
 
+    def _of_member(self, state: ClusterState, member: Member, now: float, **news: Any) -> Entry:
+        """Return news about a member whose state has not changed."""
+        peer, detected = member.server.id, member.detected
+        return self._entry(
+            EntryKind.STATE,
+            peer=peer,
+            name=_unless_id(state.name_of(peer), peer),
+            before=detected.state,
+            after=detected.state,
+            reason=detected.reason,
+            before_for=max(now - detected.since, 0.0),
+            **news,
+        )
+
     def _check(self, kind: EntryKind, problem: Problem, **fields: Any) -> Entry:
         return self._entry(
             kind,
@@ -136,10 +149,15 @@ class EventRecorder:
     def _record(self, entries: Sequence[Entry]) -> None:
         added = [self.log.add(entry) for entry in entries]
         for entry in added:
-            message = "new leader" if entry.leads else _MESSAGES[entry.kind]
-            event(_log, logging.INFO, message, exc_info=None, **_log_fields(entry))
+            event(_log, logging.INFO, _message(entry), exc_info=None, **_log_fields(entry))
         if added:
             self._store(added)
+
+
+def _message(entry: Entry) -> str:
+    if entry.leads:
+        return "new leader"
+    return "member is sealed" if entry.sealed else _MESSAGES[entry.kind]
 
 
 def _log_fields(entry: Entry) -> dict[str, object]:

@@ -79,6 +79,10 @@ class Entry(Struct, frozen=True, omit_defaults=True):
     """The health check that replaced a cleared one. The problem is not solved then."""
     blocks_writes: bool | None = None
     """The verdict whether a raised check blocks the writes. Null if too few sidecars have it."""
+    alerted_for: float | None = None
+    """How many seconds before its end a cleared check began to alert. Null if it did not."""
+    sealed: bool = False
+    """The member's server has begun to report that it is sealed. The kind is ``state``."""
 
 
 class EventLog:

@@ -220,6 +220,8 @@ class CheckView(Struct, frozen=True):
     """No sidecar can tell whether it has ended, so it still notifies."""
     notifies_in_seconds: float = 0.0
     """The rest of ``cluster.restart_time``. It notifies only if its members are not back by then."""
+    alerted_seconds: float | None = None
+    """The time since it began to alert. Null if it has not."""
 
 
 class BlindSpot(Struct, frozen=True):
@@ -369,6 +371,7 @@ def _health_view(
             text=problem.text,
             unverified=problem.phase is Phase.UNVERIFIED,
             notifies_in_seconds=problem.waits_for,
+            alerted_seconds=health.ledger.fired.get(problem.key, problem).alerted_for(now),
         )
 
     ending = (

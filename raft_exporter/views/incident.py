@@ -1,30 +1,27 @@
-"""The timeline of an incident, from the event logs of all sidecars, as Markdown."""
+"""The report of an incident, from the event logs of all sidecars, as Markdown."""
 
 from __future__ import annotations
 
 import re
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from operator import attrgetter
+from operator import attrgetter, itemgetter
 from typing import Final
-
-from msgspec import Struct
 
 from raft_exporter.health.checks import CHECKS, importance, past_summary
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.node import TEST_ALERT
-from raft_exporter.health.verdict.write_history import Impact, WritePeriod, impact, union
+from raft_exporter.health.verdict.write_history import MAX_GAP, Impact, WritePeriod, impact, union
 from raft_exporter.runtime.text import one_line
-from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import CheckView, HealthView
 from raft_exporter.views.earlier_events import blocked
-from raft_exporter.views.periods import Period, active
+from raft_exporter.views.periods import Period, active, merged
 from raft_exporter.views.problems import problem_texts
+from raft_exporter.views.timeline import SAME, Moment, changes, timeline
 from raft_exporter.views.wording import duration, local_time
 
-_SAME: Final = 15.0
-"""Seconds within which sidecars report the same event."""
+_CLOCK: Final = re.compile(r"\d\d:\d\d:\d\d")
 
 _SEVERITIES: Final[dict[str, str]] = {check.name: check.severity for check in CHECKS} | {
     TEST_ALERT.name: "test"
@@ -36,45 +33,6 @@ _SERIOUS: Final = {check.name for check in CHECKS if check.lowers_tolerance} | {
 _MARKUP: Final = re.compile(r"[\\`*~\[\]<&|]|(?<![^\W_])_|_(?![^\W_])")
 """What Markdown does not show as text. An underscore inside a word is text."""
 
-_CHECKS: Final = {EntryKind.CHECK_RAISED, EntryKind.CHECK_CLEARED}
-
-
-class Moment(Struct):
-    """An event, and the time at which each sidecar reported it."""
-
-    event: Event
-    reported: dict[str, float]
-
-    def same(self, other: Event, reporter: str) -> bool:
-        """Return whether another sidecar reports the same event."""
-        return (
-            reporter not in self.reported
-            and other.at - self.event.at < _SAME
-            and _facts(other) == _facts(self.event)
-        )
-
-
-def _facts(event: Event) -> tuple[object, ...]:
-    override = event.override and (event.override.peer, event.override.set_at)
-    return event.kind, event.peer, event.leads or event.after, event.check, override
-
-
-def timeline(events: Mapping[str, Sequence[Event]], since: float) -> list[Moment]:
-    """Return all events after the Unix time ``since``, each once. ``events`` has those of each sidecar."""
-    ordered = sorted(
-        ((event, reporter) for reporter, own in events.items() for event in own if event.at >= since),
-        key=lambda item: item[0].at,
-    )
-    moments: list[Moment] = []
-    for event, reporter in ordered:
-        about_itself = event.kind not in _CHECKS and event.peer is None  # such as the start of a sidecar
-        known = next((moment for moment in reversed(moments[-200:]) if moment.same(event, reporter)), None)
-        if known is None or about_itself:
-            moments.append(Moment(event, {reporter: event.at}))
-        else:
-            known.reported[reporter] = event.at
-    return moments
-
 
 def report(
     events: Mapping[str, Sequence[Event]],
@@ -84,6 +42,7 @@ def report(
     writes: Sequence[WritePeriod] = (),
     *,
     measured: Sequence[WritePeriod] = (),
+    all_events: bool = False,
 ) -> str:
     """Return the report as Markdown: what happened between two Unix times, and what is wrong at the end.
 
@@ -102,6 +61,12 @@ def report(
     start = max(since, min([recorded_since, *(own[0].at for own in events.values() if own)]))
     found = impact([*earlier, *writes], start, until, measured)
     recent = [period for own in periods.values() for period in own if period.span[1] >= since]
+    problems = merged(recent)
+    if all_events:
+        history = _table(("time", "event", "reported by"), map(_moment, moments))
+    else:
+        rows = (*changes(moments), *_of_writes(found, until), *_of_problems(problems, until))
+        history = _table(("time", "event"), _short_timeline(rows))
     paragraphs = (
         "# Incident report",
         f"From {local_time(start)} to {local_time(until)}, as reported by the \n"
@@ -114,9 +79,11 @@ def report(
         "## Interruptions",
         _table(("since", "for", "writes"), _interruptions(found, until)),
         "## Problems",
-        _table(("since", "for", "severity", "problem", "check"), _problems(recent, until)),
+        _table(
+            ("since", "for", "severity", "problem", "check"), (_problem(each, until) for each in problems)
+        ),
         "## Timeline",
-        _table(("time", "event", "reported by"), map(_moment, moments)),
+        history,
     )
     return "\n\n".join(paragraphs) + "\n"
 
@@ -156,7 +123,7 @@ def _incidents(periods: Sequence[Period], until: float) -> Iterator[str]:
         confirmed = [event for event in events if event.blocks_writes is not None] or events
         first = min(confirmed, key=attrgetter("at"))
         worst = min(confirmed, key=lambda event: (importance((event.check or "", "")), event.at))
-        shown = (first, worst) if worst.at - first.at > _SAME else (worst,)
+        shown = (first, worst) if worst.at - first.at > SAME else (worst,)
         cause = " Later: ".join(event.summary or event.text for event in shown)
         yield _row(local_time(start), _lasted(start, end, until), cause)
 
@@ -187,23 +154,53 @@ def _what_to_do(checks: tuple[CheckView, ...]) -> Iterator[str]:
         yield "\n".join(f"- {escaped(f'{text.stage}: {text.text} {text.step}')}" for text in texts)
 
 
-def _problems(periods: Sequence[Period], until: float) -> list[str]:
-    """Return a row for each problem, however many sidecars detected it."""
-    found: dict[tuple[str, str], dict[float, list[Period]]] = {}
-    for period in periods:
-        key = period.raised.check or "", period.raised.peer or ""
-        found.setdefault(key, {}).setdefault(period.began, []).append(period)
-    rows = []
-    for (check, peer), by_start in found.items():
-        severity = _SEVERITIES.get(check, Severity.WARNING)
-        for start, end in union(
-            (period.began, period.span[1]) for same in by_start.values() for period in same
-        ):
-            raised = by_start[start][0].raised
-            past = "" if end == until else past_summary(check, raised.name or peer)
-            cells = _lasted(start, end, until), severity, raised.summary or past or raised.text, check
-            rows.append((start, _row(local_time(start), *cells)))
-    return [row for _, row in sorted(rows)]
+def _problem(period: Period, until: float) -> str:
+    check, lasted = period.raised.check or "", _lasted(period.began, period.span[1], until)
+    severity = _SEVERITIES.get(check, Severity.WARNING)
+    return _row(local_time(period.began), lasted, severity, _summary(period, until), check)
+
+
+def _summary(period: Period, until: float) -> str:
+    return period.raised.summary or (period.raised.text if period.span[1] == until else _past(period))
+
+
+def _past(period: Period) -> str:
+    raised = period.raised
+    return past_summary(raised.check or "", raised.name or raised.peer or "") or raised.text
+
+
+def _short_timeline(rows: Iterable[tuple[float, str]]) -> Iterator[str]:
+    """Only the first row of each day has the date and the UTC offset."""
+    last_day = None
+    for at, text in sorted(rows, key=itemgetter(0)):
+        time = local_time(at)
+        day, clock = _CLOCK.sub("", time), _CLOCK.search(time)
+        yield _row(clock[0] if clock and day == last_day else time, text)
+        last_day = day
+
+
+def _of_writes(found: Impact, until: float) -> Iterator[tuple[float, str]]:
+    """A time without evidence does not end an outage."""
+    starts = deque(sorted(start for start, _ in found.blocked))
+    for _, end in union([*found.blocked, *found.unknown]):
+        if starts and starts[0] <= end:
+            yield starts[0], "writes are blocked"
+            if end < until - MAX_GAP:
+                yield end, "writes work again"
+        while starts and starts[0] <= end:
+            starts.popleft()
+
+
+def _of_problems(problems: Sequence[Period], until: float) -> Iterator[tuple[float, str]]:
+    """Yield each alert and its repair. Without any, as in a bundle of version 0.5.0, yield all problems."""
+    for period in [each for each in problems if each.alerted is not None] or problems:
+        began, end, summary = period.began, period.span[1], _summary(period, until)
+        if period.alerted is None:
+            yield began, f"problem: {summary}"
+        else:
+            yield period.alerted, f"alert after {duration(period.alerted - began)}: {summary}"
+        if period.is_solved:
+            yield end, f"solved after {duration(end - began)}: {_past(period)}"
 
 
 def _table(titles: Sequence[str], rows: Iterable[str]) -> str:

@@ -1,10 +1,13 @@
-"""When each problem lasted, from the event log of one sidecar."""
+"""When each problem lasted, from the event logs."""
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from operator import attrgetter
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raft_exporter.health.verdict.write_history import Span
 from raft_exporter.storage.events import EntryKind
@@ -19,12 +22,16 @@ class Period(Struct, frozen=True):
     span: Span
     began: float
     """When the problem began. The check became active later, when it was confirmed."""
+    alerted: float | None = None
+    """When it began to alert, if that is known."""
+    is_solved: bool = False
+    """False if it is active, has turned into another problem, or was lost in a restart of the sidecar."""
 
 
 def active(events: Sequence[Event], until: float, checks: Iterable[CheckView] = ()) -> Iterator[Period]:
     """Yield when one sidecar had each health check active. ``checks`` still are, and end at ``until``."""
-    ages: dict[tuple[str | None, str | None], float] = {
-        (check.check, check.peer): check.since_seconds for check in checks
+    ages: dict[tuple[str | None, str | None], tuple[float, float | None]] = {
+        (check.check, check.peer): (check.since_seconds, check.alerted_seconds) for check in checks
     }
     began: dict[tuple[str | None, str | None], Event] = {}
     for event in events:
@@ -32,10 +39,37 @@ def active(events: Sequence[Event], until: float, checks: Iterable[CheckView] = 
         if event.kind is EntryKind.CHECK_RAISED:
             began.setdefault(key, event)
         elif event.kind is EntryKind.CHECK_CLEARED and key in began:
-            raised = began.pop(key)
-            yield Period(raised, (raised.at, event.at), min(raised.at, event.at - (event.before_for or 0.0)))
+            period = _period(began.pop(key), event.at, event.before_for or 0.0, event.alerted_for)
+            yield replace(period, is_solved=not event.replaced_by)
         elif event.kind is EntryKind.STARTED:  # what was active before the restart is raised again
-            yield from (Period(raised, (raised.at, event.at), raised.at) for raised in began.values())
+            yield from (_period(raised, event.at, 0.0, None) for raised in began.values())
             began.clear()
     for key, raised in began.items():
-        yield Period(raised, (raised.at, until), min(raised.at, until - ages.get(key, 0.0)))
+        yield _period(raised, until, *ages.get(key, (0.0, None)))
+
+
+def _period(raised: Event, end: float, lasted: float, alerted_for: float | None) -> Period:
+    alerted = None if alerted_for is None else max(end - alerted_for, raised.at)
+    return Period(raised, (raised.at, end), min(raised.at, end - lasted), alerted)
+
+
+def merged(periods: Iterable[Period]) -> list[Period]:
+    """Return one period for each problem, however many sidecars detected it, in the order of their start."""
+    found: dict[tuple[str | None, str | None], list[Period]] = defaultdict(list)
+    for period in sorted(periods, key=attrgetter("began")):
+        same = found[period.raised.check, period.raised.peer]
+        if same and period.began <= same[-1].span[1]:
+            same[-1] = _joined(same[-1], period)
+        else:
+            same.append(period)
+    return sorted((period for same in found.values() for period in same), key=attrgetter("began"))
+
+
+def _joined(first: Period, second: Period) -> Period:
+    last = max(first, second, key=lambda period: period.span[1])
+    return replace(
+        first,
+        span=(min(first.span[0], second.span[0]), last.span[1]),
+        alerted=min((each.alerted for each in (first, second) if each.alerted is not None), default=None),
+        is_solved=last.is_solved,
+    )

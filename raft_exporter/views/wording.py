@@ -96,6 +96,10 @@ def sentence(entry: Entry) -> str:
         return f"{outcome}{lasted}: {summary or 'a problem'}"
     if entry.summary is not None:
         return f"problem: {entry.summary}"
+    return _change(entry, name)
+
+
+def _change(entry: Entry, name: str | None) -> str:
     # The time of a recovering member is that since it went offline.
     before = "down" if entry.before is State.RECOVERING else entry.before
     was = f" (was {before} for {duration(entry.before_for)})" if before is not None else ""
@@ -107,6 +111,8 @@ def sentence(entry: Entry) -> str:
         case EntryKind.STATE if entry.leads:
             pause = f", after {duration(entry.leaderless_for)} without one" if entry.leaderless_for else ""
             return f"{name} is the new leader{pause}"
+        case EntryKind.STATE if entry.sealed:
+            return f"{name} is running, but sealed"
         case EntryKind.STATE:
             why = f": {REASONS[entry.reason]}" if entry.reason is not None else ""
             return f"{name} is {entry.after}{why}{was}"

@@ -60,6 +60,6 @@ def test_the_events_of_a_former_member_are_found_by_its_name(sidecar):
 def test_the_report_has_no_id(tmp_path, sidecar):
     sidecar.note(EntryKind.JOINED, SECOND)
     assert run("bundle", "--to", tmp_path / "bundle").stdout.startswith("vault1: ")
-    report = printed("report", tmp_path / "bundle")
+    report = printed("report", tmp_path / "bundle", "--all-events")
     assert "| vault2 joined the cluster | vault1 +0.0 s |" in report
     assert FIRST[:8] not in report

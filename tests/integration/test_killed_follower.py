@@ -63,7 +63,7 @@ def test_a_bundle_has_the_data_of_all_sidecars(cluster, victim, tmp_path):
     with tarfile.open(bundle) as archive:
         names = {entry.name for entry in archive}
     assert {f"{each}/{name}" for each in cluster.nodes for name in ("metrics.txt", "events.json")} <= names
-    timeline = command("report", bundle).partition("## Timeline")[2]
+    timeline = command("report", bundle, "--all-events").partition("## Timeline")[2]
     (row,) = [line for line in timeline.splitlines() if f"| {victim.id} is offline" in line]
     assert all(each in row for each in cluster.nodes)
     assert "offline (refused)" in command("rehearse", "--file", bundle, "--peer", victim.id)

@@ -9,7 +9,8 @@ from raft_exporter.health.verdict.write_history import WritePeriod
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import HealthView
-from raft_exporter.views.incident import report, timeline
+from raft_exporter.views.incident import report
+from raft_exporter.views.timeline import timeline
 from tests.web.fake_sidecar import offline_check
 
 RAISED, CLEARED = EntryKind.CHECK_RAISED, EntryKind.CHECK_CLEARED
@@ -108,11 +109,12 @@ def test_a_report_without_events():
 )
 def test_texts_of_users_are_no_markup(text):
     event = Event(1, 1.0, EntryKind.JOINED, peer="n1", text=text)
-    tokens = MarkdownIt("commonmark").enable(["table", "strikethrough"]).parse(written({text: [event]}))
+    both = "\n".join(report({text: [event]}, [], 0.0, 9.0, all_events=each) for each in (False, True))
+    tokens = MarkdownIt("commonmark").enable(["table", "strikethrough"]).parse(both)
     inline = [token.children for token in tokens if token.children]
     shown = ["".join(child.content for child in children) for children in inline]
     assert {child.type for children in inline for child in children} <= {"text", "text_special", "softbreak"}
-    assert text in shown
+    assert shown.count(text) == 2
     assert f"{text} +0.0 s" in shown
     assert any(each.endswith(f"sidecars of {text}.") for each in shown)
 

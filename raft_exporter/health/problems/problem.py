@@ -92,7 +92,8 @@ class Problem(Struct, frozen=True, kw_only=True):
     """The problem that notifies in its place."""
 
     # What the ledger adds.
-    has_notified: bool = False
+    notified_at: float | None = None
+    """When it first notified. A relapse keeps that time."""
     resolved_at: float = 0.0
     replaced_by: str = ""
     """The check that it turned into, if it has ended without a repair."""
@@ -122,6 +123,10 @@ class Problem(Struct, frozen=True, kw_only=True):
     def notifies(self) -> bool:
         """Whether it is a reason for a notification of its own."""
         return not (self.muted or self.waits_for) and self.part_of is None
+
+    def alerted_for(self, until: float) -> float | None:
+        """Return the seconds since it first notified. None if it has not."""
+        return None if self.notified_at is None else max(until - self.notified_at, 0.0)
 
     @property
     def pages(self) -> bool:

@@ -80,9 +80,12 @@ class Ledger:
         ``cut_off_by`` is the check that keeps this sidecar from judging the cluster, if there is one.
         """
         before = self.fired
-        notified = {key for key, problem in (self.resolved | before).items() if problem.has_notified}
+        known = (self.resolved | before).values()
+        notified = {problem.key: problem.notified_at for problem in known if problem.notified_at is not None}
         self.open = {
-            problem.key: replace(problem, has_notified=problem.notifies or problem.key in notified)
+            problem.key: replace(
+                problem, notified_at=notified.get(problem.key, now if problem.notifies else None)
+            )
             for problem in agreed
         }
         self.pending_or_suspected = {problem.key: problem for problem in pending_or_suspected}

@@ -21,7 +21,7 @@ Span: TypeAlias = tuple[float, float]
 MAX_PERIODS: Final = 1000
 SAMPLE_INTERVAL: Final = 2.0
 """Seconds between two samples while nothing is wrong."""
-_MAX_GAP: Final = 2 * SAMPLE_INTERVAL
+MAX_GAP: Final = 2 * SAMPLE_INTERVAL
 """Seconds without a sample that still count as observed."""
 _PRECISION: Final = 1.5
 """Seconds by which the end of a measured period can be early."""
@@ -59,7 +59,7 @@ def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader:
     if verdict.writes is False:
         return WriteSample(now, False, limits.heartbeat_timeout + limits.gone_after, doubt)
     sees_work = sees_leader and not _hides_main_loop(state, verdict.leader, now)
-    has_evidence = sees_work or now - state.node.committed_at < _MAX_GAP
+    has_evidence = sees_work or now - state.node.committed_at < MAX_GAP
     return WriteSample(
         now, (verdict.writes and has_evidence and not state.has_just_woken(now)) or None, doubt=doubt
     )
@@ -75,7 +75,7 @@ def _earliest_start(outage: Problem, problems: Iterable[Problem]) -> float:
     faults = (
         problem.since
         for problem in problems
-        if problem.check.lowers_tolerance and problem.since + problem.raise_after >= outage.since - _MAX_GAP
+        if problem.check.lowers_tolerance and problem.since + problem.raise_after >= outage.since - MAX_GAP
     )
     return min((outage.since - (_UNNOTICED if outage.check is LEADER_UNRESPONSIVE else 0.0), *faults))
 
@@ -98,7 +98,7 @@ class WriteHistory:
         """Add a measurement. ``offset`` is the Unix time minus the observed time."""
         start, end = found.start + offset, found.end + offset
         last = self.measured[-1] if self.measured else None
-        if last is None or start - last.end > _MAX_GAP or last.end - end > _MAX_GAP:
+        if last is None or start - last.end > MAX_GAP or last.end - end > MAX_GAP:
             self.measured.append(WritePeriod(start, end, found.work))
         elif last.work is found.work:
             self.measured[-1] = WritePeriod(last.start, max(last.end, end), found.work)
@@ -111,7 +111,7 @@ class WriteHistory:
         """Add a sample that was taken at the Unix time ``wall``. The same sample counts once."""
         if sample == self._last:
             return
-        continues = sample.work == self._last.work and 0 <= wall - self._last_wall <= _MAX_GAP
+        continues = sample.work == self._last.work and 0 <= wall - self._last_wall <= MAX_GAP
         self._last, self._last_wall = sample, wall
         if sample.doubt:
             self._take_back(wall - sample.doubt)
@@ -152,12 +152,12 @@ def impact(
     proven = [
         (start, end)
         for start, end in without(working, failing)
-        if end - start > 2 * _MAX_GAP or start - since <= _MAX_GAP or until - end <= _MAX_GAP
+        if end - start > 2 * MAX_GAP or start - since <= MAX_GAP or until - end <= MAX_GAP
     ]
     unknown = without([(since, until)], union([*blocked, *proven, *progress]))
     edges = {at for span in blocked for at in span} - {at for span in gaps for at in span}
     return Impact(
-        blocked, [(start, end) for start, end in unknown if end - start > _MAX_GAP or {start, end} & edges]
+        blocked, [(start, end) for start, end in unknown if end - start > MAX_GAP or {start, end} & edges]
     )
 
 

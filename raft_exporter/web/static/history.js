@@ -14,7 +14,8 @@ const MIN_GAP = 2;
  */
 export function historyOf(view, events) {
   const end = view.at;
-  const changes = Map.groupBy(events.filter(({ before, leads }) => before && !leads), ({ peer }) => peer);
+  const isChange = ({ before, leads, sealed }) => before && !leads && !sealed;
+  const changes = Map.groupBy(events.filter(isChange), ({ peer }) => peer);
   const all = view.members.map((member) => [member.id, spansOf(member, changes.get(member.id) ?? [], view)]);
   const first = Math.min(end - 1, events[0]?.at ?? end, ...all.map(([, spans]) => spans[0]?.start ?? end));
   const start = end - Math.min(Math.ceil((end - first) / MINUTE) * MINUTE, HOUR);

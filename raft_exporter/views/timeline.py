@@ -1,0 +1,104 @@
+"""The events of all sidecars in one list, and the changes among them that a person would note."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Final
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from raft_exporter.cluster.states import State
+from raft_exporter.storage.events import EntryKind
+from raft_exporter.views.api_responses import Event
+from raft_exporter.views.wording import sentence
+
+SAME: Final = 15.0
+"""Seconds within which sidecars report the same event."""
+
+_SETTLED: Final = {State.ONLINE, State.OFFLINE, State.STALLED, State.ASYMMETRIC}
+_CHECKS: Final = {EntryKind.CHECK_RAISED, EntryKind.CHECK_CLEARED}
+
+
+class Moment(Struct):
+    """An event, and the time at which each sidecar reported it."""
+
+    event: Event
+    reported: dict[str, float]
+
+    def same(self, other: Event, reporter: str) -> bool:
+        """Return whether another sidecar reports the same event."""
+        return (
+            reporter not in self.reported
+            and other.at - self.event.at < SAME
+            and _facts(other) == _facts(self.event)
+        )
+
+
+def _facts(event: Event) -> tuple[object, ...]:
+    override = event.override and (event.override.peer, event.override.set_at)
+    return event.kind, event.peer, event.leads or event.after, event.sealed, event.check, override
+
+
+def timeline(events: Mapping[str, Sequence[Event]], since: float) -> list[Moment]:
+    """Return all events after the Unix time ``since``, each once. ``events`` has those of each sidecar."""
+    ordered = sorted(
+        ((event, reporter) for reporter, own in events.items() for event in own if event.at >= since),
+        key=lambda item: item[0].at,
+    )
+    moments: list[Moment] = []
+    for event, reporter in ordered:
+        about_itself = event.kind not in _CHECKS and event.peer is None  # such as the start of a sidecar
+        known = next((moment for moment in reversed(moments[-200:]) if moment.same(event, reporter)), None)
+        if known is None or about_itself:
+            moments.append(Moment(event, {reporter: event.at}))
+        else:
+            known.reported[reporter] = event.at
+    return moments
+
+
+def changes(moments: Iterable[Moment]) -> Iterator[tuple[float, str]]:
+    """Yield the time and the text of each change of a member, of the leader, or of an override.
+
+    A sidecar that starts or returns reports old news. Only the first report counts.
+    """
+    known: dict[str, str] = {}
+    leader = None
+    for moment in moments:
+        event, peer = moment.event, moment.event.peer or ""
+        if event.leads:
+            if peer != leader:
+                yield event.at, event.text
+            leader = peer
+        elif event.override:
+            yield event.at, event.text
+        elif (state := _state(moment)) and _is_news(state, known.get(peer), event):
+            known[peer] = state
+            yield event.at, _without_former_state(event)
+
+
+def _state(moment: Moment) -> str | None:
+    """Return what a member is after an event. None if the event is only a doubt, or about something else."""
+    event = moment.event
+    if event.kind is EntryKind.LEFT and event.before is State.UNKNOWN and len(moment.reported) == 1:
+        return None  # a sidecar has replaced its stored members
+    if event.kind in {EntryKind.JOINED, EntryKind.LEFT}:
+        return event.kind
+    if event.sealed:
+        return "sealed"
+    return event.after if event.after in _SETTLED else None
+
+
+def _is_news(state: str, known: str | None, event: Event) -> bool:
+    if known == EntryKind.LEFT:
+        return state == EntryKind.JOINED
+    if state == State.ONLINE and known in {None, EntryKind.JOINED}:
+        return event.before is State.RECOVERING  # it has failed before the first event
+    return state != known and (known, state) != ("sealed", State.OFFLINE)
+
+
+def _without_former_state(event: Event) -> str:
+    """The former state is usually one that has no row."""
+    if event.after is State.ONLINE:
+        return f"{event.name or event.peer} is online again"
+    return sentence(replace(event, before=None)) if event.before else event.text

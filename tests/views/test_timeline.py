@@ -1,0 +1,107 @@
+"""The timeline of a report has the rows that a person would write."""
+
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import StatusLost
+from raft_exporter.cluster.states import State
+from raft_exporter.health.verdict.write_history import WritePeriod
+from raft_exporter.storage.event_recorder import EventRecorder
+from raft_exporter.storage.events import Entry, EntryKind, EventLog
+from raft_exporter.views.api_responses import Event
+from raft_exporter.views.incident import report
+from raft_exporter.views.wording import local_time
+from tests.cluster.story import examples
+from tests.health.sidecars import Sidecars
+
+
+def table(text):
+    lines = text.partition("## Timeline")[2].splitlines()[4:]
+    return [tuple(line.strip("| ").split(" | ")) for line in lines]
+
+
+def rows(events, writes=(), health=(), until=1000.0):
+    return [text for _, text in table(report(events, health, 0.0, until, writes))]
+
+
+def event(at, kind=EntryKind.STATE, **fields):
+    return Event.of(Entry(1, at, kind, peer="n3", **fields))
+
+
+def change(at, before, after, **fields):
+    return event(at, before=State(before), after=State(after), **fields)
+
+
+DIES = change(10, "suspect", "offline")
+LEADS = change(10, "online", "online", leads=True)
+
+
+@examples(
+    "first, second, expected",
+    {
+        "doubts": ([change(1, "online", "unknown"), change(2, "unknown", "online")], [], []),
+        "a sidecar starts late": ([DIES], [change(90, "unknown", "offline")], ["n3 is offline"]),
+        "a returning node learns the leader": ([LEADS], [replace(LEADS, at=130)], ["n3 is the new leader"]),
+        "sealed": (
+            [DIES, change(20, "offline", "offline", sealed=True), change(60, "recovering", "online")],
+            [change(40, "unknown", "offline")],
+            ["n3 is offline", "n3 is running, but sealed", "n3 is online again"],
+        ),
+        "a sidecar has stored a former member": (
+            [event(5, EntryKind.LEFT, before=State.ONLINE)],
+            [DIES],
+            ["n3 left the cluster"],
+        ),
+    },
+)
+def test_each_change_has_one_row(first, second, expected):
+    assert rows({"n1": first, "n2": second}) == expected
+
+
+@pytest.mark.parametrize(
+    ("after", "end"), [([], []), ([WritePeriod(300.0, 1000.0, True)], ["writes work again"])]
+)
+def test_only_evidence_ends_an_outage(after, end):
+    blocked = [WritePeriod(100.0, 150.0, False), WritePeriod(200.0, 250.0, False)]
+    assert rows({"n1": []}, [*blocked, *after]) == ["writes are blocked", *end]
+
+
+def test_only_the_first_row_of_a_day_has_the_date():
+    events = [DIES, change(20, "recovering", "online"), replace(DIES, at=90_000)]
+    times = [time for time, _ in table(report({"n1": events}, [], 0.0, 99_000.0))]
+    assert times == [local_time(10), local_time(20)[11:19], local_time(90_000)]
+
+
+@pytest.mark.parametrize(("replaced_by", "end"), [(None, ["solved after 50s: n3 was offline."]), ("x", [])])
+def test_a_bundle_without_alerts_shows_its_problems(replaced_by, end):
+    raised = event(25, EntryKind.CHECK_RAISED, check="peer_offline", summary="n3 is down.")
+    cleared = event(60, EntryKind.CHECK_CLEARED, check="peer_offline", before_for=50, replaced_by=replaced_by)
+    assert rows({"n1": [raised, cleared]}) == ["problem: n3 is down.", *end]
+
+
+def test_the_alert_of_a_sealed_server_begins_after_the_restart_time():
+    sidecars = Sidecars()
+    recorder = EventRecorder(EventLog(99), lambda: sidecars.now, lambda _: None)
+    for story in sidecars.stories.values():
+        story.sidecar = replace(story.sidecar, restart_time=30.0)
+
+    def after(seconds):
+        for _ in range(2 * seconds):
+            began, ended = sidecars.run(0.5).events["n1"][-1]
+            recorder.record_seals(sidecars["n1"].table, sidecars.now)
+            recorder.raised(began)
+            recorder.cleared(ended)
+        events = {"n1": [*map(Event.of, recorder.log.after(0, 99))]}
+        return rows(events, health=[sidecars.view("n1").health], until=sidecars.now)
+
+    sidecars.dead, sidecars.evidence["n3"] = {"n3"}, [StatusLost(sealed=True)]
+    during = after(35)  # the restart time counts from the last contact, a second before the problem
+    assert during[:2] == [
+        "n3 is running, but sealed",
+        "alert after 29s: n3 is sealed. One more failure stops writes.",
+    ]
+    sidecars.dead, sidecars.evidence["n3"] = set(), []
+    later = after(10)
+    assert later[:2] == during[:2]
+    assert later[-1].startswith("solved after")
+    assert sum(each.sealed for each in recorder.log.after(0, 99)) == 1
