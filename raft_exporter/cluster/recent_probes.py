@@ -37,6 +37,7 @@ class RecentProbes:
     def __init__(self) -> None:
         self.fastest = inf
         """The shortest round trip since the start, in seconds."""
+        self._has_failed = False
         self._minutes: deque[tuple[float, ProbeCounts]] = deque(maxlen=MINUTES)
 
     def add(self, round_trip: float | None, now: float) -> None:
@@ -44,12 +45,13 @@ class RecentProbes:
         if not self._minutes or now - self._minutes[-1][0] >= 60:
             self._minutes.append((now, ProbeCounts()))
         counts = self._minutes[-1][1]
+        was_repeated, self._has_failed = self._has_failed, round_trip is None
         if round_trip is None:
             counts.failed += 1
             return
         self.fastest = min(self.fastest, round_trip)
         counts.answered += 1
-        counts.late += round_trip - self.fastest > LATE
+        counts.late += was_repeated or round_trip - self.fastest > LATE
         counts.seconds += round_trip
 
     def counts(self, now: float) -> ProbeCounts:

@@ -41,8 +41,8 @@ def network_warning(state: ClusterState, now: float) -> str:
             "All other members often answer late: check this host for packet loss, a full link or a busy CPU."
         )
     return (
-        f"Answers from {state.names_of(slow)} are often late: check there for packet loss, a full link, "
-        "a busy CPU or a slow disk."
+        f"Answers from {state.names_of(slow)} are often late: check both ends for packet loss, "
+        "a full link, a busy CPU or a slow disk."
     )
 
 

@@ -96,7 +96,7 @@ def host_loses_packets(exam):
     with exam.away(*exam.cluster.servers), firewall(exam.cluster, leader, *rules):
         for server, words in (
             (leader, "check this host for packet loss"),
-            (follower, "check there for packet loss"),
+            (follower, "check both ends for packet loss"),
         ):
             if not within(120, partial(_doctor_says, exam, server, words), interval=10):
                 exam.complain(f"doctor on {server.name} does not say: {words}")

@@ -31,7 +31,7 @@ def test_a_lossy_member_is_named_and_fails_no_check(state):
     for peer, round_trips in (("n1", FAST), ("n2", FAST), ("n3", LOSSY)):
         answer(state, peer, round_trips)
     warning, checks = shown(state)
-    assert warning.startswith("Answers from n3 are often late: check there for packet loss")
+    assert warning.startswith("Answers from n3 are often late: check both ends for packet loss")
     counted = "(at best 1.0 ms); of 60 probes in the last 3 minutes,"
     assert checks == {
         "network to n2": (True, f"round trip 1.0 ms {counted} 0 failed and 0 were late"),
@@ -63,3 +63,8 @@ def test_only_the_last_minutes_count(state):
     answer(state, "n2", [None], since=60, seconds=180)
     text = "of 180 probes in the last 3 minutes, 180 failed and 0 were late"
     assert shown(state, 239) == ("", {"network to n2": (None, text)})
+
+
+def test_probes_that_fail_now_and_then_are_unusual(state):
+    answer(state, "n2", [*FAST * 4, None])
+    assert shown(state)[0].startswith("Answers from n2 are often late")
