@@ -236,7 +236,8 @@ def _is_sent_directly(series: AlertSeries, state: ClusterState) -> bool:
         is_mere_isolation = not problem.sidecars
         is_only_sidecar = all(member.sidecar_at == NEVER for member in state.members.values())
         return is_only_sidecar and not (is_mere_isolation or series.has_ended)
-    return problem.own or problem.phase is Phase.UNVERIFIED
+    # A vote for a lost quorum can count for a missing leader, which then is no finding of any sidecar.
+    return problem.own or state.node.id in problem.sidecars or problem.phase is Phase.UNVERIFIED
 
 
 def _awaits_details(problem: Problem, notices: Notices) -> bool:

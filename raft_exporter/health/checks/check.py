@@ -192,6 +192,8 @@ class Finding(NamedTuple):
     """It is about a member without which the cluster was recovered."""
     hold: float = 0.0
     """More seconds for which it stays pending, because it is about to end."""
+    is_recovering: bool = False
+    """Its members answer again. It keeps an earlier, longer ``hold``: the repair must not raise it."""
     cause: Cause | None = None
     detail: str = ""
     """More sentences, which the title of a notification omits."""

@@ -161,6 +161,8 @@ def unreachable_leader(seen: CheckInput) -> Iterator[Finding]:
     if leader not in seen.voters or not seen.voters[leader].takes_part:
         return
     reports = state.reports.credible(thresholds, seen.now)
+    if leader in reports and reports[leader].denies_leading:
+        return  # a hung node keeps naming its last leader
     contacts = (received.members.get(leader) for received in reports.values())
     own = state.members[leader].unconnected_for(thresholds, seen.now)
     if own is None and not any(contact and contact.unconnected is not None for contact in contacts):

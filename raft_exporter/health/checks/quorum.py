@@ -248,6 +248,7 @@ def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tol
         since=seen.now - thresholds.join_grace if repeats else None,
         abandoned=any(seen.state.members[peer].abandoned for peer in missing),
         hold=0.0 if repeats else waits[min(beyond_tolerance, len(waits) - 1)],
+        is_recovering=set(missing.values()) == {Absence.RECOVERING},
         cause=_AT_RISK.get(_common(by_cause)),
         members=tuple(missing),
         detail=causes.details(seen, missing),

@@ -80,8 +80,9 @@ class Findings:
                 self._true[key] = finding, since, seen.now
                 improved.add(key)
             else:
+                hold = max(finding.hold, earlier.hold) if finding.is_recovering else finding.hold
                 self._true[key] = (
-                    finding._replace(progress=earlier.progress),
+                    finding._replace(progress=earlier.progress, hold=hold),
                     min(since, earlier_since),
                     seen.now,
                 )

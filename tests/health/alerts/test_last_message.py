@@ -9,7 +9,7 @@ from raft_exporter.cluster.evidence import Configuration, StatusLost
 from raft_exporter.health.alerts.prometheus_series import LAST_STEP, OUTAGE_HELD
 from raft_exporter.health.alerts.repair import Repair
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from tests.cluster.story import N1, N2, Story, leading, probe, unanswered, unreachable
+from tests.cluster.story import N1, N2, Story, leading, probe, refused, status, unanswered, unreachable
 from tests.health.sidecars import Sidecars
 
 LOST, AT_RISK = "RaftQuorumLost", "RaftQuorumAtRisk"
@@ -200,3 +200,31 @@ def test_a_blind_sidecar_speaks_of_an_outage_only_if_its_server_was_sealed(blind
     story.sidecar, story.table.inputs.up["node"] = SidecarStatus(), True
     story.run(80.0, leading(), *answers)
     assert story.health.published.series["writes_unknown", ""].resolution.startswith(beginning)
+
+
+def test_only_a_leader_that_lasts_proves_the_repair():
+    sidecars = Sidecars()
+    sidecars.leader = ""
+    sidecars.run(30).leader = "n2"
+    assert resolutions(sidecars.run(4), "no_leader") == {""}
+    assert all(text.startswith("Writes work again") for text in resolutions(sidecars.run(4), "no_leader"))
+
+
+def test_the_repair_of_a_firewall_does_not_raise_the_page_that_still_waits():
+    sidecars = Sidecars()
+    sidecars.blocked = {("n2", "n3"): refused, ("n3", "n2"): refused}
+    sidecars.not_following = {"n3"}
+    sidecars.run(30)
+    sidecars.blocked, sidecars.not_following = {}, set()
+    stories = sidecars.run(8).stories.values()
+    assert not any(("quorum_at_risk", "") in story.health.published.series for story in stories)
+
+
+def test_a_hung_node_that_names_the_former_leader_causes_no_second_page():
+    sidecars = Watched()
+    sidecars.block("n1")
+    sidecars.leader, sidecars.frozen = "", {"n2"}
+    sidecars.evidence["n2"] = [status(leader="n1", contact=None)]
+    sidecars.run(25)
+    assert not any("leader_unresponsive n1" in answer for answer in sidecars.answers())
+    assert sidecars.sent(Setup(0, direct=True))[:1] == ["RaftNoLeader"]
