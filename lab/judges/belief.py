@@ -22,8 +22,8 @@ _ENDING: Final = 45.0
 _HANDOVER: Final = 30.0
 """Seconds for which a resolved message that names a problem stands in for the page about it."""
 
-_OUTAGES: Final = {check.alert for check in CHECKS if check.affects_writes}
-_CLAIMING: Final = {*_OUTAGES, "RaftQuorumAtRisk"}
+OUTAGES: Final = {check.alert for check in CHECKS if check.affects_writes}
+_CLAIMING: Final = {*OUTAGES, "RaftQuorumAtRisk"}
 _UNSURE: Final = "Writes may be blocked."
 """A page with this sentence claims only that the cluster is not well."""
 _BLIND: Final = {"RaftWritesUnknown", "RaftNoReporters", "RaftQuorumUnknown"}
@@ -77,7 +77,7 @@ class Heard(NamedTuple):
     def effect(self) -> Effect:
         if self.says_ended or self.labels["severity"] != "critical":
             return Effect.WELL
-        return Effect.BLOCKED if self.name in _OUTAGES | _BLIND else Effect.AT_RISK
+        return Effect.BLOCKED if self.name in OUTAGES | _BLIND else Effect.AT_RISK
 
     @property
     def remaining(self) -> Effect:
@@ -126,7 +126,7 @@ def untrue(
         ):
             yield message, "it claims a repair, and writes fail"
     for message in (each for each in first_messages(heard) if each.effect and each.name in _CLAIMING):
-        is_sure = message.name in _OUTAGES and _UNSURE not in message.summary
+        is_sure = message.name in OUTAGES and _UNSURE not in message.summary
         since = message.at - delay - NOTICED
         if not any(began <= message.at and since <= end for began, end in (blocked if is_sure else not_well)):
             yield message, f"that was not true in the last {delay + NOTICED:g} s"

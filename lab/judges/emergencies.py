@@ -4,11 +4,10 @@ from dataclasses import dataclass
 from itertools import groupby, pairwise
 from math import inf
 
-from lab.judges.belief import Effect
+from lab.judges.belief import OUTAGES, Effect
 from lab.timeline import Span
 from lab.writer import WRITE_TIMEOUT
 from raft_exporter.cluster.quorum import majority
-from raft_exporter.health.checks import CHECKS
 
 OUTAGE = 30.0
 """Seconds of failing writes that need a page."""
@@ -23,10 +22,7 @@ DELIVERY = 30.0
 RESOLUTION = 5.0
 """Seconds by which the writer and the readings of the logs can be late."""
 NO_WRITES = "writes failed"
-_OF_OUTAGES = {check.alert for check in CHECKS if check.affects_writes} | {
-    "RaftWritesUnknown",
-    "RaftNoReporters",
-}
+_OF_OUTAGES = {*OUTAGES, "RaftWritesUnknown", "RaftNoReporters"}
 
 
 @dataclass(kw_only=True)

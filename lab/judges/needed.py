@@ -3,6 +3,7 @@
 from itertools import permutations
 from math import inf
 
+from lab.judges.belief import OUTAGES
 from lab.judges.counting import COUNTING, adds_up_steps, is_true
 from lab.judges.history import Rule, Step
 from raft_exporter.health.checks import CHECKS
@@ -16,7 +17,6 @@ _CATCHING_UP = 15.0
 _APART = 10.0
 """Seconds between two faults that are not one incident."""
 
-_OUTAGES = {check.alert for check in CHECKS if check.affects_writes}
 _BLAMING = {check.alert for check in CHECKS if check.lowers_tolerance} | {"RaftStateUnknown"}
 _TOKEN_EXPIRES = "RaftTokenExpiring", "RaftTokenRefused"
 """A warning, and the failure that it announces. The step shortens the days between them to a minute."""
@@ -69,7 +69,7 @@ def _exceeds_routine(history, step, alert, faults):
 
 
 def _is_of_absence(alert):
-    return alert.name in {*_OUTAGES, *_BLAMING, "RaftQuorumAtRisk"}
+    return alert.name in {*OUTAGES, *_BLAMING, "RaftQuorumAtRisk"}
 
 
 def _blames(alert):
@@ -78,7 +78,7 @@ def _blames(alert):
 
 def _effect(alert):
     """A lost quorum is worse than any other outage: no election can end it."""
-    return (alert.severity == "critical") + (alert.name in _OUTAGES) + (alert.name == "RaftQuorumLost")
+    return (alert.severity == "critical") + (alert.name in OUTAGES) + (alert.name == "RaftQuorumLost")
 
 
 def _is_of_stopped_sidecar(history, alert):
