@@ -42,6 +42,8 @@ ADVICE_WITHIN = 90.0
 
 DEPOSED = "RaftLeaderDeposed"
 _START = r"\b(re)?start\b|\bbring\b"
+_KILL = re.compile("[Rr]un kill -9")
+"""The first step. The page about an audit log names it only as the last resort."""
 NETWORK = r"network|firewall|connection|packets"
 
 
@@ -107,7 +109,7 @@ def _follow_first_step(exam, fault, cure, end_fault):
         return
     advice = " ".join(f"{each.name}: {each.summary} {each.description}" for each in alerts)
     exam.say(f"follow the advice: {advice}")
-    to_kill = [exam.monitor.names.get(each.peer) for each in alerts if "kill -9" in each.description]
+    to_kill = [exam.monitor.names.get(each.peer) for each in alerts if _KILL.search(each.description)]
     for server in filter(None, to_kill):
         if server.running:
             os.kill(server.pid, signal.SIGKILL)  # the process ends only when its disk works
@@ -147,9 +149,10 @@ def isolate(exam, server):
 
 
 def hang_disk(exam, server):
-    what = f"the disk of {server.name} hangs"
+    """The log store hangs first. Within a write, the API can hang too, as in ``leader_volume_hangs``."""
+    what, fault = f"the disk of {server.name} hangs", exam.writer.between_writes(server.disk.hanging())
     raises = ["leader_stalled"] if server.leads() else ["peer_stalled", "replication_stalled"]
-    suffer(exam, what, server.disk.hanging(), [server], "disk", visible=_sees_logs(exam), raises=raises)
+    suffer(exam, what, fault, [server], "disk", visible=_sees_logs(exam), raises=raises)
 
 
 def fill_disk(exam, server):

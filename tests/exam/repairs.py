@@ -24,13 +24,16 @@ def _opened_since(exam, since):
 
 def leader_volume_hangs(exam):
     """The Raft data and the audit log hang together. After kill -9, the process stays until they work."""
-    leader = exam.cluster.leader()
+    leader, began = exam.cluster.leader(), time.time()
     with (
         incident(exam, f"the volume of {leader.name} hangs, with its audit log", leader),
         leader.disk.hanging(),
         leader.audit_disk.hanging(),
     ):
         await_page(exam)
+        is_advised = any("kill -9" in message.description for message in _opened_since(exam, began))
+        if not (is_advised and exam.is_safe(leader)):
+            exam.complain("the page and safe-to-restart do not lead to kill -9")
         exam.say(f"kill -9 {leader.name}")
         os.kill(leader.pid, signal.SIGKILL)
         exam.expect_writes(Rule.ADVICE_WORKS, "the operator killed the hung leader", ADVICE_WITHIN)

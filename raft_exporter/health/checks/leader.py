@@ -155,8 +155,8 @@ LEADER_STALLED: Final = HealthCheck(
 
 _AUDIT: Final = Cause(
     "audit",
-    "Check each audit device on {member}. A full or hung one blocks all requests, even after a restart. If "
-    f"they all work, restart the server {causes.IF_SAFE}.",
+    "Check each audit device and the data disk on {member}: a full or hung one blocks all requests. Without "
+    f"a quick repair, stop the server with kill -9 {causes.IF_SAFE}, so that another one takes over.",
 )
 _API_DOWN: Final = Cause(
     "api_down",
