@@ -201,7 +201,7 @@ def _is_back_as_follower(state: ClusterState, vote: Vote) -> bool:
 def _may_not_be_active(vote: Vote, voters: Mapping[str, Voter]) -> bool:
     """Return whether the leader's API is silent after a failover, and no check has explained that yet.
 
-    Beside a frozen predecessor, OpenBao can need 15 s from its election to the first write.
+    Beside a frozen predecessor, a leader can need 15 s from its election to the first write.
     """
     received = vote.credible.get(vote.leader or "")
     if received is None or not received.report.api_down:
