@@ -107,6 +107,8 @@ _PAUSE: Final = 30
 """Turns between two of any other audited request."""
 _TOLD_PAUSE: Final = 300
 """Turns between two requests of a standby for the members, while the leader's sidecar reports each change."""
+_BUSY_TURNS: Final = 2
+"""Successive turns that a server can miss without a restart or a pause."""
 _LEADER_VALID: Final = 3.0
 """Seconds for which the last known leader applies without an answer. An older answer names no leader."""
 _MEMBERS_VALID: Final = 30.0
@@ -224,6 +226,7 @@ class VaultAdapter(Adapter):
         self._names_active = False
         """Whether ``sys/leader`` has named another node. With ``redact_addresses``, it never does."""
         self._intervals = Intervals()
+        self._failed_turns = 0
         self._was_active = False
         self._leads: bool | None = None
         """Whether the node was the leader in the last response with a leader. None before that."""
@@ -301,8 +304,10 @@ class VaultAdapter(Adapter):
             health = await ask_health(api)
         except NodeError as error:
             self._entries = StateEntries()  # the node can have restarted before its next answer
-            self._intervals.reset()
             self._servers, self._metrics, self._autopilot, self._is_settled = None, None, None, False
+            self._failed_turns += 1
+            if error.reason != "timeout" or self._failed_turns > _BUSY_TURNS:
+                self._intervals.reset()
             if error.reason != "timeout":
                 self._forwarded_read, self._failed_forwarding = ForwardedRead(), None
                 self._active_term, self._terms = 0, Terms()
@@ -311,6 +316,7 @@ class VaultAdapter(Adapter):
             if error.reason in {"sealed", "not_initialized"}:
                 await self._update_seal(api, is_active=False)
             raise
+        self._failed_turns = 0
         self.product = Product(health.product, version_or_empty(health.version), self.product.auto_unseal)
         failures = self._failed.get(CONFIGURATION), self._forwarded_read.failure
         own = health.ha_state, self._active, failures, self._is_settled

@@ -7,7 +7,7 @@ from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.intervals import Intervals
 from tests.cluster.story import Story, greeted, leading
-from tests.sources.node_api.fake import Direct
+from tests.sources.node_api.fake import Direct, encoded
 
 
 def interval(number, **counts):
@@ -93,19 +93,31 @@ async def test_failed_requests_are_repeated_at_once_for_five_seconds_after_a_nod
     assert len(api.requests) == 1 + 6
 
 
-@pytest.mark.parametrize(("late", "known_at"), [(1, 21), (3, 24), (4, 30)])
-async def test_late_answers_delay_the_evidence_of_a_hang_only_by_seconds(late, known_at):
-    intervals, heard = Intervals(), []
-    for now in range(35):
-        body = interval(now // 10, **(HEALTHY if now < 20 else {"heartbeat": 28}))
-        api = Direct({"/metrics": TimeoutError() if now >= 20 and late else body})
-        heard += [now] * bool(await intervals.ask(api, "/metrics", now))
-        late -= len(api.requests) if now >= 20 and late else 0
-    assert heard[:2] == [10, known_at]
+@pytest.mark.parametrize("delay", [1, 2, 4])
+async def test_a_server_that_is_always_slower_than_a_turn_still_shows_its_hang(delay):
+    api, intervals, sent, found = Direct({}, timeout=0), Intervals(), {}, {}
+    for now in range(40):
+        if request := sent.get(now - delay):
+            number = (now - delay) // 10
+            body = interval(number, **(HEALTHY if number < 3 else {"heartbeat": 28}))
+            request.set_result(HttpAnswer(200, "application/json", encoded(body)))
+        if evidence := await intervals.ask(api, "/metrics", now):
+            found[now] = [type(each) for each in evidence]
+        sent[now] = api.requests.pop() if api.requests else None
+    assert [*found.values()] == [[MainLoopWorked, TelemetryHeard]] * 2 + [[TelemetryHeard]]
+    assert max(found) <= 30 + 3 * delay
 
 
-async def test_a_server_that_is_always_late_soon_gets_one_request_a_minute():
-    api, intervals = Direct({"/metrics": TimeoutError()}), Intervals()
+async def test_an_answer_that_has_waited_for_a_whole_interval_is_no_evidence():
+    api, intervals = Direct({}, timeout=0), Intervals()
+    await asked(intervals, interval(0, **HEALTHY), 0)
+    await intervals.ask(api, "/metrics", 10)
+    api.requests[0].set_result(HttpAnswer(200, "application/json", encoded(interval(1, **HEALTHY))))
+    assert await intervals.ask(api, "/metrics", 20) == []
+
+
+async def test_a_server_that_never_answers_soon_gets_one_request_a_minute():
+    api, intervals = Direct({"/metrics": NodeError("timeout", "")}), Intervals()
     for now in range(200):
         await intervals.ask(api, "/metrics", now)
     assert len(api.requests) == len([0, 1, 2, 4, 8, 16, 32, 64, 124, 184])

@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 
 from raft_exporter.cluster.evidence import (
     Configuration,
+    MainLoopWorked,
     MemberLog,
     NodeIdentity,
     RequestServed,
@@ -21,6 +22,7 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.node_api.adapter import EVERY
+from raft_exporter.sources.node_api.throttle import PATIENT
 from raft_exporter.sources.node_api.vault import VaultAdapter
 from raft_exporter.sources.node_api.vault_answers import Metrics, StateEntries, Terms, read_metrics
 from tests.sources.any_json import spoiled
@@ -543,11 +545,29 @@ async def test_a_token_in_an_answer_is_in_no_hint(status):
     assert not any("s3cret" in each for each in found.hints.values())
 
 
-async def test_a_cancelled_turn_leaves_no_tasks():
+async def test_a_cancelled_turn_leaves_only_the_request_for_the_interval():
     with pytest.raises(TimeoutError):
         async with asyncio.timeout(HASTE):
             await VaultAdapter().ask(Direct({path: GOOD[path] for path in (HEALTH, CONFIGURATION)}))
-    assert asyncio.all_tasks() == {asyncio.current_task()}
+    assert [task.get_name() for task in asyncio.all_tasks() - {asyncio.current_task()}] == [PATIENT]
+
+
+@pytest.mark.parametrize(
+    ("failures", "is_evidence"), [(["timeout"] * 2, True), (["timeout"] * 3, False), (["refused"], False)]
+)
+async def test_a_busy_server_keeps_its_intervals_but_one_that_may_have_restarted_does_not(
+    failures, is_evidence
+):
+    def with_interval(number):
+        samples = [{"Name": "vault.raft.thread.main.saturation", "Count": 4}]
+        return Direct(GOOD | {METRICS: {"Timestamp": str(number), "Samples": samples}, AUTOPILOT: {}})
+
+    adapter = VaultAdapter()
+    await ask(adapter, with_interval(0))
+    for reason in failures:
+        with pytest.raises(NodeError):
+            await adapter.ask(Direct({HEALTH: NodeError(reason, "")}))
+    assert bool((await ask(adapter, with_interval(1))).of(MainLoopWorked)) is is_evidence
 
 
 def test_metrics_with_another_prefix_are_read():
