@@ -20,6 +20,7 @@ from raft_exporter.health.alerts.resolution import Resolutions
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks.check import CheckInput, Key, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.problems.inhibition import COVERING, is_covered, is_part
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.verdict import Verdict
@@ -94,7 +95,7 @@ class Published:
         self.resolutions = Resolutions()
         self._muted_at: dict[Key, float] = {}
         self._relayed_since: dict[Key, float] = {}
-        """The tickets that another sidecar can export with their details."""
+        """The problems that another sidecar can export with their details."""
         self._outage_at = NEVER
         """When an outage last had a series."""
         self._blind_at: float | None = None
@@ -244,7 +245,10 @@ def _awaits_details(problem: Problem, notices: Notices) -> bool:
     """Return whether Prometheus should first get a ticket from the only sidecar that knows its details.
 
     Alertmanager sends the first text. A page can't wait, and neither can a ticket that inhibits another one.
+    The exception is a page about a voter that this sidecar has never known: it would lack that voter's label.
     """
+    if problem.check is QUORUM_AT_RISK:
+        return not (problem.own or problem.members or problem.missing_ids)
     is_relayed = problem.check.needs_one_sidecar and not problem.own and problem.phase is Phase.FIRING
     if not is_relayed or not problem.notifies or problem.pages:
         return False

@@ -78,6 +78,19 @@ def test_a_page_comes_from_each_sidecar_at_once_and_so_does_a_ticket_while_it_in
     assert firing(sidecars.run(25), ["n3"]) == {"test_alert n2", "disk_full n2", "peer_offline n2"}
 
 
+def test_a_sidecar_that_never_knew_the_missing_voter_leaves_the_page_to_the_others():
+    def misses_old_id(report):
+        assessment = replace(report.assessment, at_risk=("old-n3",))
+        paging = replace(report, checks=(("quorum_at_risk", ""),), assessment=assessment)
+        return report if report.reporter == "n3" else paging
+
+    sidecars = Sidecars().run(20)
+    sidecars.rewrite = misses_old_id
+    assert sidecars.run(20)["n3"].verdict().status == "critical"
+    assert firing(sidecars, ["n3"]) == set()
+    assert firing(sidecars.run(42), ["n3"]) == {"quorum_at_risk"}  # Prometheus may scrape only this one
+
+
 def test_the_page_about_the_next_voter_has_another_label():
     sidecars = Sidecars()
     sidecars.dead = {"n2"}
