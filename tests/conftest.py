@@ -15,7 +15,6 @@ from lab.programs import MissingError, find
 from raft_exporter.runtime import units, unix_socket
 from raft_exporter.sources.node_api.finder import Finder
 
-_CORE = ("tests/cluster/", "tests/health/")
 _LONGEST = ("tests/e2e/", "tests/upgrade/", "tests/bench/", "tests/rules/")
 """These folders run first, so that no worker begins a long file when the others are done."""
 _HOMES = pytest.StashKey[Path]()
@@ -112,9 +111,9 @@ def module_home(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPat
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object]:
-    """With --cov, measure only the examples of the core. They must cover it without random input."""
+    """With --cov, measure only the examples. They must cover the core without random input."""
     measurement = coverage.Coverage.current()
-    if measurement is None or (item.nodeid.startswith(_CORE) and not item.get_closest_marker("hypothesis")):
+    if measurement is None or not item.get_closest_marker("hypothesis"):
         return (yield)
     measurement.stop()
     try:

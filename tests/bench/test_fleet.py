@@ -15,6 +15,8 @@ from bench.fleet.server import Fleet, configuration
 from lab.programs import find
 from raft_exporter.views.metrics import METRICS
 
+pytestmark = pytest.mark.slow
+
 RULES = """\
 groups:
   - name: one
@@ -79,7 +81,6 @@ def states(cluster: SyntheticCluster, node: str) -> dict[str, str]:
 
 
 @pytest.mark.parametrize("node", NODES)
-@pytest.mark.slow
 def test_simulated_sidecars_report_the_expected_states(node: str) -> None:
     assert states(SyntheticCluster(faulty=False), node) == dict.fromkeys(NODES, "online")
     dead = dict.fromkeys(NODES, "online") | {VICTIM: "offline"}
@@ -141,7 +142,6 @@ def test_a_cluster_of_five_has_at_most_2000_series() -> None:
     assert exported <= 50 * 2000
 
 
-@pytest.mark.slow
 def test_each_cluster_has_members_of_its_own() -> None:
     text = Fleet(frozenset({"raft_peer_name"})).text("/faulty/n1/c49")
     assert [line for line in text.splitlines() if not line.startswith("#")] == [
@@ -150,7 +150,6 @@ def test_each_cluster_has_members_of_its_own() -> None:
     ]
 
 
-@pytest.mark.slow
 def test_the_number_of_series_is_that_of_all_clusters() -> None:
     served = Fleet(frozenset({"raft_up"}))
     exported, loaded = served.exported(100)
@@ -196,7 +195,6 @@ def test_the_output_has_sizes_groups_and_the_most_expensive_rules() -> None:
     assert panels.splitlines()[-1].split() == ["|", "Problems", "|", "1,000.0", "|", "20,000.0", "|"]
 
 
-@pytest.mark.slow
 def test_a_real_prometheus_evaluates_the_shipped_rules_over_a_fleet() -> None:
     find("prometheus")
     measured = asyncio.run(fleet.measure(1, scrape=1.0, interval=1.0, settle=0.0, watch=3.0))

@@ -105,6 +105,7 @@ def test_all_faults_end_before_the_simulation_and_all_kinds_occur():
     assert kinds == set(FaultKind)
 
 
+@pytest.mark.slow
 def test_a_wrong_report_breaks_an_invariant():
     faults = [fault(FaultKind.HANG, "n1", span=(5.0, 16.0))]
     world, history = run(1, faults, until=16.0)

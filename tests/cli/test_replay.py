@@ -112,6 +112,7 @@ members also answer, and the members and thresholds that are set before."""
 @given(st.none() | st.tuples(memory, st.floats(-10, 4000)), servers, st.lists(step, max_size=12))
 @example((Memory("n1", (REMEMBERED,)), 0.0), (N1,), [(1.0, 1, [], False, ((N1, N2), Policy(gone_after=6.0)))])
 @settings(max_examples=80)
+@pytest.mark.slow
 def test_a_replay_with_the_recorded_thresholds_gives_the_same_changes(remembered, static, steps):
     sidecar = Sidecar(static)
     if remembered is not None:

@@ -57,7 +57,6 @@ SHORT = [
     _short("nomad", "refresh-beside-dead-voter", voters=5),
     _short("vault", "new-pod"),
 ]
-"""All run at the same time."""
 
 
 def _first_allowed(system, steps, cell=None):

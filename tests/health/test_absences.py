@@ -10,6 +10,8 @@ from raft_exporter.views.problems import problem_texts
 from tests.cluster.story import FIVE, N1, N2, N3, Story, examples, leading, probe, refused, unreachable
 from tests.health.sidecars import Sidecars
 
+pytestmark = pytest.mark.slow
+
 PAGE = {"quorum_at_risk", "peer_offline n3"}
 
 
@@ -48,7 +50,6 @@ def test_a_dead_voter_is_critical_at_once_and_notifies_after_the_restart_time():
     assert (sent(sidecars, 9), sent(sidecars, 2)) == (set(), PAGE)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("store", [True, False], ids=["store", "no store"])
 def test_a_reboot_is_silent_although_the_sidecar_returns_before_its_server(store):
     sidecars = waiting()
@@ -127,7 +128,6 @@ def test_a_member_that_is_cut_off_waits_too():
     assert sent(sidecars, 30) == set()
 
 
-@pytest.mark.slow
 def test_two_missing_voters_of_five_page_when_neither_is_in_time():
     sidecars = waiting(size=5)
     sidecars.dead = {"n5"}
@@ -177,7 +177,6 @@ def test_the_page_does_not_wait_for_a_voter_whose_return_would_raise_the_quorum(
     assert "quorum_at_risk" in sent(sidecars, 20)
 
 
-@pytest.mark.slow
 def test_a_voter_that_leaves_is_away_until_it_votes_again():
     sidecars = waiting(90.0).run(15)
     members(sidecars, N1, N2)

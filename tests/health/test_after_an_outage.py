@@ -9,6 +9,8 @@ from tests.cluster.story import unanswered, unreachable
 from tests.health.test_absences import PAGE, lose_quorum, sent, waiting
 from tests.health.test_new_pod import alerts, new_pod
 
+pytestmark = pytest.mark.slow
+
 RESTART_TIME = 30.0
 
 

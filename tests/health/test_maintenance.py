@@ -32,6 +32,8 @@ from tests.cluster.story import (
 )
 from tests.health.sidecars import Sidecars
 
+pytestmark = pytest.mark.slow
+
 ALL = {"n1", "n2", "n3"}
 NEW_POD = [unreachable("n3"), probe("n3", new_ip=True)]
 
@@ -116,7 +118,6 @@ def test_a_restart_of_two_seconds_needs_no_refused_probe(sign):
     assert muting(sidecars.run(25)) == set()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("writes", [True, False], ids=["behind", "without a leader"])
 def test_a_maintenance_lasts_until_the_member_follows_and_has_caught_up(writes):
     sidecars = powered_off(writes=writes)

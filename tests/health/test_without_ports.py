@@ -18,6 +18,8 @@ from raft_exporter.health.checks.check import Severity
 from tests.cluster.story import FIVE, Story, answered, examples, fetched, names_all, status
 from tests.health.sidecars import Sidecars
 
+pytestmark = pytest.mark.slow
+
 NAMED = tuple(Server(each.id, f"bus.{each.id}") for each in FIVE)
 ONLINE = ("online", "fresh")
 GONE = ("offline", "process_gone")

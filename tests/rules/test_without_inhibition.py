@@ -19,6 +19,8 @@ from raft_exporter.health.problems.inhibition import is_covered
 from tests.cli.commands import printed
 from tests.rules.scenario import Scenario
 
+pytestmark = pytest.mark.slow
+
 OPTION, ON = "--without-inhibition", {120: 1}
 
 

@@ -12,6 +12,8 @@ from raft_exporter.views.problem_labels import LENGTH, SteadyTexts
 from tests.cluster.story import N1, N2, Configuration, Server, Story, names_all, unreachable
 from tests.health.sidecars import Sidecars
 
+pytestmark = pytest.mark.slow
+
 URL = "http://sidecar:19641"
 
 

@@ -12,6 +12,8 @@ from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import N1, N2, Story, leading, probe, refused, status, unanswered, unreachable
 from tests.health.sidecars import Sidecars
 
+pytestmark = pytest.mark.slow
+
 LOST, AT_RISK = "RaftQuorumLost", "RaftQuorumAtRisk"
 
 
@@ -60,7 +62,6 @@ def test_a_short_outage_between_two_scrapes_does_not_use_up_the_page_of_a_lastin
         assert [(each.name, each.says_ended) for each in heard] == [(LOST, False)]
 
 
-@pytest.mark.slow
 def test_an_outage_that_returns_after_its_resolved_message_pages_again():
     sidecars = Watched()
     without(without(without(sidecars, "n2", "n3", seconds=6), seconds=100), "n2", "n3", seconds=20)
@@ -176,7 +177,6 @@ def test_a_suspicion_that_was_overruled_does_not_shorten_the_page_of_the_others(
     assert page.resolution == "Writes work. All voters work."
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("apart", "tickets"), [(50, []), (200, ["RaftPeerOffline n3"])])
 def test_a_new_sidecar_knows_that_the_page_of_the_others_still_covers_a_ticket(apart, tickets):
     sidecars = without(Watched(5), "n2", "n3", seconds=40).restart("n2")

@@ -12,6 +12,8 @@ from raft_exporter.health.problems.problem import Phase
 from tests.cluster.story import N2, N3, Configuration, Story, greeted, unanswered, unreachable
 from tests.health.sidecars import Sidecars
 
+pytestmark = pytest.mark.slow
+
 AT_RISK = {"quorum_at_risk", "peer_offline n3"}
 
 
@@ -31,7 +33,6 @@ def page(sidecars):
     return sidecars["n1"].health.published.series["quorum_at_risk", ""].problem
 
 
-@pytest.mark.slow
 def test_a_page_stays_for_a_minute_without_orders_and_its_inhibited_ticket_ends_30_s_before():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
@@ -52,7 +53,6 @@ def test_a_ticket_stays_only_if_alertmanager_has_sent_it(seconds, held):
     assert firing(sidecars.run(3)) == held
 
 
-@pytest.mark.slow
 def test_a_ticket_that_a_page_may_have_overtaken_ends_before_that_page():
     sidecars = Sidecars(5)
     sidecars.dead = {"n3"}
@@ -135,7 +135,6 @@ def test_a_ticket_keeps_the_name_of_its_member_and_its_title_follows():
     assert (ticket.name, ticket.title) == ("n3", "n3.global is down.")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("store", [True, False], ids=["store", "no store"])
 def test_the_end_of_an_outage_that_a_new_sidecar_sees_does_not_outlast_the_page_of_the_others(store):
     sidecars = Sidecars()
@@ -204,7 +203,6 @@ def test_a_lost_quorum_is_one_alert_from_its_start_until_after_its_end():
     assert (seen, firing(sidecars)) == ({"quorum_lost"}, set())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("later", "stays"), [(18, set()), (60, {"peer_offline n3"})])
 def test_a_part_that_has_notified_is_not_resolved_by_its_whole(later, stays):
     sidecars = Sidecars()

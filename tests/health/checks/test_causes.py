@@ -41,6 +41,8 @@ from tests.cluster.story import (
     unreachable,
 )
 
+pytestmark = pytest.mark.slow
+
 TWO = (probe("n1"), probe("n2"))
 ALL = (*TWO, probe("n3"))
 CLOSES = probe("n3", Outcome.BAD_ANSWER)
@@ -295,7 +297,6 @@ def test_a_read_replica_is_not_missing():
     assert causes(story) == {}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("had_five_for", "found"), [(80_000.0, {}), (90_000.0, {"voters_missing": "shrunk"})]
 )

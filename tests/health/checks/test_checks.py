@@ -59,6 +59,8 @@ from tests.cluster.story import (
     unreachable,
 )
 
+pytestmark = pytest.mark.slow
+
 IDLE = leading(commit_index=10)
 """The status of a leader whose entries are all committed."""
 ANSWERS = probe("n1"), probe("n2"), probe("n3")
@@ -103,7 +105,6 @@ def test_a_restart_is_no_problem(story):
     assert story.run(30.0, leading(), *ANSWERS) == []
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("evidence", "first", "facts"),
     [
@@ -287,7 +288,6 @@ def test_more_leader_changes_than_voters_are_a_problem(story):
     assert story.names() == set()
 
 
-@pytest.mark.slow
 @examples(
     "check, sidecar, facts",
     {
@@ -417,7 +417,6 @@ API = status(Role.FOLLOWER, contact=None, term=None, last_log_index=None, commit
 """The status of Vault, which reports neither contacts nor indexes to everyone."""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("telemetry_ends", [True, False])
 def test_a_source_that_ends_is_no_missing_leader(telemetry_ends):
     """An API that refuses the token names no leader, and telemetry with the same token ends."""
@@ -545,7 +544,6 @@ def vote(reporter, *checks, isolated=False):
     return replace(reaches(reporter, "n1", "n2", "n3"), checks=checks, isolated=isolated)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("votes", "agreed"),
     [

@@ -1,8 +1,12 @@
 """Writes work only if the requests of the clients reach the leader. n1 leads."""
 
+import pytest
+
 from raft_exporter.cluster.evidence import RequestServed, ServerOpinion
 from tests.cluster.story import examples, names_all, status, unreachable
 from tests.health.sidecars import Sidecars
+
+pytestmark = pytest.mark.slow
 
 FAILS = ServerOpinion(cannot_forward=True, requests_fail=True)
 REDIRECTS = ServerOpinion(cannot_forward=True)

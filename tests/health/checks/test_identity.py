@@ -33,6 +33,8 @@ from tests.cluster.story import (
 )
 from tests.health.checks.test_causes import ALL, TWO, advice, causes, healthy, leading
 
+pytestmark = pytest.mark.slow
+
 ALONE = Configuration((replace(N3, id="x"),))
 
 

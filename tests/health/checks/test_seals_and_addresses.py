@@ -10,6 +10,8 @@ from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import N1, N2, N3, Server, Story, probe, refused, status, unreachable
 from tests.health.sidecars import Sidecars
 
+pytestmark = pytest.mark.slow
+
 HOUR, DAY = 3600, 86_400
 UUID = "1165ae2a-0000-4222-8333-444444444444"
 ALL = (probe("n1"), probe("n2"), probe("n3"))
@@ -26,7 +28,6 @@ def with_profile(profile, size=3):
     return sidecars
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("auto_unseal", "restarts", "unseals"), [(True, True, False), (False, False, True), (None, True, True)]
 )
@@ -37,7 +38,6 @@ def test_the_first_step_for_a_sealed_server_fits_its_seal(auto_unseal, restarts,
     assert ("restart it" in step, "Unseal n3" in step) == (restarts, unseals)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("size", [3, 5])
 def test_no_sidecar_allows_a_restart_while_the_seal_of_the_leader_fails(size):
     sidecars = Sidecars(size)
@@ -89,7 +89,6 @@ def crashing(rounds):
     return sidecars
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("rounds", "is_named"), [(1, False), (4, True)])
 @pytest.mark.parametrize(("dead", "check"), [({"n2", "n3"}, "quorum_lost"), (set(), "no_leader")])
 def test_a_page_says_that_the_servers_keep_crashing(dead, check, rounds, is_named):
@@ -154,7 +153,6 @@ def test_a_short_lived_certificate_expires_soon_only_at_its_very_end(left, lifet
     assert story.names() == ({"certificate_expiring n3"} if soon else set())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("threshold", "grows"), [(None, True), (16_384, True), (500_000, False)])
 def test_a_log_may_grow_up_to_the_snapshot_threshold_of_its_server(threshold, grows):
     story = Story()

@@ -13,6 +13,8 @@ from tests.cluster.story import greeted, names_all, unanswered
 from tests.health.alerts.test_prometheus_series import firing
 from tests.health.sidecars import Sidecars
 
+pytestmark = pytest.mark.slow
+
 ALL = ("n1", "n2", "n3")
 DAY = 86_400.0
 
@@ -253,7 +255,6 @@ def test_a_problem_has_no_gap_if_its_source_returns_without_a_repair(name):
     assert {each.phase for each in sidecars["n1"].verdict().problems} == {Phase.FIRING}
 
 
-@pytest.mark.slow
 def test_a_busy_leader_ends_an_unverified_problem_by_its_progress():
     case = CASES["commit_stalled"]
     sidecars = fired(case)
@@ -263,7 +264,6 @@ def test_a_busy_leader_ends_an_unverified_problem_by_its_progress():
     assert sidecars.answers() == {("n1", True)}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ["disk_full", "replication_stalled", "leader_deposed"])
 def test_a_problem_stays_while_all_sidecars_restart_in_turn_without_the_source(name):
     case = CASES[name]
@@ -365,7 +365,6 @@ def test_a_sidecar_whose_evaluation_fails_keeps_no_problem_firing_at_the_others(
     assert not sidecars.advice("n2", "n3").safe
 
 
-@pytest.mark.slow
 def test_two_state_machines_stay_unverified_over_a_restart_and_do_not_keep_each_other_open():
     fault, loss, repair = (both(*pair) for pair in zip(unapplied("n2"), unapplied("n3"), strict=True))
     sidecars = fired(Case("peer_stalled n3", 75, fault, loss, repair))

@@ -20,6 +20,8 @@ from tests.cluster.story import N1, N2, Story, greeted, probe, unanswered, unrea
 from tests.health.alerts.test_prometheus_series import firing
 from tests.health.sidecars import Sidecars
 
+pytestmark = pytest.mark.slow
+
 UNRESPONSIVE = "leader_unresponsive n1"
 with_or_without_store = pytest.mark.parametrize("store", [True, False], ids=["store", "no store"])
 
@@ -161,7 +163,6 @@ def test_an_expired_certificate_forbids_restarts_even_if_its_check_is_turned_off
     assert (sidecars.run(12).released(), sidecars.statuses()) == (set(), {"ok"})
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("how", ["restart", "restart with a store", "pause"])
 def test_a_sidecar_that_starts_or_was_paused_outvotes_no_other_one(how):
     sidecars = Sidecars()
@@ -197,7 +198,6 @@ def test_a_pending_problem_of_version_0_3_0_is_no_vote_against_it():
     assert statuses_during(sidecars, 5) == {"critical"}
 
 
-@pytest.mark.slow
 @with_or_without_store
 def test_no_sidecar_says_ok_if_all_restart_during_an_incident(store):
     sidecars = Sidecars()
@@ -322,7 +322,6 @@ def test_a_stalled_leader_that_follows_its_successor_blocks_no_writes():
     assert {answer[:2] for answer in sidecars.run(0.5).answers()} == {("n2", True)}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("proof", ["n1", "n3", "a write"])
 def test_a_voter_that_did_not_follow_is_missing_until_a_sidecar_at_either_end_or_its_log_can_tell(proof):
     sidecars = Sidecars()

@@ -40,6 +40,8 @@ from tests.cluster.story import (
 from tests.health.alerts.test_prometheus_series import firing
 from tests.health.sidecars import Sidecars
 
+pytestmark = pytest.mark.slow
+
 AT_RISK = ("n1", True, "quorum_at_risk", "peer_unreachable n3")
 
 
@@ -59,7 +61,6 @@ def exported(story):
     }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("size", "expected"), [(3, AT_RISK), (5, ("n1", True, "peer_unreachable n3"))])
 def test_a_voter_that_runs_but_does_not_follow_is_missing(size, expected):
     sidecars = Sidecars(size)
@@ -74,7 +75,6 @@ def test_a_voter_that_runs_but_does_not_follow_is_missing(size, expected):
     assert sidecars.restart("n3").run(6).statuses() == {"ok"}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("ways", [("in", "out"), ("in",)])
 @pytest.mark.parametrize("stopped", [set(), {"n1"}, {"n2"}])
 def test_a_dropped_raft_port_is_one_incident_that_names_the_follower(ways, stopped):
@@ -110,7 +110,6 @@ def test_a_voter_whose_own_sidecar_sees_the_leader_is_not_missing():
     assert sidecars.run(80).statuses() == {"ok"}
 
 
-@pytest.mark.slow
 @examples(
     "size, dead, ways, pages",
     {
@@ -132,7 +131,6 @@ def test_a_link_between_followers_pages_if_the_next_election_needs_it(size, dead
     assert sidecars.run(65).statuses() == {"critical" if pages else "warning"}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("late", ["n1", "n2", "n3"])
 def test_a_link_that_works_in_one_direction_pages_at_no_sidecar_even_if_reports_are_late(late):
     sidecars = Sidecars()
@@ -387,7 +385,6 @@ def elect(sidecars, leader, *, after, lasts):
     return sidecars.run(lasts)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("size", [3, 5])
 @pytest.mark.parametrize("leaders", [("n2", "n3", "n1"), ("n1", "n1", "n1")])
 def test_leaders_that_last_only_seconds_page_and_are_not_ok(size, leaders):

@@ -25,6 +25,8 @@ from raft_exporter.sources.sidecars.earlier_reports import converted
 from tests.cluster.story import examples, probe, refused, status, unreachable
 from tests.health.sidecars import Sidecars
 
+pytestmark = pytest.mark.slow
+
 ALL = ("n1", "n2", "n3")
 AT_RISK = ("n1", True, "quorum_at_risk", "peer_offline n3")
 CANT_TELL = (None, None)
@@ -180,7 +182,6 @@ def test_a_server_that_is_sealed_since_its_sidecar_started_is_named_and_not_lost
     assert notified.step.startswith("Unseal ")
 
 
-@pytest.mark.slow
 @busy_or_idle
 @pytest.mark.parametrize("result", [unreachable, refused], ids=["drops", "rejects"])
 @pytest.mark.parametrize("size", [3, 5])

@@ -46,6 +46,8 @@ from tests.cluster.story import (
 from tests.cluster.world import PEERS, scenes
 from tests.health.sidecars import Sidecars
 
+pytestmark = pytest.mark.slow
+
 ANSWERS = probe("n1"), probe("n2"), probe("n3")
 LOST = "quorum_lost", ""
 
@@ -93,7 +95,6 @@ def check_conclusions(story):
             assert not names & {"quorum_at_risk", "quorum_lost", "no_leader"}
 
 
-@pytest.mark.slow
 @settings(max_examples=60)
 @given(
     st.sampled_from([(N1, N2, N3), (N1, N2, N3, N4)]),

@@ -32,6 +32,8 @@ from tests.cluster.story import (
     unreachable,
 )
 
+pytestmark = pytest.mark.slow
+
 
 def closed(peer, **more):
     """A probe that the port closes without an answer."""
@@ -193,7 +195,6 @@ INSTALLS = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("evidence", INSTALLS.values(), ids=INSTALLS)
 def test_a_voter_that_installs_a_snapshot_is_missing_and_has_time_for_it(evidence):
     story = Story()

@@ -41,6 +41,8 @@ from tests.cluster.story import (
 )
 from tests.health.sidecars import Sidecars
 
+pytestmark = pytest.mark.slow
+
 DAY, GIB = 86_400.0, 2**30
 VAULT = profile_of("vault")
 GOOD = Certificate(0.0, 365 * DAY, "old CA", frozenset({"server.dc1.consul", "localhost"}))
@@ -63,7 +65,6 @@ def agreed(sidecars):
     return first
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("sign", [Sign.EXPIRED, Sign.OTHER_CA, Sign.CERTIFICATE_LACKS_NAME, Sign.REMOVED])
 @pytest.mark.parametrize("fault", ["dead", "not_following"])
 def test_all_sidecars_name_the_cause_that_only_one_observes(sign, fault):
@@ -186,7 +187,6 @@ def test_a_raft_port_that_waits_for_a_lost_handshake_is_no_second_problem():
     assert set(story.names()) == {"quorum_at_risk", "replication_stalled n1"}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("lifetime", "left", "warns"),
     [
