@@ -67,12 +67,17 @@ def _figures(step: int) -> tuple[Figure, ...]:
 
 
 def of_cluster() -> tuple[Built, ...]:
-    """Return the figures of one cluster, and its outages over time."""
+    """Return the figures of one cluster."""
     numbers = []
     for figure in _figures(_STEP):
         words = Words(figure.title, figure.description, _NOT_KNOWN)
         number = panels.number(words, Size(6, 3), figure.expression, unit=figure.unit)
         numbers.append(number if figure.decimals is None else number.decimals(figure.decimals))
+    return tuple(numbers)
+
+
+def writes_over_time() -> Built:
+    """Return the strip of the writes of one cluster."""
     writes = f"({_WRITES} or on (cluster) {states.UNKNOWN_WRITES} * {promql.KNOWN})"
     history = panels.timeline(
         Words(
@@ -85,7 +90,7 @@ def of_cluster() -> tuple[Built, ...]:
         (f"min(min_over_time({writes}[$__interval:{_STEP}s])) or vector({states.UNKNOWN_WRITES})", "writes"),
         mappings=states.writes(),
     )
-    return *numbers, history.interval(f"{2 * _STEP}s")
+    return history.interval(f"{2 * _STEP}s")
 
 
 def of_fleet() -> Table:

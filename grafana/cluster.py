@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from grafana_foundation_sdk.builders.dashboard import AnnotationQuery, Dashboard
+from grafana_foundation_sdk.models.dashboard import DynamicConfigValue
 
 from grafana import availability, latency, members, palette, panels, promql, states, variables
 from grafana.layout import collapsed, dashboard
@@ -10,23 +11,25 @@ from grafana.panels import Built, Size, Words
 from grafana.problems import problems
 from grafana.promql import copied, label, member, of, where
 
+_DISK = "slowest disk, 99th percentile"
 _NO_SIDECAR = "no sidecar answers"
 
 
 def build() -> Dashboard:
-    """Build the dashboard. The numbers, the problems and the timelines fit on a screen of 1366 x 768."""
+    """Build the dashboard. The effect, the past writes and the problems fit on a screen of 1366 x 768."""
     begun = dashboard(
         "cluster",
         "One Raft cluster: its problems, failure tolerance, leader, writes, members and availability.",
         several_clusters=False,
     )
-    for number in (_writes(), _tolerance(), _voters(), _leader(), _commits()):
-        begun.with_panel(number)
-    begun.with_panel(problems(Size(24, 6), one_cluster=True))
     for panel in (
+        *(_effect(), _writes(), _tolerance(), _voters(), _leader()),
+        availability.writes_over_time(),
+        problems(Size(24, 5), one_cluster=True),
+        _commits(),
         members.states_over_time(),
-        members.roles_over_time(),
         members.overview(),
+        members.roles_over_time(),
         members.connectivity(),
         members.last_contact(),
         *availability.of_cluster(),
@@ -37,6 +40,17 @@ def build() -> Dashboard:
     begun.with_row(collapsed("Latency", *latency.details()))
     begun.with_row(collapsed("Disks", latency.free_space()))
     return begun.annotation(_state_changes()).annotation(_new_leaders())
+
+
+def _effect() -> Built:
+    return panels.number(
+        Words(
+            "Effect", "What the problems mean for the cluster. Needs sidecars of version 0.6.0.", _NO_SIDECAR
+        ),
+        Size(5, 3),
+        f"min({promql.EFFECT}) or vector({states.UNKNOWN_WRITES})",
+        mappings=states.effects(),
+    )
 
 
 def _writes() -> Built:
@@ -56,10 +70,9 @@ def _tolerance() -> Built:
     return panels.number(
         Words("Failure tolerance", "How many more voters can fail before the quorum is lost.", _NO_SIDECAR),
         Size(5, 3),
-        f"{states.CRITICAL_TOLERANCE} + min({promql.CRITICAL_TOLERANCE}) "
-        f"or min({promql.FAILURE_TOLERANCE}) or vector({states.NO_DATA_TOLERANCE})",
+        f"min({promql.FAILURE_TOLERANCE}) or vector({states.NO_DATA_TOLERANCE})",
         # It is not green, because writes can be blocked with any failure tolerance.
-        mappings=[*states.tolerance(enough=palette.NONE), *states.critical_tolerance()],
+        mappings=states.tolerance(enough=palette.NONE),
     )
 
 
@@ -74,7 +87,7 @@ def _voters() -> Built:
             "As the best-informed sidecars count them. Unknown while any voter's state is unknown.",
             _NO_SIDECAR,
         ),
-        Size(5, 3),
+        Size(4, 3),
         f'label_join({both}, "text", " of ", "online", "voters") or on () {unknown}',
         name="text",
     )
@@ -95,24 +108,36 @@ def _leader() -> Built:
         f'label_join({leader}, "member", "", "member", "note") '
         f"or on (cluster) 0 * {label(none, 'member', 'none')} "
         f"or on () {states.NO_DATA} * {label('vector(1)', 'member', 'no data')}",
-        mappings=states.yes_no(yes="leads", no="no writes"),
+        mappings=states.yes_no(yes="leads", no="no writes", bad=palette.OUTAGE),
         name="member",
     )
 
 
 def _commits() -> Built:
+    """One panel has both, so that it is not empty on a system that does not report its disk."""
     # The highest index of all nodes does not start again when one of them restarts.
     index = f"max by (cluster) ({of('raft_node_commit_index')} >= 0)"
     commits = f"clamp_min(deriv({index}[1m:5s]), 0) and {index}"
-    return panels.number(
+    slowest = of("raft_node_operation_p99_seconds", where("operation", "store_logs"))
+    panel = panels.lines(
         Words(
-            "Commits/s",
-            "Log entries that the cluster committed per second in the last minute.",
-            "not reported",
+            "Commits and disk latency",
+            "Log entries that the cluster committed per second in the last minute. With telemetry, also the "
+            "99th percentile of the writes to the slowest log store.",
+            "No node reports its commits.",
         ),
-        Size(4, 3),
-        commits,
-    ).decimals(1)
+        Size(12, 6),
+        (commits, "commits per second"),
+        (f"max by (cluster) ({slowest} >= 0)", _DISK),
+        unit="none",
+    )
+    return panel.override_by_name(
+        _DISK,
+        [
+            DynamicConfigValue(id_val="unit", value="s"),
+            DynamicConfigValue(id_val="custom.axisPlacement", value="right"),
+        ],
+    )
 
 
 def _new_leaders() -> AnnotationQuery:

@@ -43,13 +43,13 @@ def _numbers() -> Iterator[Built]:
             "Writes blocked",
             "Clusters that accept no writes, for any reason.",
             f"sum(1 - {promql.WRITES})",
-            palette.BAD,
+            palette.OUTAGE,
         ),
         (
             "Quorum lost",
             "Clusters with fewer voters online than a quorum needs. They accept no writes.",
             f"sum({tolerance} < bool 0)",
-            palette.BAD,
+            palette.OUTAGE,
         ),
         (
             "At risk",
@@ -100,10 +100,16 @@ def _table() -> Built:
             "",
         ),
         Column(named(f"count by (cluster) ({promql.SIDECAR_DOWN})"), "Sidecars down", width=120),
+        Column(
+            named(f"{promql.EFFECT} or {states.UNKNOWN_WRITES} * {_CLUSTERS}"),
+            "Effect",
+            mappings=states.effects(),
+            width=150,
+        ),
         labels={"cluster": "Cluster", "namespace": "Namespace", "member": "Leader"},
         widths={"Leader": tables.NAME_WIDTH},
         keys=named(_TARGETS),
-        first=("Cluster", "Namespace", "Writes", "Blocked for", "Failure tolerance"),
+        first=("Cluster", "Namespace", "Effect", "Writes", "Blocked for", "Failure tolerance"),
         sort_by="Writes",
         then_by="Failure tolerance",
     )
@@ -117,7 +123,7 @@ def _with_links(table: Table) -> Table:
 
 def _by_tolerance() -> Built:
     groups = {
-        -1: ("quorum lost", palette.BAD),
+        -1: ("quorum lost", palette.OUTAGE),
         0: ("failure tolerance 0", palette.IN_DANGER),
         1: ("failure tolerance 1 or more", palette.GOOD),
     }

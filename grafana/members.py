@@ -227,7 +227,7 @@ def roles_over_time() -> Built:
             "As the node reports it. If its sidecar does not answer: 'no data' for one hour.",
             _NO_SIDECAR,
         ),
-        Size(12, 6),
+        Size(24, 6),
         (promql.ROLE, "{{reporter}}"),
         mappings=states.roles(),
     )

@@ -10,6 +10,9 @@ from __future__ import annotations
 
 from typing import Final
 
+from raft_exporter.health.alerts.effect import Effect
+from raft_exporter.views.colours import EFFECT_COLOURS
+
 GREEN: Final = "#008060"
 YELLOW: Final = "#F0E442"
 ORANGE: Final = "#FFB055"
@@ -46,5 +49,6 @@ GOOD: Final = GREEN
 DOUBTFUL: Final = YELLOW
 IN_DANGER: Final = ORANGE
 BAD: Final = VERMILION
+OUTAGE: Final = EFFECT_COLOURS[Effect.WRITES_BLOCKED]
 NEUTRAL: Final = PALE
 THRESHOLD: Final = PURPLE

@@ -227,7 +227,8 @@ def timeline(
 ) -> statetimeline.Panel:
     """Draw states as continuous bars. Gaps are not visible, so the series must contain "no data" values."""
     panel = _states(statetimeline.Panel(), words, size, queries, mappings)
-    return panel.max_data_points(2 * SAMPLES).merge_values(True)
+    # Green and red are equally dark, so a long bar also has its text.
+    return panel.max_data_points(2 * SAMPLES).merge_values(True).show_value(VisibilityMode.AUTO)
 
 
 def _states(

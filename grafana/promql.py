@@ -201,9 +201,6 @@ VOTERS: Final = verdict(_VOTERS)
 _ALL_ALONE: Final = f"({_HIGHEST} == 1)"
 FAILURE_TOLERANCE: Final = f"(-1 * {_ALL_ALONE} or {verdict(_TOLERANCE)})"
 """Voters that can fail before the quorum is lost. It is lost if all sidecars that answer are alone."""
-_AT_RISK: Final = problems(where("raft_check", "quorum_at_risk"))
-CRITICAL_TOLERANCE: Final = f"({verdict(_TOLERANCE)} == 0 and on (cluster) {_AT_RISK})"
-"""0 if that failure tolerance is a problem. It is none for a single voter, or during maintenance."""
 VOTERS_ONLINE: Final = verdict(f"{_ONLINE} >= 0")
 _LOWEST: Final = f"min_over_time({_TOLERANCE}[$__rate_interval])"
 LOWEST_FAILURE_TOLERANCE: Final = f"(-1 * {_ALL_ALONE} or {verdict(_LOWEST)})"
@@ -223,6 +220,9 @@ REDUCED_FAILURE_TOLERANCE: Final = f"-1 * {_ALL_ALONE} or ({verdict(_SIGN)} unle
 """Its sign, or ``ALL_ONLINE``, of the clusters in which a voter was not online at some time of the range."""
 WRITES: Final = f"({verdict(_WRITES)} or 0 * {_ALL_ALONE})"
 """Whether the cluster accepts writes. If the best-informed sidecars can't tell, there is no series."""
+_EFFECT: Final = f"{of('raft_cluster_effect')} >= 0"
+EFFECT: Final = f"({verdict(_EFFECT)} or 0 * {_ALL_ALONE})"
+"""The worst effect that the best-informed sidecars report. Only Prometheus sees that all are alone."""
 CONFIRMED_WRITES: Final = (
     f"min by (cluster) ({_WRITES} and {SIDECAR} {WITNESS} == on (cluster) group_left () ({_HIGHEST} >= 3))"
 )

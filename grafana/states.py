@@ -19,6 +19,8 @@ from grafana_foundation_sdk.models.dashboard import (
 )
 
 from grafana import palette
+from raft_exporter.health.alerts.effect import EFFECT_LABELS, EFFECT_NUMBERS, Effect
+from raft_exporter.views.colours import EFFECT_COLOURS
 
 NO_DATA: Final = -1
 """No informed sidecar answers."""
@@ -42,8 +44,6 @@ ROLE_NUMBERS: Final[dict[str, int]] = {
 
 NO_DATA_TOLERANCE: Final = -1000
 """Replaces the failure tolerance if no sidecar has a verdict."""
-CRITICAL_TOLERANCE: Final = 0.5
-"""Replaces the failure tolerance 0 while it is a critical problem."""
 ISOLATED: Final = 7
 """Replaces the state of an isolated node, which is online for its own sidecar."""
 UNKNOWN_WRITES: Final = 0.5
@@ -96,7 +96,7 @@ def tolerance(enough: str = palette.GOOD) -> list[ValueMapping]:
             options=DashboardRangeMapOptions(
                 from_val=NO_DATA_TOLERANCE + 1,
                 to=-1,
-                result=ValueMappingResult(text="quorum lost", color=palette.BAD, index=1),
+                result=ValueMappingResult(text="quorum lost", color=palette.OUTAGE, index=1),
             )
         ),
         ValueMap(options={"0": ValueMappingResult(text="0, at risk", color=palette.IN_DANGER, index=2)}),
@@ -109,9 +109,13 @@ def tolerance(enough: str = palette.GOOD) -> list[ValueMapping]:
     ]
 
 
-def critical_tolerance() -> list[ValueMapping]:
-    """Show ``CRITICAL_TOLERANCE`` in the colour of its problem."""
-    return _by_number({"0, critical": CRITICAL_TOLERANCE}, {"0, critical": palette.BAD})
+def effects() -> list[ValueMapping]:
+    """Show the effect as the status page does."""
+    numbers = EFFECT_NUMBERS | {Effect.UNKNOWN: UNKNOWN_WRITES}
+    return _by_number(
+        {EFFECT_LABELS[effect]: number for effect, number in numbers.items()},
+        {EFFECT_LABELS[effect]: colour for effect, colour in EFFECT_COLOURS.items()},
+    )
 
 
 def reduced_tolerance() -> list[ValueMapping]:
@@ -122,7 +126,7 @@ def reduced_tolerance() -> list[ValueMapping]:
             "all voters online": palette.GOOD,
             "reduced": palette.DOUBTFUL,
             "0, at risk": palette.IN_DANGER,
-            "quorum lost": palette.BAD,
+            "quorum lost": palette.OUTAGE,
         },
     )
 
@@ -131,7 +135,7 @@ def writes() -> list[ValueMapping]:
     """Show whether a cluster accepts writes."""
     return _by_number(
         {"accepted": 1, "blocked": 0, "unknown": UNKNOWN_WRITES},
-        {"accepted": palette.GOOD, "blocked": palette.BAD, "unknown": palette.STATES["unknown"]},
+        {"accepted": palette.GOOD, "blocked": palette.OUTAGE, "unknown": palette.STATES["unknown"]},
     )
 
 
@@ -140,11 +144,11 @@ def minutes_blocked() -> list[ValueMapping]:
     return [
         *_by_number(
             {"accepted": -1, "blocked": 0, "unknown": -2},
-            {"accepted": palette.GOOD, "blocked": palette.BAD, "unknown": palette.STATES["unknown"]},
+            {"accepted": palette.GOOD, "blocked": palette.OUTAGE, "unknown": palette.STATES["unknown"]},
         ),
         RangeMap(
             options=DashboardRangeMapOptions(
-                from_val=1, to=_LARGE, result=ValueMappingResult(color=palette.BAD, index=3)
+                from_val=1, to=_LARGE, result=ValueMappingResult(color=palette.OUTAGE, index=3)
             )
         ),
     ]
@@ -177,13 +181,13 @@ def coloured(colours: dict[str, str]) -> list[ValueMapping]:
     return _by_number({word: word for word in colours}, colours)
 
 
-def yes_no(*, yes: str, no: str) -> list[ValueMapping]:
+def yes_no(*, yes: str, no: str, bad: str = palette.BAD) -> list[ValueMapping]:
     """Show 1 as a green and 0 as a red text."""
     return [
         ValueMap(
             options={
                 "1": ValueMappingResult(text=yes, color=palette.GOOD, index=0),
-                "0": ValueMappingResult(text=no, color=palette.BAD, index=1),
+                "0": ValueMappingResult(text=no, color=bad, index=1),
                 str(NO_DATA): ValueMappingResult(text="no data", color=palette.DARK, index=2),
             }
         ),

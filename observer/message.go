@@ -49,6 +49,7 @@ type sidecarMessage struct {
 	Reason   string        `json:"reason"`
 	LeaderID string        `json:"leader_id"`
 	Members  []memberEntry `json:"members"`
+	Effect   Effect        `json:"effect"`
 }
 
 type memberEntry struct {

@@ -50,6 +50,25 @@ const (
 	ReasonSilentForAll       = "silent_for_all"
 )
 
+// Effect is what all problems together mean for the cluster. A later sidecar may send other values.
+type Effect string
+
+// The values of View.Effect.
+const (
+	// EffectUnknown means that the sidecar can't tell, or that the view is stale.
+	EffectUnknown Effect = "unknown"
+	// EffectHealthy means that the sidecars have proof that nothing is wrong.
+	EffectHealthy Effect = "healthy"
+	// EffectNeedsAttention means that there is a problem, but not an urgent one.
+	EffectNeedsAttention Effect = "needs_attention"
+	// EffectRestarting means that a member is away, within its restart time or its maintenance.
+	EffectRestarting Effect = "restarting"
+	// EffectAtRisk means that one more failure stops writes, or that another problem is critical.
+	EffectAtRisk Effect = "at_risk"
+	// EffectWritesBlocked means that writes through most servers fail.
+	EffectWritesBlocked Effect = "writes_blocked"
+)
+
 // Member is a server of the Raft configuration, with its state.
 type Member struct {
 	raft.Server
@@ -77,6 +96,8 @@ type View struct {
 	// Stale means that no sidecar sends views. Members and Leader are then those of the Raft
 	// node, and each state is Unknown.
 	Stale bool
+	// Effect is EffectUnknown with a sidecar before version 0.6.0.
+	Effect Effect
 }
 
 // Members returns the latest view. It does not wait for Raft or for the sidecar.
@@ -90,7 +111,10 @@ func (o *Observer) Watch(ctx context.Context) <-chan View { return o.views.watch
 // view converts the message "view", which has arrived at now.
 func (m sidecarMessage) view(now time.Time) View {
 	at := before(now, m.AgeMS)
-	view := View{Leader: raft.ServerID(m.LeaderID), At: at}
+	view := View{Leader: raft.ServerID(m.LeaderID), At: at, Effect: m.Effect}
+	if view.Effect == "" {
+		view.Effect = EffectUnknown
+	}
 	for _, entry := range m.Members {
 		member := Member{
 			Server: raft.Server{ID: raft.ServerID(entry.ID), Address: raft.ServerAddress(entry.Address), Suffrage: suffrage(entry.Suffrage)},
@@ -116,7 +140,7 @@ func suffrage(name string) raft.ServerSuffrage {
 
 // staleView returns what the node knows without a sidecar. Neither call uses the main loop.
 func staleView(r *raft.Raft) View {
-	view := View{Stale: true}
+	view := View{Stale: true, Effect: EffectUnknown}
 	_, view.Leader = r.LeaderWithID()
 	for _, server := range r.GetConfiguration().Configuration().Servers {
 		view.Members = append(view.Members, Member{Server: server, State: Unknown})
@@ -126,7 +150,10 @@ func staleView(r *raft.Raft) View {
 
 // differs reports whether two views differ in more than their times.
 func (v View) differs(other View) bool {
-	return v.Leader != other.Leader || v.Stale != other.Stale || !slices.EqualFunc(v.Members, other.Members, func(a, b Member) bool {
+	if v.Leader != other.Leader || v.Stale != other.Stale || v.Effect != other.Effect {
+		return true
+	}
+	return !slices.EqualFunc(v.Members, other.Members, func(a, b Member) bool {
 		return a.Server == b.Server && a.State == b.State && a.Reason == b.Reason && a.Overridden == b.Overridden
 	})
 }

@@ -12,6 +12,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
+from msgspec.structs import replace
+
 from raft_exporter.cluster.addresses import host_of
 from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Server, SidecarPaused, Suffrage
 from raft_exporter.cluster.override import Override
@@ -54,8 +56,9 @@ from raft_exporter.storage.store import MAX_EVENTS, Store
 from raft_exporter.views.api_responses import Checkup, TroubledServer
 from raft_exporter.views.cluster_view import ClusterView, cluster_view
 from raft_exporter.views.diagnostics import DiagnosticsInput, checkup
-from raft_exporter.views.discovery import RUNBOOK_PATH, TargetGroup, own_url, target_groups
+from raft_exporter.views.discovery import RUNBOOK_PATH, TargetGroup, better_url, own_url, target_groups
 from raft_exporter.views.exposition import Exposition
+from raft_exporter.views.recent_writes import recent_writes
 from raft_exporter.web.access import HTTP_REASONS, Access, token_from
 from raft_exporter.web.alertmanager import (
     Alertmanager,
@@ -191,9 +194,9 @@ class Sidecar:
         """Return the present state of the cluster."""
         url = self._own_url() or next(iter(self._server.urls), "")
         runbook = self._config.alertmanager.runbook_url or url + RUNBOOK_PATH
-        return cluster_view(
-            self.state, self._now(), self._wall(), self.health, self._node.system, runbook=runbook
-        )
+        wall = self._wall()
+        view = cluster_view(self.state, self._now(), wall, self.health, self._node.system, runbook=runbook)
+        return replace(view, recent_writes=recent_writes(self._writes, wall))
 
     def targets(self) -> Sequence[TargetGroup] | None:
         """Return the sidecars of all members, or None while the members are unknown."""
@@ -291,7 +294,9 @@ class Sidecar:
         self._probing.update(now)
         self._others.update(now)
         web = self._access.settings
-        self._observer.send_view(self.state, is_public=not (web.users or web.requires_certificate))
+        self._observer.send_view(
+            self.state, self.health.effect, is_public=not (web.users or web.requires_certificate)
+        )
 
     def _check_health(self, now: float) -> None:
         failed = self.health.errors.keys()
@@ -312,9 +317,8 @@ class Sidecar:
         now, alerts = self._now(), []
         with INTERNAL_ERRORS.caught("alerts"):
             if self.health.published.series:
-                alerts = alerts_of(
-                    self.health.published, self.state, self._origin(self._own_url()), now, wall
-                )
+                origin = self._origin(self._better_url() or self._own_url())
+                alerts = alerts_of(self.health.published, self.state, origin, now, wall)
         if self._recent_errors.is_active(self._real()):  # without the URL, which depends on the state
             alerts.append(internal_error_alert(self._origin(""), self._host, wall))
         return alerts
@@ -325,6 +329,9 @@ class Sidecar:
     def _mutes(self) -> list[Override]:
         now, wall = self._now(), self._wall()
         return [mute.as_override(now, wall) for mute in self.state.mutes.active(now)]
+
+    def _better_url(self) -> str:
+        return better_url(self.state, self.targets, self._now())
 
     def _own_url(self) -> str:
         groups = target_groups(self.state, self._others.urls()) or ()
@@ -427,6 +434,7 @@ class Sidecar:
             reloads=lambda: self._reloader.reloads,
             health=self.health,
             p99=self._node.percentiles.p99,
+            better_url=self._better_url,
         )
         for reason in (*HTTP_REASONS, FULL):
             self.state.inputs.rejected[_HTTP, reason] = 0

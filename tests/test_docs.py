@@ -25,6 +25,7 @@ from raft_exporter.demo.cluster import Process, until
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.views.metrics import METRICS
 from raft_exporter.web import server, stream
+from tests.integration.scrape import PATIENCE
 
 ROOT = Path(__file__).resolve().parents[1]
 DOCS = sorted((ROOT / "docs").rglob("*.md"))
@@ -257,9 +258,9 @@ def test_the_tls_example_for_three_hosts_works(tmp_path: Path) -> None:
             found = re.findall(r'peer="(n\d)".* ([0-9.e+-]+|NaN)$', hosts.sh(2).stdout, re.MULTILINE)
             return {peer: float(seconds) for peer, seconds in found if float(seconds) < 2}
 
-        until("n1 accepts the reports of n2 and n3", lambda: {"n2", "n3"} <= last_contacts().keys())
+        until("n1 accepts the reports of n2 and n3", lambda: {"n2", "n3"} <= last_contacts().keys(), PATIENCE)
         status = hosts.sh(3)
-        assert status.stdout.startswith("n1: "), status.stderr
+        assert "\nn1: " in status.stdout, status.stderr
         log = (tmp_path / "n1" / "log").read_text()
         for secret in ("sidecars.secret", "token", "prometheus.password"):
             assert (tmp_path / secret).read_text().strip() not in log

@@ -39,7 +39,7 @@ inhibit_rules:
     target_matchers: [alertname =~ "RaftCommitStalled|RaftLeaderChurn|RaftLeaderUnresponsive|RaftQuorumAtRisk|RaftPeerOffline|RaftNodeStalled|RaftNodeIsolated|RaftPartialPartition|RaftReplicationStalled|RaftFollowerLagging|RaftTermRunaway|RaftVotersMissing|RaftNotInConfiguration|RaftDiskFull|RaftPeerFlapping|RaftAddressChanged|RaftSourceDown|RaftExporterDown|RaftStateUnknown"]
     equal: [cluster, namespace, external_cluster]
   - source_matchers: [alertname = RaftLeaderStalled]
-    target_matchers: [alertname =~ "RaftQuorumAtRisk|RaftLeaderUnresponsive|RaftCommitStalled|RaftNodeStalled|RaftReplicationStalled|RaftFollowerLagging"]
+    target_matchers: [alertname =~ "RaftQuorumAtRisk|RaftLeaderUnresponsive|RaftCommitStalled|RaftNodeStalled|RaftReplicationStalled|RaftFollowerLagging|RaftNoLeader"]
     equal: [cluster, namespace, external_cluster]
   - source_matchers: [alertname = RaftLeaderUnresponsive]
     target_matchers: [alertname =~ "RaftCommitStalled|RaftPartialPartition|RaftQuorumAtRisk"]

@@ -14,10 +14,11 @@ from raft_exporter.cli.other_systems import other_systems
 from raft_exporter.cli.output import show, show_json
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal
+from raft_exporter.health.alerts.effect import Effect
 from raft_exporter.health.alerts.status import MUTED, OK, UNKNOWN, headline
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.views.cluster_view import HealthView
-from raft_exporter.views.terminal.problems import problems
+from raft_exporter.views.terminal.problems import EffectLine, problems
 from raft_exporter.web.client import SidecarClient
 
 _EXIT_CODES: Final = {OK: 0, Severity.WARNING: 1, Severity.CRITICAL: 2, UNKNOWN: 3}
@@ -42,6 +43,8 @@ def health(sidecars: SidecarChoice, *, json: bool) -> None:
     else:
         word = headline(found.status, found.checks, found.confirming)
         show(OK if word == MUTED else word)  # scripts read this line, and know no such word
+        if found.effect != Effect.HEALTHY or sys.stdout.isatty():  # they can also compare all output with ok
+            Terminal().show(EffectLine(found.effect))
         Terminal().show(*problems(found), *other_systems(sidecars, client, "health"))
     sys.exit(_EXIT_CODES[found.status])
 

@@ -194,6 +194,8 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     """It follows a leader in Raft, but can't forward the requests of its clients to it."""
     requests_fail: bool = False
     """It can't forward them, and has no redirect that leads to the leader either."""
+    absent_from_gossip: tuple[str, ...] = ()
+    """The ids of the servers that its gossip lacks. A token can hide them, so this only explains a fault."""
 
 
 class Configuration(Struct, frozen=True, tag=True):

@@ -109,6 +109,8 @@ class Member:
         """Whether a recovery with ``peers.json`` removed it. Its old data can form a second cluster."""
         self.is_replaced = False
         """Whether a voter has joined since it failed."""
+        self.knew_removal_at = NEVER
+        """After its removal: when its sidecar last reported that the server knows of it."""
         self.port_answered = False
         """Whether its Raft port has ever answered or closed a probe of any sidecar."""
         self.has_sidecar = False

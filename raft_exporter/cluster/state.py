@@ -34,6 +34,7 @@ from raft_exporter.cluster.evidence import (
     Server,
     ServerOpinion,
     SidecarPaused,
+    Sign,
     StatusLost,
     TelemetryHeard,
     Timed,
@@ -477,7 +478,9 @@ class ClusterState:
             return
         self._take_other_report(OtherReport(report.reporter, report), now)
         if reporter.removed:
-            self.mutes.take(report, self.expected, now)  # the rest is about an old configuration
+            self.mutes.take(report, self.expected, now)  # most of it is about an old configuration
+            if report.assessment and (report.reporter, Sign.REMOVED) in report.assessment.signs:
+                reporter.knew_removal_at = now
         elif report.reporter in self.identities.strangers or self.is_foreign(report):
             self.inputs.rejected["report", "another_cluster"] += 1
         else:

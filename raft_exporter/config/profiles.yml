@@ -1,7 +1,7 @@
 # The words of the first steps and of the recovery plan, for each system.
 # health/inputs/profile.py describes the keys.
 # {member} stands for one or more members. {it}, {they}, {its}, {is} and {has} follow their number.
-# {id} is the id of the first one.
+# {id} is the id of the first one. {other_hosts} are the hosts of the other voters.
 # `when` has the words that depend on the kind of seal, or that apply since a version.
 vault: &vault
   command: vault server
@@ -9,6 +9,7 @@ vault: &vault
   has_seal: true
   raft_uses_api_certificate: false
   remove_peer: run vault operator raft remove-peer {id} on another server
+  rejoin: start it, run vault operator raft join, and unseal it
   start: Start {member}, and unseal {it} if necessary. If that fails, run raft-exporter doctor there to see the log.
   start_if_down: Start and unseal {it} if necessary.
   unseal: Unseal {member}, or restart {it} if the cluster uses auto-unseal.
@@ -44,6 +45,7 @@ openbao:
   <<: *vault
   command: bao server
   container: openbao
+  rejoin: start it, run bao operator raft join, and unseal it
   remove_peer: run bao operator raft remove-peer {id} on another server
   restore: >-
     Initialize a new cluster with empty data directories and the same seal. Restore your latest snapshot with bao operator raft
@@ -59,6 +61,7 @@ consul:
   check_forwarding: >-
     Then run raft-exporter doctor on a server whose requests fail, and check that consul members lists the leader there.
   gossip_port: the gossip port (8301 by default)
+  join_gossip: run consul join {other_hosts}
   list_gossip: Run consul members on each server.
   peers_file: raft/peers.json in its data_dir
   id_file: the file node-id in its data_dir
@@ -75,6 +78,7 @@ nomad:
     Then run raft-exporter doctor on the leader, and on a server whose requests fail. A host may have reached
     limits.rpc_max_conns_per_client.
   gossip_port: the gossip port (4648 by default)
+  join_gossip: run nomad server join {other_hosts}
   list_gossip: Run nomad server members on each server.
   peers_file: server/raft/peers.json in its data_dir (raft/peers.json in server.data_dir, if that is set)
   id_file: the file server/node-id in its data_dir (node-id in server.data_dir, if that is set)

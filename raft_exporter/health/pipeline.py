@@ -12,6 +12,7 @@ from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.absences import Absences
+from raft_exporter.health.alerts.effect import Effect
 from raft_exporter.health.alerts.notifications import Notices, loss_by_isolation, notices_of
 from raft_exporter.health.alerts.prometheus_series import Published
 from raft_exporter.health.alerts.repair import Repairs
@@ -68,6 +69,8 @@ class HealthChecks:
         """What the last verdict proved about the writes."""
         self.measured: Sequence[Measurement] = ()
         """What the observer has shown about them at the last update."""
+        self.effect = Effect.UNKNOWN
+        """That of the last verdict."""
         self._meter = WriteMeter()
         self._trends = Trends()
         self._last: tuple[Verdict | None, dict[str, Override]] = None, {}
@@ -141,6 +144,7 @@ class HealthChecks:
     def fail(self, error: Exception) -> None:
         """Record that the whole evaluation has failed. Until the next update, no check can tell."""
         self.findings.cant_tell.errors = dict.fromkeys(BY_NAME, error)
+        self.effect = Effect.UNKNOWN
 
     def report(self, state: ClusterState, now: float) -> Report | None:
         """Return the report for the other sidecars. None while the id of the node is unknown."""
@@ -270,6 +274,7 @@ class HealthChecks:
             self._critical_at = now
         is_well = is_sure and not verdict.alone and now - self._critical_at >= _JUST_CRITICAL
         self._was_well = is_well and (self._was_well or not _may_page(verdict, notices))
+        self.effect = self.status(state, verdict, notices, now).effect
         # A check that is turned off has a record too, because the advice needs it. It has no texts or events.
         agreed = {problem.key: replace(problem, muted=True) for problem in verdict.problems}
         agreed |= {problem.key: problem for problem in notices.problems}

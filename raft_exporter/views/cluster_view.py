@@ -25,12 +25,14 @@ from raft_exporter.health.alerts.status import OK, headline
 from raft_exporter.health.checks import past_summary
 from raft_exporter.health.checks.check import Need, Severity
 from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.health.problems.folds import folds_of
 from raft_exporter.health.problems.inhibition import is_form, main_problem
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.voters.failure_tolerance import Quorum
 from raft_exporter.health.voters.standing import Standing
 from raft_exporter.views.discovery import RUNBOOK_PATH
+from raft_exporter.views.recent_writes import RecentWrites
 
 
 class NodeView(Struct, frozen=True):
@@ -213,7 +215,7 @@ class CheckView(Struct, frozen=True):
     incident: str = ""
     """The same for all current problems of one incident. Empty for a solved problem."""
     title: str = ""
-    """The title of its notification: the members, the cause and the effect. Empty for a solved problem."""
+    """The title of its notification: the effect, the members and the cause. Empty for a solved problem."""
     text: str = ""
     """What its notification says between title and first step. Empty for a solved problem."""
     unverified: bool = False
@@ -222,6 +224,8 @@ class CheckView(Struct, frozen=True):
     """The rest of ``cluster.restart_time``. It notifies only if its members are not back by then."""
     alerted_seconds: float | None = None
     """The time since it began to alert. Null if it has not."""
+    fold: str = ""
+    """Empty if it stands for its incident. Else ``related``, or ``repeated`` if it adds nothing."""
 
 
 class BlindSpot(Struct, frozen=True):
@@ -262,6 +266,8 @@ class HealthView(Struct, frozen=True):
     """It looks as if no majority works, but too few other sidecars report to confirm it."""
     headline: str = ""
     """The status, but ``confirming`` or ``muted`` in place of an ``ok`` that has such a problem."""
+    effect: str = ""
+    """healthy, needs_attention, restarting, at_risk, writes_blocked or unknown."""
 
 
 class ClusterView(Struct, frozen=True):
@@ -278,6 +284,8 @@ class ClusterView(Struct, frozen=True):
     """The Unix time of this state, by the sidecar's clock."""
     resumed_at: float | None = None
     """The Unix time at which the sidecar's last pause, or its node's last isolation, ended. Null if none."""
+    recent_writes: tuple[RecentWrites, ...] = ()
+    """What this sidecar knows about the writes of the last hour."""
 
     @property
     def leadership(self) -> tuple[str | None, bool | None]:
@@ -349,8 +357,10 @@ def _health_view(
 ) -> HealthView:
     notices = health.notices(state, verdict, now)
     status = health.status(state, verdict, notices, now)
-    current = [problem.key for problem in (*notices.problems, *notices.pending)]
-    missing = verdict.missing
+    current, missing, fired = (*notices.problems, *notices.pending), verdict.missing, health.ledger.fired
+    keys = [problem.key for problem in current]
+    incidents = {key: main_problem(key, keys, missing) for key in keys}
+    folds = folds_of(current, incidents, is_blocked=verdict.writes is False)
 
     def view(problem: Problem) -> CheckView:
         check, whole, since = problem.check, problem.part_of, max(now - problem.since, 0.0)
@@ -366,12 +376,13 @@ def _health_view(
             active_in_seconds=max(problem.raise_after - since, 0.0),
             effect=problem.effect,
             part_of=whole[0] if whole else "",
-            incident=" ".join(main_problem(problem.key, current, missing)).strip(),
+            incident=" ".join(incidents.get(problem.key, ())).strip(),
             title=problem.title,
             text=problem.text,
             unverified=problem.phase is Phase.UNVERIFIED,
             notifies_in_seconds=problem.waits_for,
-            alerted_seconds=health.ledger.fired.get(problem.key, problem).alerted_for(now),
+            alerted_seconds=fired.get(problem.key, problem).alerted_for(now),
+            fold=folds.get(problem.key, ""),
         )
 
     ending = (
@@ -400,6 +411,7 @@ def _health_view(
     )
     return HealthView(
         status=status.word,
+        effect=status.effect,
         headline=headline(status.word, notices.problems, notices.pending),
         checks=tuple(map(view, notices.problems)),
         unknown=status.doubt.text,

@@ -91,6 +91,7 @@ class DiagnosticsInput(Struct, frozen=True):
 
 
 _ADD_OBSERVER = "if it is your own Go service, embed the observer (observer/README.md)"
+_NO_ANSWER = "no answer"
 _TITLES = ", ".join(program.title for program in PROGRAMS.values())
 _ADD_API = (
     f"add --node URL for {NAMES}, or --system NAME for {_TITLES}; for any other program, describe its status "
@@ -268,7 +269,8 @@ def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Itera
             text = "belongs to another cluster" if other_id == peer else f"answers as {other_id}"
             yield Check(f"Raft port of {name}", False, text, "another node has the address of this member")
             continue
-        yield _raft_port(name, member, around, state.thresholds, now)
+        port = _raft_port(name, member, around, state.thresholds, now)
+        yield _lost_address(port, member) if member is state.own and port.text == _NO_ANSWER else port
         if peer == state.node.id or member.removed:
             continue
         report_age = age(member.sidecar_at, now)
@@ -339,6 +341,15 @@ def _raft_port(
     return _failed_port(name, member, around, thresholds)
 
 
+def _lost_address(port: Check, own: Member) -> Check:
+    """The host of the sidecar's own node is up."""
+    hint = (
+        f"check that this host still has the address {host_of(own.server.address)}: "
+        "if not, restore it, or see RaftAddressChanged in the runbook"
+    )
+    return Check(port.name, False, port.text, hint)
+
+
 def _without_port(name: str, member: Member) -> Check:
     text, detected = f"the address {member.server.address} has no port", member.detected
     if detected.state in {State.OFFLINE, State.STALLED}:
@@ -368,7 +379,7 @@ def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds
             "its host answers, but Raft does not",
             "read its log: it may be hung, or have too many open files",
         )
-    return Check(name, False, "no answer", "check that its host is up, and reachable from here")
+    return Check(name, False, _NO_ANSWER, "check that its host is up, and reachable from here")
 
 
 def _missing_sources(

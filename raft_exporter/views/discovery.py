@@ -5,7 +5,7 @@ https://prometheus.io/docs/prometheus/latest/http_sd/
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 from urllib.parse import urlsplit
 
@@ -75,6 +75,17 @@ def own_url(groups: Sequence[TargetGroup], own: str | None, config: Config, serv
         return f"{group.labels['__scheme__']}://{group.targets[0]}"
     listening = urlsplit(served[0])
     return f"{listening.scheme}://{group.targets[0].rpartition(':')[0]}:{listening.port}"
+
+
+def better_url(state: ClusterState, groups: Callable[[], Sequence[TargetGroup] | None], now: float) -> str:
+    """If this node is down, return the base URL of a sidecar whose node works. This host may reboot next."""
+    if state.own is None or not state.own.detected.down:
+        return ""
+    for group in groups() or ():
+        peer = group.labels["__meta_raft_peer"]
+        if state.reports.own_report(peer, state.thresholds, now) and not state.members[peer].detected.down:
+            return f"{group.labels['__scheme__']}://{group.targets[0]}"
+    return ""
 
 
 def _has_own_address(own: str | None, config: Config) -> bool:

@@ -13,6 +13,7 @@ from raft_exporter.cluster.evidence import ObservationKind, Role, Suffrage, Time
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import WITHOUT_EFFECT
 from raft_exporter.config.reloader import Reloads
+from raft_exporter.health.alerts.effect import EFFECT_NUMBERS
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.node import NODE_ISOLATED
@@ -52,6 +53,7 @@ class Exposition:
     ``now`` returns the observed time, ``perf`` a monotonic time, ``wall`` the Unix time, ``lag`` the delay of
     the event loop, all in seconds. ``store_errors`` returns the number of database errors, ``kind`` the
     system that the node belongs to, and ``reloads`` the result of the last configuration reload.
+    ``better_url`` returns the sidecar that notifications link to, unless it is this one.
     """
 
     def __init__(
@@ -67,6 +69,7 @@ class Exposition:
         reloads: Callable[[], Reloads] | None = None,
         health: HealthChecks | None = None,
         p99: Callable[[Timer, float], float | None] = lambda *_: None,
+        better_url: Callable[[], str] = str,
     ) -> None:
         self._p99 = p99
         self._ended = {name: EndedSeries() for name in _WHILE_ACTIVE_IF_SMALL}
@@ -82,7 +85,7 @@ class Exposition:
         self._reloads = reloads or (lambda: started)
         self._health = health or HealthChecks()
         self._member_metrics = MemberMetrics(state, self._health)
-        self._verdict_metrics = VerdictMetrics(state, self._health)
+        self._verdict_metrics = VerdictMetrics(state, self._health, better_url)
 
     def text(
         self,
@@ -206,6 +209,7 @@ class Exposition:
         yield metrics.HEALTH_CHECK_CAUSE, self._texts.causes(problems, self._health.sidecar, now)
         yield metrics.HEALTH_CHECK_SINCE, sorted(active.items())
         yield metrics.WRITES, _one(writes)
+        yield metrics.EFFECT, _one(EFFECT_NUMBERS.get(self._health.effect))
 
         blind = {check.name for checks in self._health.missing_sources.values() for check in checks}
         yield metrics.BLIND_CHECK, [((name,), 1) for name in sorted(blind)]

@@ -65,7 +65,7 @@ def report(
     if all_events:
         history = _table(("time", "event", "reported by"), map(_moment, moments))
     else:
-        rows = (*changes(moments), *_of_writes(found, until), *_of_problems(problems, until))
+        rows = (*changes(moments), *_of_writes(found, start, until), *_of_problems(problems, until))
         history = _table(("time", "event"), _short_timeline(rows))
     paragraphs = (
         "# Incident report",
@@ -150,8 +150,9 @@ def _still_active(health: Iterable[HealthView]) -> tuple[CheckView, ...]:
 def _what_to_do(checks: tuple[CheckView, ...]) -> Iterator[str]:
     if checks:
         texts = problem_texts(HealthView("", checks))
+        lines = (f"{each.stage}: {each.text} {each.step} {each.related}".strip() for each in texts)
         yield "## What to do"
-        yield "\n".join(f"- {escaped(f'{text.stage}: {text.text} {text.step}')}" for text in texts)
+        yield "\n".join(f"- {escaped(line)}" for line in lines)
 
 
 def _problem(period: Period, until: float) -> str:
@@ -179,14 +180,16 @@ def _short_timeline(rows: Iterable[tuple[float, str]]) -> Iterator[str]:
         last_day = day
 
 
-def _of_writes(found: Impact, until: float) -> Iterator[tuple[float, str]]:
-    """A time without evidence does not end an outage."""
+def _of_writes(found: Impact, since: float, until: float) -> Iterator[tuple[float, str]]:
+    """A time without evidence does not end an outage. By itself, it has a row if it is no mere election."""
     starts = deque(sorted(start for start, _ in found.blocked))
-    for _, end in union([*found.blocked, *found.unknown]):
+    for start, end in union([*found.blocked, *found.unknown]):
         if starts and starts[0] <= end:
             yield starts[0], "writes are blocked"
             if end < until - MAX_GAP:
                 yield end, "writes work again"
+        elif start > since and end - start > SAME:
+            yield start, f"for {duration(end - start)}, it is unknown whether writes work"
         while starts and starts[0] <= end:
             starts.popleft()
 

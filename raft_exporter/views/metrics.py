@@ -181,6 +181,7 @@ ALERT: Final = Metric(
     "and is then 0 for five minutes. raft_title and raft_text say what is wrong. raft_step is the first "
     "step, which continues in raft_more. raft_section is the anchor in the runbook. The texts can change in "
     "any version. For quorum_at_risk, raft_missing has the ids of the missing voters. "
+    "raft_url is this sidecar, or another one while this node is down. "
     "After the end of the problem, raft_resolution says what is true now. "
     "raft_part_of is the check that stands for the same incident, if that is another one.",
     (
@@ -295,6 +296,11 @@ HEALTH_CHECK_SINCE: Final = Metric(
 )
 WRITES: Final = Metric(
     "raft_cluster_writes_possible", _G, f"Whether clients can write through most servers. {_UNKNOWN}"
+)
+EFFECT: Final = Metric(
+    "raft_cluster_effect",
+    _G,
+    f"0: writes blocked, 1: at risk, 2: restarting, 3: needs attention, 4: healthy. {_UNKNOWN}",
 )
 BLIND_CHECK: Final = Metric(
     "raft_health_check_blind",

@@ -8,6 +8,7 @@ from typing import Final
 from msgspec import Struct
 
 from raft_exporter.health.checks.check import Severity
+from raft_exporter.health.problems.folds import RELATED
 from raft_exporter.views.cluster_view import CheckView, HealthView
 from raft_exporter.views.wording import duration
 
@@ -23,17 +24,23 @@ class ProblemText(Struct, frozen=True):
     stage: str
     text: str
     step: str = ""
+    related: str = ""
+    """The other problems of its incident."""
+    waits: bool = False
+    """It may be a restart, and does not notify yet."""
 
 
 def problem_texts(health: HealthView) -> Iterator[ProblemText]:
-    """Yield the active problems, those that are being confirmed, the solved ones, and what is unknown."""
-    for check in health.checks:
+    """Yield the active incidents, those that are being confirmed, the solved ones, and what is unknown."""
+    for check in (each for each in health.checks if not each.fold):
         stage = MUTED if check.muted else check.severity
         times = f"for {duration(check.since_seconds)}{_wait(check)}"
-        yield ProblemText(stage, _text(check, times), check.action)
-    for check in health.confirming:
+        yield ProblemText(
+            stage, _text(check, times), check.action, _related(check, health), bool(_wait(check))
+        )
+    for check in (each for each in health.confirming if not each.fold):
         times = f"for {duration(check.since_seconds)}, alert in {duration(_alert_in(check))}"
-        yield ProblemText("confirming", _text(check, times))
+        yield ProblemText("confirming", _text(check, times), related=_related(check, health))
     for check in health.ending:
         times = f"its alert ends in {duration(check.ends_in_seconds)}"
         yield ProblemText("solved", f"{check.summary} ({check.check}, {times})")
@@ -53,4 +60,12 @@ def _alert_in(check: CheckView) -> float:
 
 
 def _text(check: CheckView, times: str) -> str:
-    return f"{f'{check.summary} {check.effect}'.strip()} ({check.check}, {times})"
+    """Return the words of its notification. Earlier releases have no title."""
+    words = f"{check.title} {check.text}" if check.title else f"{check.summary} {check.effect}"
+    return f"{words.strip()} ({check.check}, {times})"
+
+
+def _related(check: CheckView, health: HealthView) -> str:
+    parts = (each for each in (*health.checks, *health.confirming) if each.incident == check.incident)
+    summaries = " ".join(each.summary for each in parts if each.fold == RELATED)
+    return summaries and f"Also: {summaries}"

@@ -142,8 +142,8 @@ def _steps(plan: Plan, node: NodeView) -> list[str]:
     return [
         first,
         f"Make sure that {lost} can't start again with the old data. Otherwise, you may get two clusters. "
-        "On each host that is still up, disable the service, and move its data directory away. Stop the "
-        f"sidecars of {lost}, and remove them from the targets of Prometheus.",
+        "On each host that is still up, disable the service, copy its data directory to a safe place, and "
+        f"empty it. Stop the sidecars of {lost}, and remove them from the targets of Prometheus.",
         f"Check what you will lose. {_loss(plan)}",
         f"Stop the service on {survivors}, and copy its data to a safe place.{promote}",
         _file_step(plan, node),

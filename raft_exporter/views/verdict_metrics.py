@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import lru_cache
 from typing import Final
 
@@ -27,8 +27,10 @@ _DISSENT: Final = 0.5
 class VerdictMetrics:
     """The verdict of one sidecar as gauges."""
 
-    def __init__(self, state: ClusterState, health: HealthChecks) -> None:
-        self._state, self._health = state, health
+    def __init__(
+        self, state: ClusterState, health: HealthChecks, better_url: Callable[[], str] = str
+    ) -> None:
+        self._state, self._health, self._better_url = state, health, better_url
         self._titles, self._texts, self._resolutions = (SteadyTexts(state) for _ in range(3))
         self._ended_alerts, self._ended_terms = EndedSeries(), EndedSeries()
 
@@ -49,8 +51,11 @@ class VerdictMetrics:
         terms = [((own, short(state.name_of(own))), term)] if leads and term else []
         if witness <= Witness.ALONE:  # a 0 would say that the problem is solved
             self._ended_alerts.keep(lambda labels: self._may_end_alone(BY_NAME[labels[0]]))
+        link = self._better_url()  # a series with an earlier link needs its 0, too
+        alerts = (((*labels, link), value) for labels, value in self._alerts(verdict, witness, now))
+        with_zeros = self._ended_alerts.added_to(alerts, now)
+        yield metrics.ALERT, [((*labels, other or url), value) for (*labels, other), value in with_zeros]
         for metric, samples in (
-            (metrics.ALERT, self._ended_alerts.added_to(self._alerts(verdict, witness, now), now)),
             (metrics.WITNESS, [(node, int(witness))]),
             (metrics.PEER, peers),
             (metrics.LEADER_TERM, self._ended_terms.added_to(terms, now)),

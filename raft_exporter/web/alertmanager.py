@@ -58,7 +58,7 @@ class Origin(NamedTuple):
     cluster: str | None = None
     namespace: str = ""
     url: str = ""
-    """The base URL of this sidecar."""
+    """The base URL of the sidecar that the links lead to."""
 
     @property
     def labels(self) -> dict[str, str]:

@@ -93,3 +93,17 @@ def test_a_problem_in_the_first_seconds_is_shown_at_once(requests_mock, clock):
 
 def test_a_sidecar_reports_that_it_has_just_started(sidecar):
     assert 0.0 < SidecarClient(sidecar.url).first_seconds_left() < 10.0
+
+
+@pytest.mark.parametrize(
+    ("status", "effect", "lines"),
+    [
+        ("critical", "restarting", ["critical", "↻ Restarting"]),
+        ("critical", "writes_blocked", ["critical", "✕ Writes blocked"]),
+        ("critical", "of a later version", ["critical"]),
+        ("ok", "healthy", ["ok"]),
+    ],
+)
+def test_the_effect_follows_the_first_word_but_a_script_gets_a_bare_ok(requests_mock, status, effect, lines):
+    answer(requests_mock, "health", HealthView(status, (), effect=effect))
+    assert run("health").output.splitlines() == lines

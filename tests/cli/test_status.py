@@ -97,7 +97,8 @@ def test_each_member_has_one_line_and_failing_members_come_first(requests_mock):
         "cluster",
         cluster(member("n1"), member("n2"), member("n3", State.OFFLINE, Reason.REFUSED)),
     )
-    head, *rows = (line.split() for line in printed("status", COLUMNS="80").splitlines()[3:])
+    effect, _, _, _, head, *rows = (line.split() for line in printed("status", COLUMNS="80").splitlines())
+    assert effect == ["✓", "Healthy"]
     assert head == ["member", "state", "for", "role", "voter", "lag", "address"]
     assert [row[0] for row in rows] == ["n3", "n1", "n2"]
 

@@ -45,10 +45,12 @@ def row(node, fault="", actions=FAULTS):
 
 def n2_is_down():
     offline = replace(offline_check("n2"), summary="n2 is down.", incident="quorum_at_risk")
-    title = "n2 is down. One more failure stops writes."
+    title = "One more failure stops writes. n2 is down."
     at_risk = replace(offline, check="quorum_at_risk", peer=None, severity="critical", title=title)
     found = cluster(member("n1"), member("n2", *OFFLINE), member("n3"))
-    health = replace(found.health, checks=(offline, at_risk), writes=True, headline="critical")
+    health = replace(
+        found.health, checks=(replace(offline, fold="repeated"), at_risk), writes=True, effect="at_risk"
+    )
     return replace(found, health=health)
 
 

@@ -135,7 +135,7 @@ def test_the_page_shows_a_healthy_cluster(leader, status_page):
     expect(page.locator("#writes")).to_have_text("accepted")
     expect(page.locator("#problems")).to_have_text("No sidecar reports a broken link.")
     expect(page.locator("#connectivity tbody td[data-contact=ok]")).to_have_count(9)
-    expect(page).to_have_title("Healthy: Raft cluster")
+    expect(page).to_have_title("✓ Healthy: Raft cluster")
     expect(page.locator("#drawing [data-link=ok]")).to_have_count(3)
     expect(page.locator("#stale")).to_be_hidden()
 

@@ -22,6 +22,7 @@ NOT_COMPARED = {
     "It is a verdict, which the other rules judge.": (
         "raft_cluster_alert",
         "raft_cluster_alone",
+        "raft_cluster_effect",
         "raft_cluster_repair",
         "raft_cluster_check_",
         "raft_cluster_failure_tolerance",

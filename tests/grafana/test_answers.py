@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 import pytest
 
-from grafana.states import ALL_ONLINE, CRITICAL_TOLERANCE, ISOLATED, NO_DATA, STATE_NUMBERS, UNKNOWN_WRITES
+from grafana.states import ALL_ONLINE, ISOLATED, NO_DATA, STATE_NUMBERS, UNKNOWN_WRITES
 from lab.programs import find
 from raft_exporter.health.checks import BY_NAME
 from tests.grafana.queries import load, queries
@@ -574,10 +574,22 @@ def test_the_99th_percentile_of_an_operation_is_shown_with_telemetry(ask, title,
     assert by("reporter", found) == {"n1": 1, "n2": -math.inf, "n3": -math.inf}
 
 
-@pytest.mark.parametrize(("views", "shown"), [(KILLED, CRITICAL_TOLERANCE), ({}, 1)], ids=["open", "solved"])
-def test_the_failure_tolerance_is_critical_with_its_problem(ask, views, shown):
-    cluster = Cluster("orders", views, checks=AT_RISK)
-    assert ask(cluster, dashboard="raft-cluster", panel="Failure tolerance") == [Answer({}, shown)]
+@pytest.mark.parametrize("panel", [("raft-cluster", "Effect", "A"), ("raft-fleet", "All clusters", "F")])
+@pytest.mark.parametrize(
+    ("effects", "isolated", "shown"),
+    [((4, 1, NOT_KNOWN), (), 1), ((4, 4, 1), ("n3",), 4), ((), MEMBERS, 0), ((), (), UNKNOWN_WRITES)],
+    ids=["the worst", "only informed sidecars", "all are alone", "an earlier release"],
+)
+def test_the_effect_is_that_of_the_sidecars(ask, panel, effects, isolated, shown):
+    values = {
+        f'raft_cluster_effect{{cluster="orders", job="raft", instance="{node}:19641"}}': effect
+        for node, effect in zip(MEMBERS, effects, strict=False)
+    }
+    dashboard, title, ref = panel
+    found = ask(
+        Cluster("orders", isolated=isolated, values=values), dashboard=dashboard, panel=title, ref=ref
+    )
+    assert [each.value for each in found] == [shown]
 
 
 @pytest.mark.parametrize(("at", "text"), [(ALIVE, "2 of 3"), ("8m", "unknown")])

@@ -19,7 +19,7 @@ SMALLEST = {
 """Minimum width and height of a readable panel."""
 
 
-MOST_PANELS = 26
+MOST_PANELS = 27
 FIRST_SCREEN = 16
 """Height of the first screen at 1366 x 768 pixels, below the variables."""
 
@@ -164,9 +164,11 @@ def test_each_dashboard_starts_with_its_own_subject(name, first):
 
 def test_first_screen_of_a_cluster_has_writes_problems_and_what_changed():
     places = {panel["title"]: panel["gridPos"] for panel in load("raft-cluster")["panels"]}
-    for title in ("Writes", "Problems", "State of each member", "Role of each node"):
-        assert places[title]["y"] + places[title]["h"] <= FIRST_SCREEN
-    assert places["Members"]["y"] <= FIRST_SCREEN
+    assert (places["Effect"]["x"], places["Effect"]["y"]) == (0, 0)
+    assert places["Writes over time"]["y"] == places["Effect"]["h"]
+    assert places["Problems"]["y"] + places["Problems"]["h"] <= FIRST_SCREEN
+    for title in ("Commits and disk latency", "State of each member"):
+        assert places[title]["y"] + places[title]["h"] / 2 <= FIRST_SCREEN
     assert places["Problems"]["w"] == places["Members"]["w"] == WIDTH
 
 

@@ -43,7 +43,9 @@ def test_a_dead_voter_is_critical_at_once_and_notifies_after_the_restart_time():
     assert sent(sidecars, 30) == set()
     assert (sidecars.statuses(), sidecars.released()) == ({"critical"}, {"n3"})
     assert not any(verdict.notifications for verdict in sidecars.verdicts())
-    page, ticket = (each.text for each in problem_texts(sidecars.view("n1").health))
+    health = sidecars.view("n1").health
+    unfolded = replace(health, checks=tuple(replace(each, fold="") for each in health.checks))
+    page, ticket = (each.text for each in problem_texts(unfolded))
     assert "n3 is down" in page
     assert "may be a restart: pages in 10" in page
     assert "may be a restart: ticket in 10" in ticket

@@ -3,6 +3,7 @@
 import pytest
 
 from raft_exporter.cluster.evidence import StatusLost
+from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import Story
@@ -50,6 +51,17 @@ def test_a_server_that_needs_the_keys_is_a_suspicion_at_once(auto_unseal, second
     assert not story.health.published.series
     story.run(seconds, StatusLost(sealed=True), every=1)
     (series,) = story.health.published.series.values()
-    assert series.problem.title.startswith("vault-2 is sealed, and all other servers may be sealed too.")
+    assert series.problem.title.startswith("Writes may be blocked. vault-2 is sealed, and all other servers")
     assert 2 < series.weight < 3
-    assert "sealed" in story.verdict().unknown
+    assert story.verdict().unknown.startswith(series.problem.title[:70])
+    assert story.verdict().unknown.endswith(series.problem.step)
+
+
+def test_a_sealed_pod_that_the_others_report_claims_no_outage():
+    story = new_pod(5, introduction=PresumedMember("n3", "vault-2", is_down=True))
+    assert story.verdict().unknown.startswith("vault-2 is sealed. Unseal vault-2")
+
+
+def test_the_first_unsealed_pod_points_to_the_others():
+    story = new_pod(5, node_failure="", node_error="", profile=profile_of("vault"))
+    assert story.verdict().unknown.endswith("check the other servers. Unseal those that are sealed.")

@@ -2,8 +2,10 @@
 
 import pytest
 
-from raft_exporter.cluster.evidence import Configuration, Server
+from raft_exporter.cluster.evidence import Configuration, Server, Sign
+from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.checks.causes import ACCEPT_SIZE
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.views.wording import margin
 from tests.cluster.story import Story, leading, probe, refused
 from tests.health.sidecars import Sidecars
@@ -78,3 +80,26 @@ def test_sidecars_that_are_newer_than_the_removal_do_not_say_ok_and_take_over_th
     sidecars.stories["n1"] = Story(*four, now=sidecars.run(12).now)
     (problem,) = sidecars.run(65)["n4"].verdict().problems
     assert problem.text.startswith("There are 4 voters, but usually 5. Removed after a failure: n5.")
+
+
+def test_a_removed_vault_that_returns_with_its_data_is_called_removed():
+    sidecars, vault = Sidecars(5), profile_of("vault")
+    sidecars.dead, sidecars["n1"].sidecar = {"n5"}, SidecarStatus(profile=vault)
+    sidecars.run(8).evidence |= {each.id: [Configuration(tuple(SERVERS[:4]))] for each in SERVERS[:4]}
+    sidecars.run(10)["n5"].sidecar = SidecarStatus(
+        profile=vault, api_sign=Sign.REMOVED, node_failure="removed"
+    )
+    (ticket,) = sidecars.run(10)["n1"].verdict().problems
+    assert "marked as removed" in ticket.title
+    assert "vault operator raft join" in ticket.step
+    assert "vault operator raft join" in sidecars["n5"].verdict().unknown
+
+
+def test_an_outage_also_names_the_voter_that_has_left_for_a_reboot():
+    sidecars = Sidecars().run(10)
+    sidecars.evidence = {node: [Configuration((SERVERS[0], SERVERS[2]))] for node in sidecars.stories}
+    sidecars.run(1).stopped = {"n2"}
+    sidecars.run(3).leader = ""
+    sidecars.dead = sidecars.stopped = {"n2", "n3"}
+    page = sidecars.run(25)["n1"].health.published.series["quorum_lost", ""].problem
+    assert ("n3" in page.title, "n2 left the cluster" in page.text) == (True, True)

@@ -106,7 +106,7 @@ def test_a_dead_voter_pages_until_it_is_back(victim, *, with_sidecar, sink, hear
     cluster.kill(victim, sidecar=with_sidecar).run(8)
     assert cluster.results(victim) == {result}
     assert cluster.run(17).answers() == {(cluster.leader, True, "quorum_at_risk", f"peer_offline {victim}")}
-    assert cluster.pages() == {f"{victim} {title}. One more failure stops writes."}
+    assert cluster.pages() == {f"One more failure stops writes. {victim} {title}."}
     assert cluster.released() == {victim}
     cluster.dead.clear()
     if with_sidecar:
@@ -143,7 +143,7 @@ def test_a_frozen_follower_hangs_and_is_not_gone():
     cluster.frozen.add("n2")
     assert cluster.run(5).results("n2") == {("stalled", "process_silent")}
     assert cluster.run(25).results("n2") == {("offline", "process_silent")}
-    assert cluster.pages() == {"n2 is hung. One more failure stops writes."}
+    assert cluster.pages() == {"One more failure stops writes. n2 is hung."}
     assert not any(verdict.vote.is_down("n2") for verdict in cluster.verdicts())
     cluster.frozen.clear()
     assert cluster.run(10).results("n2") == {ONLINE}
@@ -165,7 +165,7 @@ def test_a_follower_that_has_lost_the_bus_pages():
     cluster.not_following.add("n2")
     assert cluster.run(60)["n1"].state("n2") == "asymmetric"
     assert all("quorum_at_risk" in answer for answer in cluster.answers())
-    assert all(title.startswith("n2 is not ") for title in cluster.pages())
+    assert all("writes. n2 is not " in title for title in cluster.pages())
 
 
 @pytest.mark.parametrize("node", ["n1", "n2"], ids=["leader", "follower"])

@@ -206,7 +206,7 @@ def test_the_first_action_of_the_page_shows_an_outage_from_the_fault_to_the_page
     shown = visit(re.findall(r"Open (\S+)/ to cause faults", demo.output)[0])
     shown.open()
     page = shown.page
-    expect(page).to_have_title("Healthy: raft-exporter demo")
+    expect(page).to_have_title("✓ Healthy: raft-exporter demo")
     page.get_by_role("button", name="Hang the leader's disk").click()
     expect(page.locator("#happened")).to_have_text(re.compile(r"^The log store of n\d stalls\.$"))
     marks = page.locator("#marks li")

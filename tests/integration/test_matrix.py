@@ -14,6 +14,7 @@ from contextlib import contextmanager, suppress
 
 import pytest
 from click.testing import CliRunner
+from msgspec.structs import replace
 
 from lab.faults import seal
 from lab.raftnodes.cluster import Settings
@@ -115,13 +116,13 @@ def output(command, sidecar):
 
 
 def missing(text, problems):
-    """Return the sentences of the causes and first steps that are not in the text."""
-    sentences = (part for each in problems for part in f"{each.summary} {each.action}".split(". "))
+    """Return the sentences of the titles and first steps that are not in the text."""
+    sentences = (part for each in problems for part in f"{each.title} {each.action}".split(". "))
     return [each for each in sentences if each not in text]
 
 
 def check_all_places(sidecar, expected, alerts=None):
-    """Wait for a health check. Each command, the API and the alerts must then have all active problems.
+    """Wait for a health check. Each command, the API and the alerts must then have all active incidents.
 
     Ask again if it has changed meanwhile, or if a place differs: some texts contain changing numbers.
     """
@@ -134,13 +135,16 @@ def check_all_places(sidecar, expected, alerts=None):
         before = problems()
         if expected not in {name for name, *_ in before}:
             return False
-        texts = {"API": " ".join(f"{each.summary} {each.action}" for each in sidecar.cluster().health.checks)}
+        texts = {"API": " ".join(f"{each.title} {each.action}" for each in sidecar.cluster().health.checks)}
         texts |= {command: output(command, sidecar) for command in COMMANDS}
         lasting = [before[key] for key in before.keys() & problems().keys()]
         sent = [each for each in lasting if alerts.texts(each)] if alerts else []
         if expected not in {each.check for each in (sent if alerts else lasting)}:
             return False
-        places = {place: missing(text, lasting) for place, text in texts.items()}
+        shown = [each for each in lasting if not each.fold]
+        related = [replace(each, title=each.summary, action="") for each in lasting if each.fold == "related"]
+        places = {command: missing(texts[command], [*shown, *related]) for command in COMMANDS}
+        places["API"] = missing(texts["API"], lasting)
         places["alert"] = missing(" ".join(text for each in sent for text in alerts.texts(each)), sent)
         different.clear()
         different.update({place: parts for place, parts in places.items() if parts})

@@ -182,7 +182,11 @@ def test_two_leaders_in_one_term_are_a_split_brain(scenario, run):
     cluster.lead("n2", {120: 7, 360: 0})
     text = "Check whether two clusters share this label. If not, stop all writes."
     expected = other(
-        "RaftSplitBrain", "Two nodes are leader in the same term.", text, severity="critical", term="7"
+        "RaftSplitBrain",
+        "The data may diverge. Two nodes are leader in the same term.",
+        text,
+        severity="critical",
+        term="7",
     )
     scenario.firing(120)  # one scrape can mix the times before and after an election
     scenario.fires(300, "RaftSplitBrain", expected)
@@ -312,7 +316,7 @@ def test_servers_that_are_each_alone_page_if_the_cluster_should_be_larger(scenar
         "Each is the only voter of its cluster. Send all clients to one server. Copy the data directories of "
         "the others, and then let them join it with empty ones."
     )
-    title = "The servers are in separate clusters, and the data diverges."
+    title = "The data diverges. The servers are in separate clusters."
     scenario.firing(60)
     scenario.fires(240, "RaftSplitBrain", other("RaftSplitBrain", title, text, severity="critical"))
     run(scenario.ignore_links())

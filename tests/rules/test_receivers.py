@@ -42,7 +42,8 @@ class Pager(Slack):
     def do_POST(self):
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         if payload := body.get("payload"):
-            self.server.messages.append((payload["summary"], payload["custom_details"]["firing"]))
+            links = "".join(f"[{link['text']}]({link['href']})" for link in body.get("links", ()))
+            self.server.messages.append((payload["summary"], payload["custom_details"]["firing"] + links))
         else:
             self.server.messages.append((body["message"], body["description"]))
         self.send_response(202)
@@ -147,11 +148,19 @@ def test_only_a_resolved_message_has_the_resolution(receiver, handler, rest, sho
     assert "does not confirm" not in body
 
 
+@pytest.mark.parametrize(("name", "colour"), [("RaftQuorumAtRisk", "warning"), ("RaftQuorumLost", "danger")])
+def test_a_risk_has_another_colour_than_an_outage(name, colour, tmp_path):
+    page = offline("n2") | {"labels": {"alertname": name, "severity": "critical"}}
+    with alertmanager("slack", Slack, tmp_path) as sent:
+        assert sent([page], "[critical] a/vault: n2 is offline.").endswith(f"({colour})")
+
+
 @pytest.mark.parametrize("receiver", ["pagerduty", "opsgenie"])
 def test_the_title_of_an_incident_is_the_summary(receiver, tmp_path):
     with alertmanager(receiver, Pager, tmp_path) as sent:
         body = sent([offline("n2", runbook_url=RUNBOOK, dashboard_url=DASHBOARD)], "a/vault: n2 is offline.")
-    assert body.splitlines() == ["Start n2.", f"Runbook: {RUNBOOK}", f"Dashboard: {DASHBOARD}"]
+    links = [f"[Runbook]({RUNBOOK})[Dashboard]({DASHBOARD})"] if receiver == "pagerduty" else []
+    assert body.splitlines() == ["Start n2.", f"Runbook: {RUNBOOK}", f"Dashboard: {DASHBOARD}", *links]
 
 
 @pytest.mark.parametrize(("receiver", "shown"), [("pagerduty", "<b>{}</b>"), ("opsgenie", "b{}/b")])

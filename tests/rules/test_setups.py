@@ -173,7 +173,7 @@ def test_a_cluster_whose_targets_are_gone_pages_and_its_tickets_end(down_for, sc
         "its hosts or pods are up, and that Prometheus can reach them. If it was removed on purpose, remove "
         "its targets, and silence its alerts for two hours."
     )
-    summary = "Prometheus can't scrape any sidecar."
+    summary = "Not monitored. Prometheus can't scrape any sidecar."
     scenario.fires(295, "RaftNoReporters")
     scenario.fires(
         720, "RaftNoReporters", other("RaftNoReporters", summary, text, severity="critical", via="")

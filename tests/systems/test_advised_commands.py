@@ -40,7 +40,7 @@ def subcommands(program, *words):
 
 def commands(program, text):
     """Return the words after each name of a program, up to the end of the command or of the sentence."""
-    return set(re.findall(rf"(?<![\w/.=-]){program} ([a-z-].*?)(?=[`|;#>,)\n]|\. |\.$|$)", text))
+    return set(re.findall(rf"(?<![\w/.=-]){program} ([a-z-].*?)(?=[`|;#>,)\n]|\.\s|\.$|$)", text))
 
 
 def mistakes(program, command):

@@ -122,13 +122,15 @@ class Version:
 
     def series(self):
         """Return each series of all sidecars with its labels, and some also with their values."""
-        found = set()
+        found, urls = set(), {sidecar.url for sidecar in self.sidecars.values()}
         for node, sidecar in self.sidecars.items():
             for family in text_string_to_metric_families(metrics_text(sidecar)):
                 for name, labels, value, *_ in family.samples:
                     if name == "raft_cluster_leader_term" and not value:
                         continue  # it can remain from a moment that only one version has seen
-                    shown = _comparable(labels, sidecar.url)
+                    # The link of a notification may lead to any sidecar of the cluster.
+                    is_link = name == "raft_cluster_alert" and labels.get("raft_url") in urls
+                    shown = _comparable(labels, labels["raft_url"] if is_link else sidecar.url)
                     found.add(f"{node} {name}{{{shown}}}")
                     if name in _STATES or (name == "raft_health_check" and labels["check"] in _CHECKS):
                         found.add(f"{node} {name}{{{shown}}} {value:g}")

@@ -372,3 +372,9 @@ def test_an_address_without_a_port_needs_the_url_of_its_sidecar():
     of.take(NodeIdentity("n1", "bus.n1"), 0.0)
     of.take(Configuration((Server("n1", "bus.n1"), Server("n2", "bus.n2"))), 0.0)
     assert "--sidecars n2=http://HOST:19641" in checks(of)["sidecar of n2"].hint
+
+
+def test_a_silent_port_on_this_host_suggests_a_new_address():
+    found = checks(table("n1", "n2"))
+    assert "this host still has the address n1" in found["Raft port of n1"].hint
+    assert "its host is up" in found["Raft port of n2"].hint

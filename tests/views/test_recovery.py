@@ -168,7 +168,7 @@ def test_a_cluster_with_a_quorum_needs_no_recovery(requests_mock):
 
 
 def test_a_quorum_that_accepts_no_writes_is_no_healthy_cluster(requests_mock):
-    problem = replace(offline_check("n2"), severity=Severity.CRITICAL, summary="The leader n2 is stalled.")
+    problem = replace(offline_check("n2"), severity=Severity.CRITICAL, title="The leader n2 is stalled.")
     stalled = replace(view(member("n1"), member("n2")), health=HealthView("critical", (problem,)))
     assert "critical: The leader n2 is stalled." in command(requests_mock, stalled).stdout
 

@@ -140,7 +140,7 @@ def cluster(*members: MemberView) -> ClusterView:
             ReporterView(each.id, 0.2, isolated=False, credible=True, sees=sees) for each in members
         ),
         thresholds_seconds=_THRESHOLDS,
-        health=HealthView("ok", (), leader=own.id, has_leader=True, headline="ok"),
+        health=HealthView("ok", (), leader=own.id, has_leader=True, headline="ok", effect="healthy"),
         at=time.time(),
     )
 

@@ -12,10 +12,12 @@ from raft_exporter.cluster.evidence import Role, Suffrage
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.config import Config
 from raft_exporter.config.schema import ClusterConfig
-from raft_exporter.health.alerts.status import headline
+from raft_exporter.health.alerts.effect import EFFECT_LABELS, Effect
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
 from raft_exporter.views.cluster_view import BlindSpot, HealthView, SightView
+from raft_exporter.views.colours import EFFECT_COLOURS
 from raft_exporter.views.discovery import TargetGroup
+from raft_exporter.views.recent_writes import RecentWrites
 from raft_exporter.views.wording import duration, margin
 from raft_exporter.web import stream
 from raft_exporter.web.runbook import runbook_routes
@@ -107,32 +109,45 @@ def test_one_incident_is_one_block_that_starts_with_its_critical_problem(show):
     at_risk = replace(offline, check="quorum_at_risk", peer=None, severity="critical", title="At risk.")
     disk = replace(offline, check="disk_full_soon", title="The disk fills.", incident="disk_full_soon n3")
     view = cluster(member("n1"), member("n2"), member("n3", State.OFFLINE, Reason.REFUSED))
-    sidecar, status_page = show(replace(view, health=HealthView("critical", (offline, disk, at_risk))))
+    sidecar, status_page = show(
+        replace(view, health=HealthView("critical", (replace(offline, fold="related"), disk, at_risk)))
+    )
     page = status_page.page
     expect(page.locator("#checks li strong")).to_have_text(["At risk.", "The disk fills."])
     expect(page.locator("#checks .related p")).to_contain_text(["n3 is offline."])
     expect(page.locator("#tolerance")).to_have_attribute("data-level", "danger")
     both = replace(at_risk, title="n2 and n3 are down.")
-    sidecar.view = replace(view, health=HealthView("critical", (offline, both)))
+    sidecar.view = replace(view, health=HealthView("critical", (replace(offline, fold="repeated"), both)))
     expect(page.locator("#checks .related p")).to_have_count(0)
-    sidecar.view = replace(view, health=HealthView("warning", (offline,), confirming=(at_risk,)))
+    sidecar.view = replace(
+        view, health=HealthView("warning", (offline,), confirming=(replace(at_risk, fold="related"),))
+    )
     expect(page.locator("#checks li strong")).to_have_text(["n3 is offline."])
     expect(page.locator("#tolerance")).to_have_attribute("data-level", "danger")
 
 
-def test_the_head_names_the_system_and_is_only_healthy_without_any_problem(show):
+def test_the_head_names_the_system_and_shows_each_effect_as_terminals_and_dashboards_do(show):
     sidecar, status_page = show(replace(THREE, node=replace(THREE.node, system="openbao")))
-    page, offline = status_page.page, offline_check("n3")
-    expect(page).to_have_title("Healthy: OpenBao cluster")
-    for health, severity in (
-        (HealthView("ok", (), confirming=(offline,)), "confirming"),
-        (HealthView("ok", (replace(offline, muted=True),)), "muted"),
-        (HealthView("unknown", (), "It can't tell."), "unknown"),
-    ):
-        word = headline(health.status, health.checks, health.confirming)
-        sidecar.view = replace(THREE, health=replace(health, headline=word))
-        expect(page.locator("body")).to_have_attribute("data-status", severity)
-        expect(page.locator("#status")).to_contain_text(severity, ignore_case=True)
+    page = status_page.page
+    expect(page).to_have_title("✓ Healthy: OpenBao cluster")
+    for effect in Effect:
+        sidecar.view = replace(THREE, health=replace(THREE.health, effect=effect))
+        expect(page.locator("#status")).to_have_text(EFFECT_LABELS[effect])
+        coloured = page.locator("header" if effect is Effect.WRITES_BLOCKED else "#status")
+        expect(coloured).to_have_css(
+            "background-color", f"rgb{tuple(bytes.fromhex(EFFECT_COLOURS[effect][1:]))}"
+        )
+
+
+def test_a_healthy_page_still_shows_the_last_outage(show):
+    spans = (590, 400, "accepted"), (400, 100, "blocked"), (100, 0, "accepted")
+    writes = tuple(RecentWrites(THREE.at - start, THREE.at - end, state) for start, end, state in spans)
+    page = show(replace(THREE, recent_writes=writes))[1].page
+    expect(page.locator("#writes-summary")).to_contain_text("last 10 minutes: blocked for 5m")
+    blocked, strip = (
+        page.locator(f"#writes-strip {each}").bounding_box() for each in ("[data-state=blocked]", "")
+    )
+    assert blocked["width"] == pytest.approx(strip["width"] / 2, abs=1)
 
 
 def test_a_member_is_shown_with_its_latest_name_and_not_with_its_id(show):

@@ -26,17 +26,19 @@ _LUMINANCE = """
 """
 
 
-def critical(title, *, writes, unknown="", **problem):
+def critical(title, effect, *, writes, unknown="", **problem):
     view = cluster(member("n1"), member("n2"), member("n3", State.OFFLINE, Reason.REFUSED))
     check = replace(offline_check("n3"), severity="critical", title=title, **problem)
     health = replace(view.health, checks=(check,), writes=writes, unknown=unknown, headline="critical")
-    return replace(view, health=replace(health, status="critical"))
+    return replace(view, health=replace(health, status="critical", effect=effect))
 
 
 HEALTHY = cluster(member("n1"), member("n2"), member("n3"))
-AT_RISK = critical("n3 is down. One more failure stops writes.", writes=True)
-BLOCKED = critical("n3 is down. The quorum is lost. No writes are possible.", writes=False)
-DOUBT = critical("No sidecar can see a leader. Writes may be blocked.", writes=None, unknown="No leader.")
+AT_RISK = critical("One more failure stops writes. n3 is down.", "at_risk", writes=True)
+BLOCKED = critical("No writes are possible. n3 is down.", "writes_blocked", writes=False)
+DOUBT = critical(
+    "Writes may be blocked. No sidecar can see a leader.", "unknown", writes=None, unknown="No leader."
+)
 
 
 def contrast(page, one, other, css="backgroundColor"):
@@ -51,10 +53,8 @@ def test_the_tab_shows_the_effect_on_writes(show):
     for view, title, icon in (
         (AT_RISK, "▲ At risk", "icon-risk"),
         (BLOCKED, "✕ Writes blocked", "icon-blocked"),
-        (DOUBT, "? Writes may be blocked", "icon-risk"),
-        (critical("Only probes see that n3 is down.", writes=None), "▲ At risk", "icon-risk"),
-        (replace(HEALTHY, health=replace(HEALTHY.health, headline="unknown")), "Unknown", "icon-unknown"),
-        (HEALTHY, "Healthy", "icon"),
+        (DOUBT, "? Unknown", "icon-unknown"),
+        (HEALTHY, "✓ Healthy", "icon"),
     ):
         sidecar.view = view
         expect(page).to_have_title(f"{title}: Raft cluster")
@@ -80,9 +80,9 @@ def test_only_an_outage_has_a_solid_band(scheme, show):
     status_page.allow(CONNECTION_ERRORS)
     page = status_page.page
     page.emulate_media(color_scheme=scheme)
-    for view, status in ((AT_RISK, "risk"), (DOUBT, "doubt"), (BLOCKED, "blocked")):
+    for view in (AT_RISK, DOUBT, BLOCKED):
         sidecar.view = view
-        expect(page.locator("body")).to_have_attribute("data-status", status)
+        expect(page.locator("body")).to_have_attribute("data-effect", view.health.effect)
         assert (contrast(page, "header", "body") > 2.5) == (view is BLOCKED)
     with sidecar.restarted():
         expect(page.locator("#stale")).to_be_visible()
@@ -107,32 +107,14 @@ def test_a_stale_page_marks_good_news_as_old(show):
         expect(checks.get_by_text("keeps its quorum")).to_be_hidden()
 
 
-def test_the_headline_begins_with_the_effect_and_the_first_step_has_its_own_line(show):
-    sidecar, status_page = show(HEALTHY)
-    page = status_page.page
-    for view, headline in (
-        (AT_RISK, "One more failure stops writes. n3 is down."),
-        (BLOCKED, "No writes are possible. n3 is down. The quorum is lost."),
-        (DOUBT, "Writes may be blocked. No sidecar can see a leader."),
-        (critical("n3 hangs. If so, no writes work.", writes=None), "n3 hangs. If so, no writes work."),
-    ):
-        sidecar.view = view
-        expect(page.locator("#checks strong").first).to_have_text(headline)
+def test_the_headline_is_the_title_and_the_first_step_has_its_own_line(show):
+    page = show(BLOCKED)[1].page
+    expect(page.locator("#checks strong").first).to_have_text(BLOCKED.health.checks[0].title)
     assert "First step: Start the node. Runbook" in page.locator("#checks").inner_text().splitlines()
 
 
-def test_an_outage_does_not_warn_of_one_more_failure(show):
-    stalled = replace(BLOCKED.health.checks[0], incident="one")
-    risk = replace(stalled, check="quorum_at_risk", summary="One more failure stops writes.")
-    sidecar, status_page = show(replace(DOUBT, health=replace(DOUBT.health, checks=(stalled, risk))))
-    related = status_page.page.locator("#checks .related p")
-    expect(related).to_have_count(1)
-    sidecar.view = replace(BLOCKED, health=replace(BLOCKED.health, checks=(stalled, risk)))
-    expect(related).to_have_count(0)
-
-
 def test_a_problem_that_waits_for_the_restart_time_has_a_dashed_border(show):
-    sidecar, status_page = show(critical("n3 is down.", writes=True, notifies_in_seconds=90.0))
+    sidecar, status_page = show(critical("n3 is down.", "restarting", writes=True, notifies_in_seconds=90.0))
     problem = status_page.page.locator("#checks > li")
     expect(problem).to_contain_text("may be a restart: pages in 1m30s")
     expect(problem).to_have_css("border-style", "dashed")

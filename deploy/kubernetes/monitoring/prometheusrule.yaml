@@ -185,7 +185,7 @@ spec:
         severity: critical
         external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
       annotations:
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Prometheus can''t scrape any sidecar.'
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Not monitored. Prometheus can''t scrape any sidecar.'
         description: The cluster's state is unknown. If its other alerts resolve now, that is not a repair. Check that its hosts or pods are up, and that Prometheus can reach them. If it was removed on purpose, remove its targets, and silence its alerts for two hours.
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnoreporters{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
@@ -383,7 +383,7 @@ spec:
         external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_url: ''
       annotations:
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{if $labels.term}}Two nodes are leader in the same term.{{else}}The servers are in separate clusters, and the data diverges.{{end}}'
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{if $labels.term}}The data may diverge. Two nodes are leader in the same term.{{else}}The data diverges. The servers are in separate clusters.{{end}}'
         description: '{{if $labels.term}}Check whether two clusters share this label. If not, stop all writes.{{else}}Each is the only voter of its cluster. Send all clients to one server. Copy the data directories of the others, and then let them join it with empty ones.{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftsplitbrain{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
@@ -521,7 +521,7 @@ spec:
         raft_resolution: ''
         raft_url: ''
       annotations:
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The quorum is lost. No writes are possible.`}}'
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `No writes are possible. The quorum is lost.`}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
         resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftquorumlost{{end}}'
@@ -550,7 +550,7 @@ spec:
         raft_resolution: ''
         raft_url: ''
       annotations:
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` is in a separate cluster, and the data diverges.`)}}'
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The data diverges. ` $labels.raft_member ` is in a separate cluster.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
         resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#rafttwoclusters{{end}}'
@@ -590,7 +590,7 @@ spec:
         raft_resolution: ''
         raft_url: ''
       annotations:
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The cluster has no leader. No writes are possible.`}}'
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `No writes are possible. The cluster has no leader.`}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
         resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnoleader{{end}}'
@@ -623,7 +623,7 @@ spec:
         raft_resolution: ''
         raft_url: ''
       annotations:
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is stalled. No writes are possible.`)}}'
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `No writes are possible. The leader ` $labels.raft_member ` is stalled.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
         resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderstalled{{end}}'
@@ -656,7 +656,7 @@ spec:
         raft_resolution: ''
         raft_url: ''
       annotations:
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is not serving requests. Writes may be blocked.`)}}'
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `Writes may be blocked. The leader ` $labels.raft_member ` is not serving requests.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
         resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderunresponsive{{end}}'
@@ -689,7 +689,7 @@ spec:
         raft_resolution: ''
         raft_url: ''
       annotations:
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `The leader ` $labels.raft_member ` is not applying entries. Writes hang.`)}}'
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `Writes hang. The leader ` $labels.raft_member ` is not applying entries.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
         resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftapplystalled{{end}}'
@@ -722,7 +722,7 @@ spec:
         raft_resolution: ''
         raft_url: ''
       annotations:
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print $labels.raft_member ` wrongly claims to be active. Writes to it fail.`)}}'
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title (print `Writes to one server fail. ` $labels.raft_member ` wrongly claims to be active.`)}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
         resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftleaderdeposed{{end}}'
@@ -793,7 +793,7 @@ spec:
         raft_resolution: ''
         raft_url: ''
       annotations:
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `No sidecar can see a leader. Writes may be blocked.`}}'
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `Writes may be blocked. No sidecar can see a leader.`}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
         resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftwritesunknown{{end}}'
@@ -953,7 +953,7 @@ spec:
         raft_resolution: ''
         raft_url: ''
       annotations:
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `The leader can''t commit entries. No writes are possible.`}}'
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `No writes are possible. The leader can''t commit entries.`}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
         resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftcommitstalled{{end}}'

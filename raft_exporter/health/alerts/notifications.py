@@ -15,7 +15,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.absences import Absences
 from raft_exporter.health.alerts.covered_tickets import AFTER_TICKET, explaining_ticket
-from raft_exporter.health.checks.causes import ACCEPT_SIZE, HOST_SILENT
+from raft_exporter.health.checks.causes import ACCEPT_SIZE, HOST_SILENT, MAY_LEAD
 from raft_exporter.health.checks.check import NO_WRITES, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
 from raft_exporter.health.checks.members import PEER_OFFLINE, VOTERS_MISSING
@@ -104,7 +104,7 @@ def worded(
         return TemplateContext.of(state.members, state.name_of, sidecar, subject.members)
 
     check, present = problem.check, problem.present
-    words, detail = about(present), present.detail
+    words, detail = about(present), f"{present.detail} {_also_missing(present, state)}".strip()
     what = what_is_wrong(present, words)
     step = check.step_for(present.cause, words, abandoned=problem.abandoned)
     if ticket := explaining_ticket(present, others):
@@ -122,17 +122,24 @@ def worded(
         why, first = _why_unverified(problem, state)
         detail, effect = f"This is unverified. {why}", effect and _MAY_BE_BLOCKED
         step = f"{first} whether the problem persists. If it does: {step}"
+    may_lead = present.cause is not None and present.cause.name == MAY_LEAD.name
     return replace(
         problem,
         peer_label=problem.peer or introduced.id,
         name=state.name_of(problem.peer) if problem.peer else introduced.name,
-        title=f"{what} {effect}".strip(),
+        title=check.title(what, _MAY_BE_BLOCKED if may_lead and check is QUORUM_AT_RISK else effect),
         summary=f"{history} {detail}".strip(),
         text=detail,
         effect=effect,
         step=for_system(step, sidecar.instance),
         part_of=None,
     )
+
+
+def _also_missing(problem: Problem, state: ClusterState) -> str:
+    """Return a sentence with the voters that have left before the quorum was lost."""
+    gone = state.roster.vacancies.keys() - problem.members if problem.check is QUORUM_LOST else ()
+    return f"Before that, {state.names_of(gone)} left the cluster." if gone else ""
 
 
 def _with_update(earlier: str, present: str, common: str) -> str:
@@ -248,7 +255,7 @@ def _as_suspicion(problem: Problem) -> Problem:
         return problem
     return replace(
         problem,
-        title=problem.title.removesuffix(NO_WRITES) + _MAY_BE_BLOCKED,
+        title=_MAY_BE_BLOCKED + problem.title.removeprefix(NO_WRITES),
         summary=f"{problem.summary} {_SUSPECTED}",
         text=f"{problem.text} {_SUSPECTED}".strip(),
     )

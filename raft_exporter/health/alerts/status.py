@@ -9,12 +9,16 @@ from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.roster import FAULT_TOLERANT
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.health.alerts.effect import Effect, effect_of
 from raft_exporter.health.alerts.notifications import Notices
-from raft_exporter.health.checks.causes import MAY_LEAD
+from raft_exporter.health.checks.causes import MAY_LEAD, SEALED
 from raft_exporter.health.checks.check import Severity
+from raft_exporter.health.checks.leader import ALL_SEALED, WRITES_UNKNOWN
 from raft_exporter.health.checks.members import VOTERS_MISSING
-from raft_exporter.health.checks.node import NODE_ISOLATED, STATE_UNKNOWN, TEST_ALERT
+from raft_exporter.health.checks.node import KNOWS_REMOVAL, NODE_ISOLATED, STATE_UNKNOWN, TEST_ALERT
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.inputs.templates import TemplateContext
+from raft_exporter.health.maintenance import all_overrides
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.voters.standing import Standing
@@ -51,6 +55,7 @@ class HealthStatus(NamedTuple):
 
     word: str
     doubt: Doubt
+    effect: Effect
 
 
 def status_of(
@@ -78,7 +83,9 @@ def status_of(
         word = str(Severity.WARNING)
     else:
         word = UNKNOWN if doubt else OK
-    return HealthStatus(word, doubt or Doubt())
+    planned = {override.peer for override in all_overrides(state, now) if override.until_online}
+    effect = effect_of(verdict, notices, planned, doubts_writes=bool(about_writes), has_doubt=bool(doubt))
+    return HealthStatus(word, doubt or Doubt(), effect)
 
 
 def _severities(sidecar: SidecarStatus, notices: Notices) -> set[Severity]:
@@ -106,21 +113,19 @@ def _doubts_about_writes(
 ) -> Iterator[Doubt]:
     """Yield why the sidecar can't tell whether writes work, the best explanation first."""
     if state.was_removed:
-        yield Doubt(REMOVED)
+        yield _removed(state, sidecar)
     yield from (
         _doubt(problem)
         for problem in notices.pending
         if problem.check.affects_writes or problem.cause is MAY_LEAD
     )
     if verdict.quorum is None:
-        error = sidecar.node_error
-        yield Doubt(
-            f"The sidecar does not know the members of the cluster{error and ': '}{error}.", _ticket(notices)
-        )
+        yield _unknown_members(state, sidecar, notices)
     if verdict.alone:
         yield Doubt(
             f"This sidecar can't tell whether the cluster works: its node {ALONE}. The quorum may be lost. "
-            "Run raft-exporter health on the hosts of the other voters."
+            "Run raft-exporter health on the hosts of the other voters. If they can't return, run "
+            "raft-exporter recovery-plan."
         )
     if verdict.writes is None:
         yield from (
@@ -132,6 +137,28 @@ def _doubts_about_writes(
             yield from _unknown_voters(state, verdict, notices)
             lacks = "the leader commits and is reachable" if verdict.has_leader else "there is a leader"
             yield Doubt(f"It is unknown whether writes work: nothing shows that {lacks}.")
+
+
+def _removed(state: ClusterState, sidecar: SidecarStatus) -> Doubt:
+    """A server that refuses to run after its removal can't return with its data."""
+    if sidecar.node_failure != KNOWS_REMOVAL.name:
+        return Doubt(REMOVED)
+    about = TemplateContext.of(state.members, state.name_of, sidecar, [""])
+    return Doubt(f"{REMOVED} If that confirms it: {about.step(KNOWS_REMOVAL.step)}")
+
+
+def _unknown_members(state: ClusterState, sidecar: SidecarStatus, notices: Notices) -> Doubt:
+    """Beside a sealed server, the text is that of the page, which only Prometheus or the others confirm."""
+    if sidecar.is_sealed:
+        about = TemplateContext.of(state.members, state.name_of, sidecar, [""])
+        if sidecar.introduction.is_down:
+            return Doubt(about.text(f"{SEALED.summary} {SEALED.step} The other sidecars know the cluster."))
+        return Doubt(about.text(f"{WRITES_UNKNOWN.stated_effect} {ALL_SEALED.summary} {ALL_SEALED.step}"))
+    error = sidecar.node_error
+    text = f"The sidecar does not know the members of the cluster{error and ': '}{error}."
+    if sidecar.profile.has_seal and not error:
+        text += f" That needs a leader, so check the other servers. {sidecar.profile.unseal_too}"
+    return Doubt(text, _ticket(notices))
 
 
 def _has_all_possible_proof(state: ClusterState, verdict: Verdict, now: float) -> bool:

@@ -31,14 +31,15 @@ FIREWALL: Final = Cause(
 SEALED: Final = Cause("sealed", "{unseal}", "{member} {is} sealed.")
 HOST_SILENT: Final = Cause(
     "host_silent",
-    "Ping {member} from another server, and check power and network. Start the host if it is off.",
+    "Ping {member} from another server, and check power and network. Start the host if it is off, or "
+    "restore its address if that has changed.",
     "{member} {is} unreachable.",
 )
 OLD_ADDRESS: Final = "Give {member} {its} old address back."
 MOVED: Final = Cause(
     "moved",
-    f"{OLD_ADDRESS} If you can't, remove {{it}} from the cluster, move {{its}} data directory to a safe "
-    "place, and let {it} rejoin.",
+    f"{OLD_ADDRESS} If you can't, stop {{it}}, and copy {{its}} data directory to a safe place. Then remove "
+    "{it} from the cluster, and let {it} rejoin with an empty one.",
     "{member} {is} running at a new address.",
 )
 FROZEN: Final = Cause(
@@ -103,13 +104,13 @@ NO_NEW_CONNECTIONS: Final = Cause(
 )
 REMOVED: Final = Cause(
     "removed",
-    "Stop {one}. If it should be a member, {remove_peer}, move its data directory to a safe place, and let "
-    "it rejoin.",
+    "Stop {one}, and copy its data directory to a safe place. If it is still a peer, {remove_peer}. If it "
+    "should be a member, empty the directory, {rejoin}.",
     "{member} {is} running, but {is} marked as removed from the cluster.",
 )
 REPLACED: Final = Cause(
     "replaced",
-    "If {one} is gone for good, {remove_peer}. Otherwise, start it.",
+    "Check whether {one} is gone for good. If so, {remove_peer}. Otherwise, start it.",
     "{member} {is} offline, and may have been replaced.",
 )
 RETURNING: Final = Cause(

@@ -242,6 +242,8 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     """
     effect: str = ""
     """The effect on writes. Empty: none, if the cluster has a leader and a quorum."""
+    stated_effect: str = ""
+    """If it has no ``effect``: the last sentence of its summary, with which its title begins."""
     one_sidecar: bool = False
     """Only the sidecar of the leader, or at one end of a broken connection, can detect the problem."""
     of_leader: bool = False
@@ -294,8 +296,12 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
 
     @property
     def headline(self) -> str:
-        """What is wrong, and the effect on writes: the title of its alert, if no sidecar has a better one."""
-        return f"{self.summary} {self.effect}".strip()
+        """The title of its alert, if no sidecar has a better one."""
+        return self.title(self.summary, self.effect)
+
+    def title(self, what: str, effect: str) -> str:
+        """Return the effect, and then what is wrong. A phone shows only the beginning."""
+        return f"{effect or self.stated_effect} {what.removesuffix(self.stated_effect)}".strip()
 
     def text(self, cause: Cause | None, about: TemplateContext) -> str:
         """Return what is wrong. A problem of the cluster follows the members that cause it."""

@@ -13,8 +13,9 @@ from raft_exporter.health.voters import links, participation
 
 _LOOPBACK: Final = Cause(
     "loopback",
-    "If {member} is the leader, transfer leadership. While all other voters are healthy, remove it from the "
-    "cluster. Then set its real address, move its data directory to a safe place, and let it rejoin.",
+    "Make sure that {member} is not the leader, and that all other voters are healthy. Stop it, and copy its "
+    "data directory to a safe place. Then remove it from the cluster, set its real address, and let it "
+    "rejoin with an empty directory.",
     "{member} has a loopback address in the Raft configuration, so other hosts can't connect to it.",
 )
 _ONE_WAY: Final = Cause(
@@ -56,7 +57,14 @@ NOT_FORWARDED: Final = Cause(
     "Most servers can't forward requests to the leader {member}.",
     urgent=False,
 )
-CAUSES: Final = (_LOOPBACK, _ONE_WAY, _GOSSIP, _NO_FORWARDING)
+NOT_IN_GOSSIP: Final = Cause(
+    "not_in_gossip",
+    "On {member}, {join_gossip}. If that fails, open {gossip_port} for TCP and UDP. Later, add retry_join to "
+    "all servers.",
+    "The leader {member} is absent from the gossip of other servers.",
+    urgent=False,
+)
+CAUSES: Final = (_LOOPBACK, _ONE_WAY, _GOSSIP, _NO_FORWARDING, NOT_IN_GOSSIP)
 _NOT_CONNECTABLE: Final[dict[str, Cause]] = {
     Sign.UNRESOLVED: causes.UNRESOLVED,
     Sign.NO_NEW_CONNECTIONS: causes.NO_NEW_CONNECTIONS,
@@ -83,7 +91,8 @@ def _no_forwarding(seen: CheckInput) -> Iterator[Finding]:
     if opinion.cannot_forward and leader and _works(seen, leader):
         effect = "fail" if opinion.requests_fail else "get a redirect"
         detail = f"Requests to {seen.name(seen.state.node.id or '')} {effect}."
-        yield Finding(peer=leader, hold=_RECONNECT, cause=_NO_FORWARDING, detail=detail)
+        cause = NOT_IN_GOSSIP if leader in opinion.absent_from_gossip else _NO_FORWARDING
+        yield Finding(peer=leader, hold=_RECONNECT, cause=cause, detail=detail)
 
 
 def not_forwarded(seen: CheckInput) -> Iterator[Finding]:
@@ -96,7 +105,9 @@ def not_forwarded(seen: CheckInput) -> Iterator[Finding]:
     leader = others[0] if len(others) == 1 and seen.leader.exists else seen.known.any_leader
     if leader in others and len(failing) >= len(others) and _works(seen, leader):
         detail = f"Requests to {seen.state.names_of(failing)} fail."
-        yield Finding(peer=leader, raise_after=_RECONNECT, cause=NOT_FORWARDED, detail=detail)
+        absent = seen.state.recent_opinion(seen.now).absent_from_gossip
+        cause = NOT_FORWARDED if {leader, *failing}.isdisjoint(absent) else NOT_IN_GOSSIP
+        yield Finding(peer=leader, raise_after=_RECONNECT, cause=cause, detail=detail)
 
 
 def _works(seen: CheckInput, leader: str) -> bool:
@@ -106,7 +117,7 @@ def _works(seen: CheckInput, leader: str) -> bool:
         return False
     if received is None or (key := ("leader_unresponsive", leader)) not in received.report.checks:
         return True
-    return (*key, NOT_FORWARDED.name) in received.report.causes
+    return any((*key, cause.name) in received.report.causes for cause in (NOT_FORWARDED, NOT_IN_GOSSIP))
 
 
 def _with_known_cause(seen: CheckInput) -> Iterator[Finding]:
@@ -125,7 +136,7 @@ def _with_known_cause(seen: CheckInput) -> Iterator[Finding]:
 
 def can_tell(seen: CheckInput, finding: Finding) -> bool:
     """Return whether the source of a finding works. Only the server reports gossip and forwarding."""
-    of_server = _GOSSIP, GOSSIP_OF_LEADER, _NO_FORWARDING, NOT_FORWARDED
+    of_server = _GOSSIP, GOSSIP_OF_LEADER, _NO_FORWARDING, NOT_FORWARDED, NOT_IN_GOSSIP
     return seen.status is not None or finding.cause not in of_server
 
 

@@ -50,7 +50,7 @@ _NOT_ACTIVE: Final = Cause(
 NO_ELECTION_OR_AUDIT: Final = Cause(
     "no_election_or_audit",
     f"{_SEE_LOGS} If elections fail, check the network. If a new leader does not become active, check the "
-    "audit devices.",
+    "audit devices. If a server is not part of the stable configuration, restore its earlier node_id.",
 )
 SHORT_LIVED: Final = Cause(
     "short_lived",
@@ -155,8 +155,9 @@ LEADER_STALLED: Final = HealthCheck(
 
 _AUDIT: Final = Cause(
     "audit",
-    "Check each audit device and the data disk on {member}: a full or hung one blocks all requests. Without "
-    f"a quick repair, stop the server with kill -9 {causes.IF_SAFE}, so that another one takes over.",
+    "Check each audit device and the data disk on {member}: a full or hung one blocks all requests, even "
+    f"after a restart. If you can't repair it quickly, stop the server with kill -9 {causes.IF_SAFE}, so "
+    "that another one takes over.",
 )
 _API_DOWN: Final = Cause(
     "api_down",
@@ -269,6 +270,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
         connections.GOSSIP_OF_LEADER,
         connections.PORT_OF_LEADER,
         connections.NOT_FORWARDED,
+        connections.NOT_IN_GOSSIP,
         _NO_COMMITS,
         *_REFUSES_CLIENTS.values(),
     ),
@@ -310,7 +312,8 @@ LEADER_DEPOSED: Final = HealthCheck(
     alert="RaftLeaderDeposed",
     severity=Severity.CRITICAL,
     raise_after=seconds(20),
-    summary="{member} wrongly claims to be active. Writes to it fail.",
+    summary="{member} wrongly claims to be active. Writes to one server fail.",
+    stated_effect="Writes to one server fail.",
     solved="{member} wrongly claimed to be active.",
     step=f"Send clients to the other servers. Then restart {{member}} {causes.IF_SAFE}.",
     condition=lambda seen: [Finding()] if seen.status and seen.status.still_active else [],
@@ -385,6 +388,7 @@ WRITES_UNKNOWN: Final = HealthCheck(
     severity=Severity.CRITICAL,
     raise_after=seconds(60),
     summary="No sidecar can see a leader. Writes may be blocked.",
+    stated_effect="Writes may be blocked.",
     solved="This sidecar could not see a leader.",
     step="Try a write. Then run raft-exporter doctor on {member}: it shows what the sidecar lacks, and the "
     "server log.",

@@ -60,7 +60,7 @@ NODE_ISOLATED: Final = HealthCheck(
 
 _NOT_FORMED: Final = Cause(
     "not_formed",
-    "If the cluster exists, check that its leader can reach the Raft port of {member}. A new cluster needs "
+    "Check that the other servers can reach the Raft port of {member}. A new cluster also needs "
     "bootstrap_expect servers with the same setting, datacenter and region. {list_gossip}",
     "{member} has not formed or joined a cluster yet.",
 )
@@ -82,8 +82,8 @@ NODE_REMOVED: Final = HealthCheck(
     raise_after=after(60),
     summary="{member} is running, but is not a member of the cluster.",
     solved="{member} was not a member of the cluster.",
-    step="If {member} should be a member, let it rejoin, and keep its data: without it, a server in "
-    "bootstrap mode starts a second cluster. If not, or after a recovery without it, stop it.",
+    step="Check whether {member} should be a member. If so, let it rejoin, and keep its data: without it, a "
+    "server in bootstrap mode starts a second cluster. If not, or after a recovery without it, stop it.",
     condition=_node_removed,
     subject=Subject.NODE,
     show_pending=True,
@@ -95,8 +95,9 @@ NODE_REMOVED: Final = HealthCheck(
 
 _ID_TWICE: Final = Cause(
     "id_twice",
-    "Compare the node ids of the servers at both addresses. If they match, stop the newer server, give "
-    "it its own id, and move its data directory to a safe place. Then let the older one rejoin.",
+    "Compare the node ids of the servers at both addresses. If they match, stop the newer server, and copy "
+    "its data directory to a safe place. Give it its own id and an empty directory. Then let the older one "
+    "rejoin.",
     "Another server may have the same id as {member}.",
 )
 
@@ -218,14 +219,15 @@ def _down_sources(seen: CheckInput) -> list[str]:
 
 
 _SOURCES: Final = {"node": "the server's API", "observer": "the observer", "telemetry": "the telemetry"}
+KNOWS_REMOVAL: Final = Cause(
+    "removed",
+    "Stop the server, and copy its data directory to a safe place. If it should be a member, empty the "
+    "directory, {rejoin}.",
+    "{member} was removed from the cluster.",
+)
 _API_FAILURES: Final = {
     "sealed": causes.SEALED,
-    "removed": Cause(
-        "removed",
-        "Stop the server. If it should be a member, move its data directory to a safe place, and let it "
-        "rejoin with an empty one.",
-        "{member} was removed from the cluster.",
-    ),
+    "removed": KNOWS_REMOVAL,
     "not_initialized": Cause(
         "not_initialized",
         f"{causes.SEE_LOG} Do not initialize it if the cluster exists: that starts a second one.",

@@ -8,7 +8,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from raft_exporter.cluster.addresses import differ
-from raft_exporter.cluster.evidence import Role, Seat
+from raft_exporter.cluster.evidence import Seat
 from raft_exporter.cluster.roster import FAULT_TOLERANT
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import causes
@@ -61,6 +61,7 @@ def _for_quorum(cause: Cause, warning: str) -> Cause:
     return replace(cause, step=f"{cause.step} {warning}")
 
 
+_ONE_MORE: Final = "One more failure stops writes."
 _NO_RESTART: Final = "Do not restart {others} until {they} {is} back."
 _INSTEAD: Final = {
     causes.MAY_LEAD: causes.FROZEN,
@@ -68,16 +69,24 @@ _INSTEAD: Final = {
     causes.REMOVED: replace(causes.REMOVED, step="Run raft-exporter recovery-plan on another server."),
 }
 """A cluster without a quorum has no leader, and can't add or remove members."""
+_MAY_BE_GONE: Final = {
+    *(causes.REFUSED, causes.HOST_SILENT, causes.UNRESOLVED, causes.PROXY),
+    *(causes.MOVED, causes.FROZEN, causes.MAY_LEAD, causes.CRASHES),
+}
+_LAST_RESORT: Final = f"{causes.KEEP_DATA} If {{they}} can't return, run raft-exporter recovery-plan."
+"""A notification is sent once, so it needs this step from the start."""
 _WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
-    cause: _for_quorum(_INSTEAD.get(cause, cause), causes.KEEP_DATA)
+    cause: _for_quorum(
+        _INSTEAD.get(cause, cause), _LAST_RESORT if cause in _MAY_BE_GONE else causes.KEEP_DATA
+    )
     for cause in causes.LOST
     if cause not in {causes.STRANGER, causes.OTHER_CLUSTER, causes.NOT_FOLLOWING, causes.REPLACED}
 }
+_UNTIL: Final = {causes.REPLACED: "Do not restart {others} until then."} | dict.fromkeys(
+    (causes.BEHIND, causes.RETURNING), "Do not restart {others} until {member} {has} caught up."
+)
 _AT_RISK: Final[dict[Cause | None, Cause]] = {
-    cause: _for_quorum(
-        cause, "Do not restart {others} until then." if cause is causes.REPLACED else _NO_RESTART
-    )
-    for cause in causes.LOST
+    cause: _for_quorum(cause, _UNTIL.get(cause, _NO_RESTART)) for cause in causes.LOST
 }
 
 
@@ -104,9 +113,8 @@ def _time_to_catch_up(seen: CheckInput) -> float:
 
 
 def _commits(seen: CheckInput) -> bool:
-    """Return whether this node leads, and has just committed an entry. Then a majority stores entries."""
-    state = seen.state
-    return state.role(seen.now) is Role.LEADER and seen.now - state.node.committed_at < state.thresholds.unit
+    """Return whether an entry was just committed. Then a majority works, even if it answers probes late."""
+    return seen.now - seen.state.node.committed_at < seen.state.thresholds.unit
 
 
 def _may_be_twin(seen: CheckInput) -> bool:
@@ -124,7 +132,7 @@ QUORUM_LOST: Final = HealthCheck(
     summary="The quorum is lost.",
     solved="The quorum was lost.",
     step="Start the voters that are down. {unseal_too} Then run raft-exporter doctor on {member} to see the "
-    f"log, and check the network. {causes.KEEP_DATA}",
+    f"log, and check the network. {_LAST_RESORT}",
     condition=_quorum_lost,
     effect=NO_WRITES,
     show_pending=True,
@@ -136,8 +144,9 @@ QUORUM_LOST: Final = HealthCheck(
 )
 _BOOTSTRAPPED: Final = Cause(
     "bootstrapped",
-    "Send clients only to the cluster with your data. Then stop the servers of the other one, remove "
-    "bootstrap from their configuration, move their data directories to a safe place, and let them join.",
+    "Send clients only to the cluster with your data. Stop the servers of the other one, and copy their "
+    "data directories to a safe place. Then remove bootstrap from their configuration, and let them join "
+    "with empty ones.",
     "There are two clusters: {member} and another server have each bootstrapped one.",
 )
 _RECOVERED: Final = Cause(
@@ -166,7 +175,8 @@ TWO_CLUSTERS: Final = HealthCheck(
     alert="RaftTwoClusters",
     severity=Severity.CRITICAL,
     raise_after=seconds(10),
-    summary="{member} is in a separate cluster, and the data diverges.",
+    summary="{member} is in a separate cluster. The data diverges.",
+    stated_effect="The data diverges.",
     solved="{member} was in a separate cluster.",
     step=causes.OTHER_CLUSTER.step,
     condition=_two_clusters,
@@ -179,9 +189,10 @@ TWO_CLUSTERS: Final = HealthCheck(
 )
 DEPARTED: Final = Cause(
     "departed",
-    "Add a voter. If the server did not leave on purpose, run raft-exporter doctor on its host to see the "
-    f"log. Do not restart any voter until then. {causes.ACCEPT_SIZE}",
-    "A voter left the cluster. One more failure stops writes.",
+    "Add a voter, or run raft-exporter health if a new server does not vote. If the old one did not leave "
+    "on purpose, run raft-exporter doctor on its host. Do not restart any voter until then. "
+    + causes.ACCEPT_SIZE,
+    f"A voter left the cluster. {_ONE_MORE}",
 )
 _BROKEN_LINK: Final = Cause(
     "broken_link",
@@ -303,7 +314,8 @@ QUORUM_AT_RISK: Final = HealthCheck(
     alert="RaftQuorumAtRisk",
     severity=Severity.CRITICAL,
     raise_after=lambda thresholds: thresholds.join_grace,
-    summary="One more failure stops writes.",
+    summary=_ONE_MORE,
+    stated_effect=_ONE_MORE,
     solved="One more failure would have stopped writes.",
     step=f"{causes.SEE_LOG} Then bring {{it}} back, or copy {{its}} data and replace {{it}}. {_NO_RESTART}",
     condition=_quorum_at_risk,

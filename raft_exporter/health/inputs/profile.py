@@ -37,10 +37,13 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     """How to remove a dead member."""
     remove_address: str = ""
     """The same if the sidecar knows only its address, and the command needs other words then."""
+    rejoin: str = "start it, and let it rejoin"
+    """How a server with an empty data directory becomes a member."""
     check_forwarding: str = "Then run raft-exporter doctor on a server whose requests fail to see the log."
     """How to find out why a follower can't forward requests to the leader."""
     gossip_port: str = "the gossip port"
     list_gossip: str = "List the gossip members on each server."
+    join_gossip: str = "join the gossip of {other_hosts}"
     peers_file: str = (
         "peers.json, and let your service pass it to raft.ReadConfigJSON and raft.RecoverCluster"
     )

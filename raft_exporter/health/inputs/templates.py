@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Callable, Collection, Mapping, Sequence
-from itertools import islice
 from typing import Final
 
 from msgspec import Struct
@@ -42,6 +41,8 @@ class TemplateContext(Struct, frozen=True):
     """Otherwise, it is a description such as "a voter", which gets a capital letter in a title."""
     server: Server = _ANY_SERVER
     """The first member, for a command. ``{one}`` is its name, and ``{id}`` its id."""
+    other_voters: Sequence[Server] = ()
+    """``{other_hosts}`` are their hosts, for a command."""
 
     @classmethod
     def of(
@@ -57,8 +58,7 @@ class TemplateContext(Struct, frozen=True):
         names = {peer: name_of(peer) for peer in sorted(peers, key=name_of)}
         if not all(names.values()):
             return cls([sidecar.host or "this node"], profile=sidecar.profile, is_name=bool(sidecar.host))
-        voters = (peer for peer, member in members.items() if member.is_voter and peer not in peers)
-        others = [*islice(voters, _MOST_OTHERS + 1)]
+        others = [peer for peer, member in members.items() if member.is_voter and peer not in peers]
         hosts = [host_of(member.server.address) for member in members.values()]
         return cls(
             [*names.values()],
@@ -66,6 +66,7 @@ class TemplateContext(Struct, frozen=True):
             " or ".join(sorted(map(name_of, others))) if 0 < len(others) <= _MOST_OTHERS else _ANY_OTHER,
             sidecar.profile,
             server=first.server if (first := members.get(next(iter(names)))) else _ANY_SERVER,
+            other_voters=[members[peer].server for peer in others],
         )
 
     def text(self, template: str) -> str:
@@ -89,6 +90,7 @@ class TemplateContext(Struct, frozen=True):
             member=listed(self.names),
             others=self.others,
             one=first[0],
+            other_hosts=shlex.join(sorted(host_of(server.address) for server in self.other_voters)),
             id=shlex.quote(self.server.id),
             **grammar,
         )

@@ -88,6 +88,8 @@ COVERS: Final = (
         Reach.CLUSTER,
         ("RaftLeaderUnresponsive", "RaftQuorumAtRisk", *_OF_MISSING_VOTER, *_OF_SIDECAR, "RaftStateUnknown"),
     ),
+    # The election after its first step can be slow.
+    Cover("RaftLeaderStalled", Reach.CLUSTER, ("RaftNoLeader",)),
     # A leader that gossip can't reach removes its followers.
     Cover("RaftLeaderUnresponsive", Reach.CLUSTER, ("RaftQuorumAtRisk",)),
     Cover("RaftLeaderUnresponsive", Reach.SAME_MEMBER, ("RaftSourceDown", "RaftCertificateExpiring")),

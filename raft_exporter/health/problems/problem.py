@@ -75,7 +75,7 @@ class Problem(Struct, frozen=True, kw_only=True):
     """``peer`` for its alert. Without an id, a node has the one that the other sidecars expect."""
     name: str = ""
     title: str = ""
-    """The members, the cause and the effect: all that a locked phone shows."""
+    """The effect, the members and the cause: all that a locked phone shows."""
     summary: str = ""
     """What is wrong, with the details that this sidecar knows."""
     text: str = ""

@@ -43,6 +43,8 @@ def own_signs(known: VoterInput, sidecar: SidecarStatus, trends: Trends) -> Iter
             yield peer, member.probe_sign
         elif member.certificate_end is not None and member.certificate_end <= member.answered_at:
             yield peer, Sign.EXPIRED  # an old connection has outlasted its certificate
+        if known.now - member.knew_removal_at < known.thresholds.gone_after:
+            yield peer, Sign.REMOVED
         if member.is_replaced:
             yield peer, Sign.REPLACED
 

@@ -136,12 +136,19 @@ class Gossip:
             future_voters=_ids(filter(_may_vote, region)) if own_tags.promotes_all else (),
             moved=_moved([own, *alive], servers),
             failed_in_gossip=_ids(member for member in region if member.status in _FAILED),
+            absent_from_gossip=_absent([own, *region], servers) if region else (),
             bootstrapped=_bootstrapped(alive, servers) if own_tags.bootstrap else (),
         )
 
 
 def _ids(members: Iterable[GossipMember]) -> tuple[str, ...]:
     return tuple(member.known_tags.id for member in members if member.known_tags.id)
+
+
+def _absent(members: Iterable[GossipMember], servers: Sequence[Server]) -> tuple[str, ...]:
+    """Return the ids of the servers that are none of these members."""
+    known = {key for member in members for key in (member.known_tags.id, member.raft_address)}
+    return tuple(server.id for server in servers if known.isdisjoint((server.id, server.address)))
 
 
 def _may_vote(member: GossipMember) -> bool:

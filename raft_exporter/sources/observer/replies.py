@@ -9,6 +9,7 @@ from msgspec import Struct, json
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
+from raft_exporter.health.alerts.effect import Effect
 from raft_exporter.sources.raft_stats import SUFFRAGES
 
 _SUFFRAGE_NAMES: Final = {suffrage: name for name, suffrage in SUFFRAGES.items()}
@@ -32,12 +33,14 @@ class View(Struct, frozen=True, tag="view"):
 
     leader_id: str
     members: tuple[ViewMember, ...]
+    effect: Effect
     age_ms: int = 0
 
     @property
     def content(self) -> object:
         """Everything except the times."""
-        return self.leader_id, [(each.id, each.state, each.reason, each.overridden) for each in self.members]
+        members = [(each.id, each.state, each.reason, each.overridden) for each in self.members]
+        return self.leader_id, self.effect, members
 
 
 class Refusal(Struct, frozen=True, tag="refused"):
@@ -47,7 +50,7 @@ class Refusal(Struct, frozen=True, tag="refused"):
     age_ms: int = 0
 
 
-def view_of(state: ClusterState, now: float) -> View:
+def view_of(state: ClusterState, effect: Effect, now: float) -> View:
     """Return the members of the Raft configuration, as the sidecar shows them."""
     muted, members = state.muted(now), []
     for peer, member in state.members.items():
@@ -66,7 +69,7 @@ def view_of(state: ClusterState, now: float) -> View:
                 last_contact_age_ms=None if contact_age is None else round(1000 * contact_age),
             )
         )
-    return View(leadership(state, now).id or "", tuple(members))
+    return View(leadership(state, now).id or "", tuple(members), effect)
 
 
 def encode(message: View | Refusal) -> bytes:

@@ -20,6 +20,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config import DEFAULT_OBSERVER_SOCKET, Config
 from raft_exporter.config.addresses import parse_observer_listen
+from raft_exporter.health.alerts.effect import Effect
 from raft_exporter.health.checks import needs
 from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.errors import StartError, StreamError, system_reason
@@ -112,7 +113,7 @@ class ObserverSource:
         for server in self._servers:
             await server.wait_closed()
 
-    def send_view(self, state: ClusterState, *, is_public: bool) -> None:
+    def send_view(self, state: ClusterState, effect: Effect, *, is_public: bool) -> None:
         """Send the view if it has changed or is due, and the observer has asked for views and reads them.
 
         ``is_public``: the API shows the members without a password or a certificate.
@@ -123,7 +124,7 @@ class ObserverSource:
         transport = connection.writer.transport
         is_ready = not transport.is_closing() and not transport.get_write_buffer_size()
         if is_ready and state.configuration is not None and (is_public or not connection.forgeable):
-            view = replies.view_of(state, now)
+            view = replies.view_of(state, effect, now)
             if view.content != connection.view or now - connection.view_at >= _VIEW_INTERVAL:
                 connection.view, connection.view_at = view.content, now
                 transport.write(replies.encode(view))

@@ -8,13 +8,15 @@ from typing import Final
 from rich.console import Console, ConsoleOptions, RenderResult
 from rich.text import Text
 
+from raft_exporter.health.alerts.effect import EFFECT_LABELS, Effect
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.views.colours import EFFECT_COLOURS
 from raft_exporter.views.problems import MUTED, problem_texts
 from raft_exporter.views.terminal.plain_text import plain
 
 _STYLES: Final = {
-    Severity.CRITICAL: "bold red",
+    Severity.CRITICAL: "bold",
     Severity.WARNING: "yellow",
     "confirming": "yellow",
     "unknown": "yellow",
@@ -41,9 +43,26 @@ class Paragraph:
             yield Text.assemble(_INDENT if number or self._indented else "", line)
 
 
+class EffectLine:
+    """The effect with its symbol and its colour. A sidecar before version 0.6.0 reports none."""
+
+    def __init__(self, effect: str) -> None:
+        self._effect = effect
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
+        """Render the line. Without Unicode, it has no symbol."""
+        if label := EFFECT_LABELS.get(self._effect):
+            ink = "#FFFFFF" if self._effect in {Effect.WRITES_BLOCKED, Effect.HEALTHY} else "#000000"
+            text = label.partition(" ")[2] if options.ascii_only else label
+            yield Text.assemble((text, f"bold {ink} on {EFFECT_COLOURS[self._effect]}"))
+
+
 def problems(health: HealthView) -> Iterator[Paragraph]:
-    """Yield each problem, and below it the first step."""
+    """Yield each incident, and below it the first step. Only an outage is red."""
+    styles = _STYLES | ({Severity.CRITICAL: "bold red"} if health.writes is False else {})
     for each in problem_texts(health):
-        yield Paragraph(f"{each.stage}: {each.text}", _STYLES[each.stage])
+        yield Paragraph(f"{each.stage}: {each.text}", "" if each.waits else styles[each.stage])
         if each.step:
             yield Paragraph(each.step, indented=True)
+        if each.related:
+            yield Paragraph(each.related, "dim", indented=True)

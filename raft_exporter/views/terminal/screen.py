@@ -25,7 +25,7 @@ from raft_exporter.views.terminal.members import (
     short_table,
 )
 from raft_exporter.views.terminal.plain_text import printable
-from raft_exporter.views.terminal.problems import problems
+from raft_exporter.views.terminal.problems import EffectLine, problems
 from raft_exporter.views.wording import duration, index, leader_text, margin, short_time
 from raft_exporter.views.wording import names as names_of
 
@@ -85,7 +85,12 @@ class _Layout:
         self._watched = screen.watched
         self._details = screen.details
         view, width = screen.view, options.max_width
-        head: list[RenderableType] = [_head(view), *problems(view.health), Text()]
+        head: list[RenderableType] = [
+            EffectLine(view.health.effect),
+            _head(view),
+            *problems(view.health),
+            Text(),
+        ]
         if not screen.details:
             self._members = self._lines(*head, short_table(view, width), *member_notes(view, names_of(view)))
             self._bars = self._connectivity = self._unreachable = []
@@ -177,7 +182,7 @@ def _quorum_style(quorum: QuorumView) -> str:
     tolerance = quorum.failure_tolerance
     if quorum.lost:
         return "bold red"
-    return "bold" if tolerance is None else "bold green" if tolerance > 0 else "bold red"
+    return "bold" if tolerance is None else "bold green" if tolerance > 0 else "bold yellow"
 
 
 def _head(view: ClusterView) -> Text:

@@ -7,25 +7,16 @@ import { nameOf } from "./words.js";
 const SYSTEMS = {
   openbao: "OpenBao", rqlite: "rqlite", seaweedfs: "SeaweedFS", orchestrator: "orchestrator", json: "Raft", prometheus: "Raft",
 };
-/** The text and the icon of each status. Some texts have a symbol, because not all browsers update the icon. */
-const STATUSES = {
-  ok: ["Healthy", "plain"],
-  confirming: ["Confirming a problem", "plain"],
-  muted: ["Problem muted", "plain"],
-  warning: ["Warning", "plain"],
-  risk: ["▲ At risk", "risk"],
-  doubt: ["? Writes may be blocked", "risk"],
-  blocked: ["✕ Writes blocked", "blocked"],
-  unknown: ["Unknown", "unknown"],
+/** The text and the icon of each effect. */
+const EFFECTS = {
+  healthy: ["✓ Healthy", "plain"],
+  needs_attention: ["! Needs attention", "plain"],
+  restarting: ["↻ Restarting", "plain"],
+  at_risk: ["▲ At risk", "risk"],
+  writes_blocked: ["✕ Writes blocked", "blocked"],
+  unknown: ["? Unknown", "unknown"],
   stale: ["Not connected", "unknown"],
 };
-
-/** Split "critical" by the effect on writes. With probes alone, `writes` is always null, but the sidecar has no doubt. */
-function statusOf({ headline, writes, unknown }) {
-  if (writes === false) return "blocked";
-  if (headline === "critical") return writes === null && unknown ? "doubt" : "risk";
-  return headline || "unknown";
-}
 
 /** Update the head and the title. `name` is empty if the sidecar does not know the name of the cluster. */
 export function drawHead({ node, members, health }, name) {
@@ -35,7 +26,7 @@ export function drawHead({ node, members, health }, name) {
   setText(byId("cluster"), name || system);
   setText(byId("system"), name ? `${system}, ${size},` : `${size},`);
   setText(byId("node"), `seen from ${nameOf(node.id) ?? "this sidecar"}`);
-  showStatus(statusOf(health));
+  showEffect(health.effect || "unknown");
 }
 
 /** Show why the page is not up to date. `problem` is empty if it is. */
@@ -46,13 +37,13 @@ export function showConnection(problem) {
   setText(byId("live"), state);
   byId("stale").hidden = !problem;
   setText(byId("stale"), problem);
-  if (problem) showStatus("stale");
+  if (problem) showEffect("stale");
 }
 
-function showStatus(status) {
-  const [text, icon] = STATUSES[status];
+function showEffect(effect) {
+  const [text, icon] = EFFECTS[effect];
   setText(byId("status"), text);
-  setAttribute(document.body, "data-status", status);
+  setAttribute(document.body, "data-effect", effect);
   setAttribute(document.querySelector("link[rel=icon]"), "href", byId("icons").content.getElementById(icon).getAttribute("href"));
   document.title = `${text}: ${byId("cluster").textContent}`;
 }

@@ -3,27 +3,20 @@
 import { unreachable } from "./connectivity.js";
 import { byId, create, setAttribute, setText, updateChildren } from "./dom.js";
 import { drawProblem, newProblem, problemKey } from "./problem.js";
-import { list, nameOf } from "./words.js";
+import { list } from "./words.js";
 
 const sentence = (text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 const inStage = (stage, checks) => checks.map((check) => ({ ...check, stage }));
 
-/** Return the most urgent problem of each incident, with those that its title omits as `related`. */
-function incidents({ checks, confirming, writes }) {
+/** Return one problem for each incident, the most urgent first, with the others as `related`. */
+function incidents({ checks, confirming }) {
   const rank = ({ muted, stage, severity }) => 4 * muted + 2 * (stage !== "active") + (severity !== "critical");
   const problems = [...inStage("active", checks), ...inStage("confirming", confirming)];
-  problems.sort((one, other) => rank(one) - rank(other) || Boolean(one.part_of) - Boolean(other.part_of));
-  const groups = Map.groupBy(problems, (problem) => problem.incident || problemKey(problem));
-  // "One more failure stops writes" is misleading once they have stopped.
-  const outdated = ({ check }) => writes === false && check === "quorum_at_risk";
-  return Array.from(groups.values(), ([first, ...others]) => (
-    { ...first, related: others.filter((other) => !isIn(first.title, other) && !outdated(other)) }
+  problems.sort((one, other) => rank(one) - rank(other));
+  return problems.filter(({ fold }) => !fold).map((first) => (
+    { ...first, related: problems.filter(({ fold, incident }) => fold === "related" && incident === first.incident) }
   ));
 }
-
-const isIn = (title, { check, peer, summary }) => (
-  title.includes(summary) || (check === "peer_offline" && title.split(/,? /).includes(nameOf(peer)))
-);
 
 function newVerdict() {
   const item = create("li", "verdict");

@@ -1,4 +1,4 @@
-// A strip for each member with its states in the last hour. Time that the sidecar did not see stays empty.
+// The last hour of the writes and of each member, as strips. Time that the sidecar did not see stays empty.
 
 import { byId, create, setAttribute, setText, updateChildren } from "./dom.js";
 import { time, wholeDuration } from "./words.js";
@@ -17,12 +17,13 @@ export function historyOf(view, events) {
   const isChange = ({ before, leads, sealed }) => before && !leads && !sealed;
   const changes = Map.groupBy(events.filter(isChange), ({ peer }) => peer);
   const all = view.members.map((member) => [member.id, spansOf(member, changes.get(member.id) ?? [], view)]);
-  const first = Math.min(end - 1, events[0]?.at ?? end, ...all.map(([, spans]) => spans[0]?.start ?? end));
+  const first = Math.min(end - 1, events[0]?.at ?? end, view.recent_writes[0]?.start ?? end,
+    ...all.map(([, spans]) => spans[0]?.start ?? end));
   const start = end - Math.min(Math.ceil((end - first) / MINUTE) * MINUTE, HOUR);
   const visible = (spans) => spans
     .map((span) => ({ ...span, start: Math.max(span.start, start), end: Math.min(span.end, end) }))
     .filter((span) => span.state !== "unknown" && span.end > span.start);
-  return { start, end, spans: new Map(all.map(([id, spans]) => [id, visible(spans)])) };
+  return { start, end, writes: visible(view.recent_writes), spans: new Map(all.map(([id, spans]) => [id, visible(spans)])) };
 }
 
 /**
@@ -48,10 +49,19 @@ export function newStrip() {
   return strip;
 }
 
-/** Update the strip of a member. */
-export function drawStrip(strip, member, history) {
+/** Update the strip of the writes, and say how long they were blocked or unknown. */
+export function drawWrites(history) {
+  const { start, end, writes } = history;
+  const totals = { blocked: length(writes.filter(({ state }) => state === "blocked")), unknown: end - start - length(writes) };
+  const texts = Object.entries(totals).filter(([, seconds]) => seconds >= 1)
+    .map(([state, seconds]) => `${state} for ${wholeDuration(seconds)}`);
+  drawStrip(byId("writes-strip"), writes, history);
+  setText(byId("writes-summary"), `Writes in the ${period(history).toLowerCase()}: ${texts.join(", ") || "accepted"}`);
+}
+
+/** Update a strip. */
+export function drawStrip(strip, spans, history) {
   const { start, end } = history;
-  const spans = history.spans.get(member.id);
   const percent = (seconds) => `${(100 * seconds / (end - start)).toFixed(2)}%`;
   updateChildren(strip, spans, (_, index) => String(index), () => create("i"), (bar, span) => {
     bar.style.right = percent(end - span.end);

@@ -5,7 +5,7 @@ import { byId, setText } from "./dom.js";
 import { addEvents, eventsSince, resetEvents } from "./events.js";
 import { drawHead, showConnection } from "./head.js";
 import { drawBlindSpots, drawHealth } from "./health.js";
-import { HOUR, historyOf } from "./history.js";
+import { drawWrites, HOUR, historyOf } from "./history.js";
 import { drawLastContact } from "./last_contact.js";
 import { drawMembers } from "./members.js";
 import { change, drawOverrides, setUpOverrides } from "./overrides.js";
@@ -20,11 +20,13 @@ let version = null;
 
 function draw(view) {
   setNames(view.members);
+  const history = historyOf(view, eventsSince(view.at - HOUR));
   drawHead(view, cluster);
+  drawWrites(history);
   drawHealth(view);
   drawSummary(view);
   drawTopology(view);
-  drawMembers(view, historyOf(view, eventsSince(view.at - HOUR)), reasons, change);
+  drawMembers(view, history, reasons, change);
   drawConnectivity(view, reasons);
   drawLastContact(view);
   drawOverrides(view);

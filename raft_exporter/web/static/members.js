@@ -92,7 +92,7 @@ function drawRow(row, member, history, reasons, change) {
   const effect = member.if_it_fails;
   setText(consequence, effect === QUORUM_IS_LOST ? "Needed for the quorum" : effect && `If it fails: ${effect}`);
 
-  drawStrip(strip.firstElementChild, member, history);
+  drawStrip(strip.firstElementChild, history.spans.get(member.id), history);
   setText(term, index(member.term));
   setText(logIndex, index(member.last_log_index));
   setText(version, member.server_version || "-");

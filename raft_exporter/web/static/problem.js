@@ -5,9 +5,6 @@ import { time, wholeDuration } from "./words.js";
 
 const LABELS = { critical: "Critical", warning: "Warning", confirming: "Confirming", muted: "Muted", ending: "Resolved" };
 
-/** A title whose last sentence is the effect on writes. */
-const CAUSE_AND_EFFECT = /^(.+\.) ((?:No writes|One more failure|Writes hang|Writes may)[^.]*\.)$/;
-
 /** Return the section of the runbook: under the address of this page, or else at the sidecar. */
 function runbookOf({ runbook_url: url }) {
   const own = document.querySelector("link[rel=help]")?.getAttribute("href");
@@ -41,9 +38,9 @@ export function drawProblem(item, problem, seen) {
   const kind = kindOf(problem);
   setAttribute(item, "data-severity", kind);
   item.toggleAttribute("data-waits", problem.notifies_in_seconds > 0);
-  setText(top.firstElementChild, LABELS[kind] ?? kind);
+  setText(top.firstElementChild, kind === problem.severity && problem.notifies_in_seconds > 0 ? "Waiting" : LABELS[kind] ?? kind);
   setText(top.lastElementChild, times(problem));
-  setText(title, (problem.title || problem.summary).replace(CAUSE_AND_EFFECT, "$2 $1"));
+  setText(title, problem.title || problem.summary);
   setText(text, kind === "ending" ? "" : `${problem.text} ${seen}`.trim());
   drawLine(action, problem.action, problem);
   updateChildren(related, problem.related ?? [], problemKey, newLine, (line, each) => {
@@ -76,6 +73,6 @@ function times(problem) {
   if (problem.muted) return `by an override, ${since}`;
   const wait = problem.notifies_in_seconds ?? 0;
   if (problem.stage === "confirming") return `${since}, alert in ${wholeDuration(Math.max(problem.active_in_seconds, wait))}`;
-  if (!wait) return since;
+  if (!wait) return problem.alerted_seconds ? `${since}, alerting for ${wholeDuration(problem.alerted_seconds)}` : since;
   return `${since}, may be a restart: ${problem.severity === "critical" ? "pages" : "ticket"} in ${wholeDuration(wait)}`;
 }

@@ -35,14 +35,14 @@ STEPS = {
     "may_lead": ("the operator has seen a write hang", "Try a write. If it hangs"),
     "stranger": ("the operator knows the other server", "If it is a replacement"),
     "quorum_at_risk": ("the operator can't start the voter", "back, or"),
-    "node_removed": ("the operator has read the members", "If {member} should be a member"),
+    "node_removed": ("the operator has read the members", "should be a member. If so"),
     "id_twice": ("the operator has compared the ids", "If they match"),
     "bootstrapped": ("the operator knows which side has the data", "the cluster with your data"),
     "recovered": ("the old servers work without it, and a stop deletes nothing", "and copy {its} data"),
-    "loopback": ("the Raft configuration has the address", "While all other voters are healthy"),
+    "loopback": ("the Raft configuration has the address", "and that all other voters are healthy"),
     "moved": ("the operator can't restore the address", "If you can't"),
     "removed": ("the server itself reports its removal", "If it should be a member"),
-    "replaced": ("the operator knows that the host is gone", "If {one} is gone for good"),
+    "replaced": ("the operator knows that the host is gone", "is gone for good. If so"),
     "abandoned": ("a recovery has removed the member", "The cluster was recovered without"),
 }
 

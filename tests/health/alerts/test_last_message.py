@@ -228,3 +228,14 @@ def test_a_hung_node_that_names_the_former_leader_causes_no_second_page():
     sidecars.run(25)
     assert not any("leader_unresponsive n1" in answer for answer in sidecars.answers())
     assert sidecars.sent(Setup(0, direct=True))[:1] == ["RaftNoLeader"]
+
+
+@pytest.mark.parametrize(("seconds", "pages_again"), [(15, False), (120, True)])
+def test_the_election_after_a_hung_leader_pages_only_if_it_goes_on(seconds, pages_again):
+    sidecars = Watched()
+    sidecars.blocked = {(node, "n1"): unanswered for node in sidecars.stories}
+    sidecars.run(70).blocked = {}
+    sidecars.leader = ""
+    assert ("no_leader", "") in sidecars.run(seconds)["n2"].health.published.series
+    sidecars.leader = "n2"
+    assert sidecars.run(70).sent() == ["RaftLeaderStalled n1", *["RaftNoLeader"] * pages_again]

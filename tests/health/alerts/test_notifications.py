@@ -115,6 +115,13 @@ def test_each_notification_fits_into_the_labels_and_is_complete():
         assert "{" not in alert.title + alert.step
 
 
+def test_no_step_begins_with_a_condition_and_a_copy_precedes_each_loss_of_data():
+    for _, alert in of_all_causes():
+        assert not alert.step.startswith("If ")
+        before, *after = re.split(r"\b(?:empty|move)\b", alert.step)
+        assert "copy" in before or not after, alert.step
+
+
 def test_a_page_without_a_known_cause_names_the_step_that_shows_the_log():
     story, names_cause = Sidecars()["n1"], {"two_clusters", "leader_stalled", "leader_deposed", "test_alert"}
     for check in CHECKS:

@@ -40,7 +40,7 @@ def test_a_page_stays_for_a_minute_without_orders_and_its_inhibited_ticket_ends_
     sidecars.dead = set()
     assert firing(sidecars.run(30)) == AT_RISK
     assert firing(sidecars.run(6)) == firing(sidecars.run(26)) == {"quorum_at_risk"}
-    assert page(sidecars).title.startswith("n3 is down.")
+    assert page(sidecars).title.endswith("n3 is down.")
     assert "Start" not in page(sidecars).step
     assert firing(sidecars.run(5)) == set()
 
@@ -97,7 +97,7 @@ def test_the_page_about_the_next_voter_has_another_label():
     assert page(sidecars.run(18)).missing_ids == ("n2",)
     sidecars.dead = set()
     sidecars.run(10).dead = {"n3"}
-    assert (page(sidecars.run(18)).missing_ids, page(sidecars).title[:11]) == (("n3",), "n3 is down.")
+    assert (page(sidecars.run(18)).missing_ids, page(sidecars).title[-11:]) == (("n3",), "n3 is down.")
 
 
 def test_a_new_sidecar_gives_an_unverified_page_the_same_label():
@@ -124,7 +124,7 @@ def test_a_voter_that_stops_soon_after_another_one_has_returned_gets_its_own_wai
     sidecars.status["n2"], sidecars.answers_with["n2"] = None, {"last_log_index": None}
     sidecars.run(10).dead = {"n3"}
     assert firing(sidecars.run(14)) == set()
-    assert page(sidecars.run(2)).title == "n3 is down. One more failure stops writes."
+    assert page(sidecars.run(2)).title == "One more failure stops writes. n3 is down."
 
 
 def test_a_ticket_keeps_the_name_of_its_member_and_its_title_follows():

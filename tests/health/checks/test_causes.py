@@ -124,7 +124,7 @@ def test_a_lost_quorum_has_the_cause_that_all_lost_voters_share(system, evidence
     story.run(50.0, leading(), probe("n1"), refused("n2"), evidence)
     assert causes(story)["quorum_lost"] == cause
     step = story.verdict().suspected[0].step
-    assert step.endswith("delete data.")
+    assert "Do not remove members or delete data." in step
     assert ("Unseal" in step) is (system == "vault")
 
 

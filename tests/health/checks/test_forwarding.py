@@ -1,8 +1,11 @@
 """Writes work only if the requests of the clients reach the leader. n1 leads."""
 
 import pytest
+from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import RequestServed, ServerOpinion
+from raft_exporter.config.profiles import profile_of
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import examples, names_all, status, unreachable
 from tests.health.sidecars import Sidecars
 
@@ -64,3 +67,20 @@ def test_a_known_cause_is_the_only_ticket():
     sidecars = failing(3, FAILS, "n2")
     sidecars.blocked["n2", "n1"] = unreachable
     assert {each.cause.name for each in sidecars.run(35)["n2"].verdict().problems} == {"one_way"}
+
+
+@pytest.mark.parametrize(("followers", "expected"), [(("n2", "n3"), PAGE), (("n2",), TICKET)])
+def test_a_split_gossip_is_named_with_the_command_that_joins_it(followers, expected):
+    sidecars = failing(3, replace(FAILS, absent_from_gossip=("n1",)), *followers)
+    sidecars.evidence["n1"] = [ServerOpinion(absent_from_gossip=followers)]
+    for story in sidecars.stories.values():
+        story.sidecar = SidecarStatus(profile=profile_of("nomad"))
+    assert sidecars.run(35).answers() == {expected}
+    for verdict in sidecars.verdicts():
+        assert verdict.problems[0].step.startswith(
+            "On n1 (10.0.0.1), run nomad server join 10.0.0.2 10.0.0.3."
+        )
+
+
+def test_a_token_that_hides_servers_in_the_gossip_is_no_problem():
+    assert failing(3, ServerOpinion(absent_from_gossip=("n1",)), "n2", "n3").run(35).statuses() == {"ok"}

@@ -114,11 +114,12 @@ def test_configured_peers_that_were_never_members_are_not_abandoned():
     assert (abandoned(story), story.names()) == (set(), set())
 
 
-def test_the_quorum_is_not_lost_while_this_node_leads_and_commits():
-    story = Story()
-    story.run(5, leading(), probe("n1"), probe("n2"), probe("n3"))
+@pytest.mark.parametrize("node", [leading, status], ids=["leader", "follower"])
+def test_the_quorum_is_not_lost_while_this_node_sees_commits(node):
+    story, failing = Story(*FIVE), [*map(probe, ("n1", "n2")), *map(refused, ("n3", "n4", "n5"))]
+    story.run(5, node(), *(probe(server.id) for server in FIVE))
     for index in range(11, 31):
-        story.run(story.now + 0.5, leading(commit_index=index), probe("n1"), refused("n2"), refused("n3"))
+        story.run(story.now + 0.5, node(commit_index=index), *failing)
     assert "quorum_lost" not in story.names()
-    story.run(story.now + 4, leading(commit_index=30), probe("n1"), refused("n2"), refused("n3"))
+    story.run(story.now + 4, node(commit_index=30), *failing)
     assert "quorum_lost" in story.names()

@@ -169,14 +169,16 @@ def test_the_time_until_a_snapshot_follows_the_trailing_logs_of_the_server():
     assert sidecars.run(1).advice("n1", "n2").away_seconds == pytest.approx(10 * usual, rel=0.05)
 
 
-def test_a_removed_server_is_not_told_to_unseal():
+def test_a_removed_server_is_not_told_to_unseal_with_its_data():
     story = Story()
     story.sidecar = SidecarStatus(profile=profile_of("vault"), node_failure="removed")
     story.table.inputs.up["node"] = False
     story.run(130, *ALL, every=1)
     found = alert(story, "source_down")
     assert found.cause.name == "removed"
-    assert "unseal" not in f"{found.title} {found.text} {found.step}".lower()
+    assert (
+        "unseal" not in f"{found.title} {found.text} {found.step}".lower().partition("empty the directory")[0]
+    )
 
 
 @pytest.mark.parametrize(("name", "shown"), [("consul-3", "consul-3"), ("", "10.0.0.3")])

@@ -180,13 +180,6 @@ CASES = {
         both(deaf("n3"), sidecar("n3", clocks={"n1": 0.0, "n2": 0.0})),
     ),
 }
-QUICK = {
-    "leader_unresponsive, no commits",
-    "peer_stalled, not applying",
-    "follower_lagging",
-    "certificate_expiring",
-}
-"""These run in ``make test``, which must cover each ``can_tell``."""
 EXCEPTIONS = {"no_leader", "voters_missing"}
 """The checks whose problems end without their source. Each has a test of its own."""
 
@@ -217,13 +210,7 @@ def test_each_check_with_a_source_has_a_case():
     assert {case.problem.split()[0] for case in CASES.values()} == with_source - EXCEPTIONS
 
 
-@pytest.mark.parametrize(
-    "case",
-    [
-        pytest.param(case, id=name, marks=() if name in QUICK else pytest.mark.slow)
-        for name, case in CASES.items()
-    ],
-)
+@pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_a_problem_stays_without_its_source_until_that_shows_a_repair(case):
     sidecars, check = fired(case), BY_NAME[case.problem.split()[0]]
     alerts, released = firing(sidecars), sidecars.released()
@@ -238,14 +225,7 @@ def test_a_problem_stays_without_its_source_until_that_shows_a_repair(case):
 
 
 @pytest.mark.parametrize(
-    "name",
-    [
-        "term_too_high",
-        *(
-            pytest.param(name, marks=pytest.mark.slow)
-            for name in ("disk_full_soon", "apply_stalled", "replication_stalled", "follower_lagging")
-        ),
-    ],
+    "name", ["term_too_high", "disk_full_soon", "apply_stalled", "replication_stalled", "follower_lagging"]
 )
 def test_a_problem_has_no_gap_if_its_source_returns_without_a_repair(name):
     case = CASES[name]

@@ -448,7 +448,7 @@ def test_a_reported_link_with_unknown_ends_names_no_voter():
     reports = (report(node, checks=(problem,), causes=((*problem, "broken_link"),)) for node in ("n2", "n3"))
     story.run(1, leading(), probe("n1"), probe("n2"), probe("n3"), *reports)
     (page,) = story.verdict().problems
-    assert page.title.startswith("Some voters can't reach each other.")
+    assert page.title.endswith("Some voters can't reach each other.")
     assert page.step.startswith("Check the routes and firewalls between the voters.")
 
 

@@ -243,7 +243,7 @@ def test_a_dead_voter_may_have_been_replaced_if_a_voter_has_joined_since(suffrag
 )
 def test_the_command_that_removes_a_member_can_be_pasted(system, peer, command):
     about = TemplateContext(["n3", "n4"], profile=profile_of(system), server=Server(peer, "h:1"))
-    assert f"If n3 is gone for good, run {command} on" in about.step(REPLACED.step)
+    assert f"n3 is gone for good. If so, run {command} on" in about.step(REPLACED.step)
 
 
 def returns(story, seconds, *, ahead, log):
@@ -281,7 +281,7 @@ def test_the_record_of_a_page_keeps_its_cause_until_the_member_has_caught_up():
     page = story.health.published.series["quorum_at_risk", ""]
     assert page.has_ended
     assert page.problem.summary.startswith("n3 is down.")
-    assert page.problem.title.startswith("n3 is probably installing a snapshot.")
+    assert page.problem.title.endswith("n3 is probably installing a snapshot.")
 
 
 @examples(

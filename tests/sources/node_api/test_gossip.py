@@ -46,12 +46,14 @@ async def test_the_gossip_names_the_servers_that_fail_and_those_that_should_vote
     ]
     others = [("client", False, {"port": ""}), ("far", False, {"region": "other"})]
     found = await opinion(system, gossip(system, *members, *others))
+    servers = (await system.turn()).members.servers
     assert replace(found, snapshot_threshold=None, trailing_logs=None) == ServerOpinion(
         name="c1" if system is CONSUL else "m1.global",
         address=system.addresses[0],
         expected_voters=3,
         future_voters=("a", "b"),
         failed_in_gossip=("b",),
+        absent_from_gossip=tuple(each.id for each in servers if each.address != system.addresses[0]),
         version="1.21.4" if system is CONSUL else "2.0.6-dev",
     )
 

@@ -10,6 +10,7 @@ import pytest
 
 from raft_exporter.cluster.evidence import Configuration, NodeIdentity, StatusLost
 from raft_exporter.demo.ports import free_ports
+from raft_exporter.health.alerts.effect import Effect
 from tests.cluster.story import N1, N2, Story, examples, probe, refused, status
 from tests.sources.fakes import rejected
 from tests.sources.observer.test_source import DROPPED, HELLO, hang_up, lines, listening
@@ -56,10 +57,10 @@ async def views(hello, send, where):
 async def test_a_view_has_the_members_but_not_the_text_of_an_override(state, tmp_path):
     state.override("n2", "offline")
     (view,) = await views(
-        ASKS, lambda each: each.source.send_view(state.table, is_public=False), tmp_path / "s"
+        ASKS, lambda each: each.source.send_view(state.table, Effect.AT_RISK, is_public=False), tmp_path / "s"
     )
     _, n2, n3 = view.pop("members")
-    assert view == {"type": "view", "age_ms": 0, "leader_id": "n2"}
+    assert view == {"type": "view", "age_ms": 0, "leader_id": "n2", "effect": "at_risk"}
     assert n2 == {
         "id": "n2",
         "address": N2.address,
@@ -78,7 +79,7 @@ async def test_a_view_is_sent_at_a_change_and_each_second(state, tmp_path):
         for sidecar.now in (3.0, 3.5, 4.0, 4.1, 4.2):
             if sidecar.now == 4.2:
                 state.take(Configuration((N1, N2)))  # n3 stays known as a removed member
-            sidecar.source.send_view(state.table, is_public=True)
+            sidecar.source.send_view(state.table, Effect.AT_RISK, is_public=True)
 
     found = await views(ASKS, send, tmp_path / "s")
     assert [(each["members"][0]["since_age_ms"], len(each["members"])) for each in found] == [
@@ -96,7 +97,9 @@ async def test_a_view_is_sent_at_a_change_and_each_second(state, tmp_path):
 )
 async def test_who_gets_views(state, tmp_path, *, hello, is_tcp, is_public, count):
     where = free_ports(1)[0] if is_tcp else tmp_path / "s"
-    found = await views(hello, lambda each: each.source.send_view(state.table, is_public=is_public), where)
+    found = await views(
+        hello, lambda each: each.source.send_view(state.table, Effect.AT_RISK, is_public=is_public), where
+    )
     assert len(found) == count
 
 
@@ -107,7 +110,7 @@ async def test_an_observer_that_does_not_read_costs_no_memory_and_delays_no_stop
             deaf.sendall(lines(ASKS))
             await until(lambda: sidecar.up)
             for sidecar.now in range(5000):
-                sidecar.source.send_view(state.table, is_public=True)
+                sidecar.source.send_view(state.table, Effect.AT_RISK, is_public=True)
             assert 0 < sidecar.source._current.writer.transport.get_write_buffer_size() < 1000
             await sidecar.source.close()
             await until(lambda: not sidecar.up)

@@ -1,0 +1,68 @@
+"""What the problems mean for the cluster, in one word. Each view shows it first, and decides nothing."""
+
+from __future__ import annotations
+
+from collections.abc import Set
+from enum import StrEnum
+from typing import Final
+
+from raft_exporter.health.alerts.notifications import Notices
+from raft_exporter.health.checks.check import Severity
+from raft_exporter.health.checks.node import TEST_ALERT
+from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.verdict.verdict import Verdict
+
+
+class Effect(StrEnum):
+    """The effect of all problems together."""
+
+    WRITES_BLOCKED = "writes_blocked"
+    AT_RISK = "at_risk"
+    RESTARTING = "restarting"
+    NEEDS_ATTENTION = "needs_attention"
+    HEALTHY = "healthy"
+    UNKNOWN = "unknown"
+
+
+EFFECT_LABELS: Final[dict[str, str]] = {
+    Effect.WRITES_BLOCKED: "✕ Writes blocked",
+    Effect.AT_RISK: "▲ At risk",
+    Effect.RESTARTING: "↻ Restarting",
+    Effect.NEEDS_ATTENTION: "! Needs attention",
+    Effect.HEALTHY: "✓ Healthy",
+    Effect.UNKNOWN: "? Unknown",
+}
+EFFECT_NUMBERS: Final = {
+    Effect.WRITES_BLOCKED: 0,
+    Effect.AT_RISK: 1,
+    Effect.RESTARTING: 2,
+    Effect.NEEDS_ATTENTION: 3,
+    Effect.HEALTHY: 4,
+}
+"""The values of ``raft_cluster_effect``."""
+
+
+def effect_of(
+    verdict: Verdict, notices: Notices, in_maintenance: Set[str], *, doubts_writes: bool, has_doubt: bool
+) -> Effect:
+    """Return the effect. Muted and unconfirmed problems count too, although they do not notify."""
+    if verdict.writes is False:
+        return Effect.WRITES_BLOCKED
+    if doubts_writes:
+        return Effect.UNKNOWN
+    problems = (each for each in (*notices.problems, *notices.pending) if each.check is not TEST_ALERT)
+    effects = (_of_problem(problem, verdict, in_maintenance) for problem in problems)
+    return min(
+        effects, key=EFFECT_NUMBERS.__getitem__, default=Effect.UNKNOWN if has_doubt else Effect.HEALTHY
+    )
+
+
+def _of_problem(problem: Problem, verdict: Verdict, in_maintenance: Set[str]) -> Effect:
+    is_planned = problem.muted and bool(in_maintenance) and set(problem.members) <= in_maintenance
+    if (problem.waits_for or is_planned) and not problem.abandoned:
+        return Effect.RESTARTING
+    # A voter with an override raises no quorum_at_risk.
+    has_no_spare = verdict.quorum is not None and verdict.quorum.failure_tolerance == 0
+    is_muted_risk = problem.muted and problem.peer in verdict.missing and has_no_spare
+    is_risk = problem.check.severity is Severity.CRITICAL or is_muted_risk
+    return Effect.AT_RISK if is_risk else Effect.NEEDS_ATTENTION

@@ -1,0 +1,39 @@
+"""Lists show one problem for each incident. The others are folded into it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+from raft_exporter.health.checks.check import Key
+from raft_exporter.health.checks.members import PEER_OFFLINE
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
+from raft_exporter.health.problems.problem import Phase, Problem
+
+RELATED: Final = "related"
+REPEATED: Final = "repeated"
+"""It adds nothing to the problem that is shown."""
+
+
+def folds_of(
+    problems: Sequence[Problem], incidents: Mapping[Key, Key], *, is_blocked: bool
+) -> dict[Key, str]:
+    """Return how each problem is folded, except the most urgent one of each incident."""
+    shown: dict[Key, Problem] = {}
+    folds = {}
+    for problem in sorted(problems, key=_urgency):
+        first = shown.setdefault(incidents[problem.key], problem)
+        if first is not problem:
+            is_outdated = is_blocked and problem.check is QUORUM_AT_RISK
+            folds[problem.key] = REPEATED if is_outdated or _is_named(problem, first) else RELATED
+    return folds
+
+
+def _urgency(problem: Problem) -> tuple[bool, ...]:
+    return problem.muted, problem.phase is Phase.PENDING, not problem.pages, problem.part_of is not None
+
+
+def _is_named(part: Problem, whole: Problem) -> bool:
+    """Return whether the title of a problem has the member and the cause of its part."""
+    is_missing = part.check is PEER_OFFLINE and part.peer in whole.present.members
+    return is_missing or part.title in whole.title

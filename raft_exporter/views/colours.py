@@ -1,0 +1,16 @@
+"""The colour of each effect, in terminals and dashboards. ``page.css`` has the same ones."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from raft_exporter.health.alerts.effect import Effect
+
+EFFECT_COLOURS: Final[dict[str, str]] = {
+    Effect.WRITES_BLOCKED: "#B91414",
+    Effect.AT_RISK: "#FFB055",
+    Effect.RESTARTING: "#80C8FF",
+    Effect.NEEDS_ATTENTION: "#F0E442",
+    Effect.HEALTHY: "#008060",
+    Effect.UNKNOWN: "#D8D8D8",
+}

@@ -1,0 +1,29 @@
+"""The writes of the last hour, for the strip on the status page."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec import Struct
+
+from raft_exporter.health.verdict.write_history import WriteHistory, impact, union, without
+
+_HOUR: Final = 3600.0
+
+
+class RecentWrites(Struct, frozen=True, order=True):
+    """Between these Unix times, writes were ``accepted`` or ``blocked``."""
+
+    start: float
+    end: float
+    state: str
+
+
+def recent_writes(history: WriteHistory, wall: float) -> tuple[RecentWrites, ...]:
+    """Return the spans as a report counts them, oldest first. The time between them is unknown."""
+    since = wall - _HOUR
+    periods = [period for period in history.periods if period.end > since]
+    measured = [period for period in history.measured if period.end > since]
+    blocked, unknown = impact(periods, since, wall, measured)
+    spans = {"blocked": blocked, "accepted": without([(since, wall)], union([*blocked, *unknown]))}
+    return tuple(sorted(RecentWrites(*span, state) for state, found in spans.items() for span in found))
