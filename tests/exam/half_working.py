@@ -126,17 +126,33 @@ def regards_itself_as_removed(exam):
     with outage(exam, f"{server.name} gets a new node id", "marked as removed.*remove-peer", server) as named:
         server.stop(patience=30)
         server.storage["node_id"] = str(uuid.uuid4())
-        server.start()
-
-        def has_given_up():
-            server.status("PUT", "/v1/sys/unseal", 10.0, json={"key": server.unseal_key})
-            return server.has_given_up()
-
-        require("it regards itself as removed", has_given_up, interval=2)
+        _start_in_vain(server)
         named()
         server.stop(patience=30)
         _paste_removal(exam, began)
         rejoin(exam, server)
+
+
+def removed_server_returns(exam):
+    """A dead server is removed, as the autopilot's clean-up does it, and then starts with its data."""
+    cluster, server = exam.cluster, exam.follower()
+    words = "marked as removed.*copy its data.*operator raft join"
+    with outage(exam, f"kill and remove {server.name}, and start it again", words, server) as named:
+        server.kill()
+        time.sleep(judge.GRACE)
+        cluster.leader().forget(server)
+        _start_in_vain(server)
+        named(may_change=True)
+        rejoin(exam, server)
+
+
+def _start_in_vain(server):
+    def has_given_up():
+        server.status("PUT", "/v1/sys/unseal", 10.0, json={"key": server.unseal_key})
+        return server.has_given_up()
+
+    server.start()
+    require("it regards itself as removed", has_given_up, interval=2)
 
 
 def dead_host_is_replaced(exam):

@@ -183,6 +183,9 @@ STEPS = {
         stops=2,
         needs="can_stay_active unseal_keys keeps_dead_servers",
     ),
+    "removed-server-returns": Kind(
+        half_working.removed_server_returns, stops=2, shrinks=True, needs="can_stay_active unseal_keys"
+    ),
     "dead-host-replaced": Kind(
         half_working.dead_host_is_replaced, stops=0, needs="token no_promotions keeps_dead_servers"
     ),
