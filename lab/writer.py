@@ -5,9 +5,8 @@ import itertools
 import random
 import threading
 import time
-from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from dataclasses import dataclass
 
 import requests
@@ -38,7 +37,6 @@ class Writer:
     def __init__(self, writes, timeline):
         self._writes, self._timeline = writes, timeline
         self._threads = {}
-        self._writing = defaultdict(threading.Lock)
         self._lock = threading.Lock()
         self._acknowledged_at = None
 
@@ -60,23 +58,12 @@ class Writer:
         for server in list(self._threads):
             self.remove(server)
 
-    @contextmanager
-    def between_writes(self, fault):
-        """Begin a fault while no write is under way."""
-        with ExitStack() as lasting:
-            with ExitStack() as pause:
-                for server in self._threads:
-                    pause.enter_context(self._writing[server])
-                lasting.enter_context(fault)
-            yield
-
     def _write(self, server, stopped):
         values, count, worked = itertools.count(1), 0, True
         with server.new_session() as session:
             while not stopped.wait(WRITE_INTERVAL):
-                with self._writing[server]:
-                    key, value, began = f"{server.name}-{count % _KEYS}", next(values), time.time()
-                    error = _put(server, session, key, str(value), WRITE_TIMEOUT)
+                key, value, began = f"{server.name}-{count % _KEYS}", next(values), time.time()
+                error = _put(server, session, key, str(value), WRITE_TIMEOUT)
                 self._record(Write(server.name, began, acknowledged=not error, key=key, value=value))
                 # A write that hangs locks its key in Vault. Further writes to that key would not reach Raft.
                 count += error in {"", "ReadTimeout"}

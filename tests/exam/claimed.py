@@ -66,3 +66,12 @@ def checks_of(step, system, variant):
     """Return the checks that the table promises for the fault of a step."""
     checks = (check for check, steps in IN_TABLE.items() if step in steps)
     return [check for check in checks if variant.reads_api and is_met(condition(check, system), variant)]
+
+
+def with_substitutes(check, system, variant):
+    """Return a check, and the one that docs/systems.md allows in its place.
+
+    Each hung write blocks the reads of some other keys. By chance, that hits the sidecar's token.
+    """
+    needs_api = check == "leader_stalled" and system in {"vault", "openbao"} and not variant.telemetry
+    return [check, "leader_unresponsive"] if needs_api else [check]

@@ -12,7 +12,7 @@ from lab.programs import find
 from lab.servers.cluster import require_hosts
 from lab.timeline import Span
 from lab.waiting import PATIENCE, require, within
-from tests.exam.claimed import checks_of
+from tests.exam.claimed import checks_of, with_substitutes
 from tests.exam.comparison import Comparison
 from tests.exam.plan import read_plan
 
@@ -82,8 +82,10 @@ class Examination:
 
     def expect_claimed_checks(self, step):
         """Record each check that the manual promises for the fault of a step, and that no sidecar had."""
-        for check in checks_of(step.name, self.cluster.kind.system, self.cluster.variant):
-            if self.monitor.reported_at.get(check, -inf) < step.began:
+        system, variant = self.cluster.kind.system, self.cluster.variant
+        for check in checks_of(step.name, system, variant):
+            allowed = with_substitutes(check, system, variant)
+            if all(self.monitor.reported_at.get(each, -inf) < step.began for each in allowed):
                 text = f"no sidecar reports {check} in {step.name}, although docs/systems.md promises it"
                 self.history.unnamed.append(Span(text, step.began))
 

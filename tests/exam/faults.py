@@ -27,6 +27,7 @@ from lab.network import SIDECAR_PORT
 from lab.timeline import Span
 from lab.waiting import require, within
 from raft_exporter.cluster.quorum import majority
+from tests.exam.claimed import with_substitutes
 from tests.exam.disturbances import disturb
 from tests.exam.examination import names, recorded
 from tests.exam.routine import replace_hosts
@@ -149,10 +150,10 @@ def isolate(exam, server):
 
 
 def hang_disk(exam, server):
-    """The log store hangs first. Within a write, the API can hang too, as in ``leader_volume_hangs``."""
-    what, fault = f"the disk of {server.name} hangs", exam.writer.between_writes(server.disk.hanging())
-    raises = ["leader_stalled"] if server.leads() else ["peer_stalled", "replication_stalled"]
-    suffer(exam, what, fault, [server], "disk", visible=_sees_logs(exam), raises=raises)
+    of_leader = with_substitutes("leader_stalled", server.system, exam.cluster.variant)
+    raises = of_leader if server.leads() else ["peer_stalled", "replication_stalled"]
+    what = f"the disk of {server.name} hangs"
+    suffer(exam, what, server.disk.hanging(), [server], "disk", visible=_sees_logs(exam), raises=raises)
 
 
 def fill_disk(exam, server):
