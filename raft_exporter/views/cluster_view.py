@@ -28,7 +28,7 @@ from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.folds import folds_of
 from raft_exporter.health.problems.inhibition import is_form, main_problem
 from raft_exporter.health.problems.problem import Phase, Problem
-from raft_exporter.health.verdict.verdict import Verdict
+from raft_exporter.health.verdict.verdict import QUORUM_IS_LOST, Verdict
 from raft_exporter.health.voters.failure_tolerance import Quorum
 from raft_exporter.health.voters.standing import Standing
 from raft_exporter.views.discovery import RUNBOOK_PATH
@@ -164,6 +164,8 @@ class MemberView(Struct, frozen=True):
     """The version of its server, as its sidecar reports it. Empty if it is unknown."""
     muted_by: OverrideView | None = None
     """An override that only another sidecar has. It mutes the member here, too."""
+    needed_for_quorum: bool = False
+    """It works, and its failure would lose the quorum."""
 
 
 class SightView(Struct, frozen=True):
@@ -342,10 +344,12 @@ def _with_standing(member: MemberView, state: ClusterState, verdict: Verdict) ->
     if not member.own and verdict.leader is not None:
         is_away = member.judged_state is State.OFFLINE and not (voter and voter.takes_part)
         role = Role.UNKNOWN if is_away else Role.LEADER if member.id == verdict.leader else Role.FOLLOWER
+    if_it_fails = verdict.if_it_fails(state, member.id)
     return replace(
         member,
         role=role,
-        if_it_fails=verdict.if_it_fails(state, member.id),
+        if_it_fails=if_it_fails,
+        needed_for_quorum=if_it_fails == QUORUM_IS_LOST,
         standing=None if voter is None else voter.standing,
         cause="" if voter is None else voter.why,
         process_runs=verdict.vote.process_runs(member.id),

@@ -124,7 +124,11 @@ def test_a_problem_that_waits_for_the_restart_time_has_a_dashed_border(show):
 
 def test_a_voter_that_the_quorum_needs_does_not_say_that_it_is_lost(show):
     effects = {"n1": QUORUM_IS_LOST, "n2": "Writes continue.", "n3": ""}
-    page = show(cluster(*(replace(member(each), if_it_fails=text) for each, text in effects.items())))[1].page
+    members = (
+        replace(member(each), if_it_fails=text, needed_for_quorum=each == "n1")
+        for each, text in effects.items()
+    )
+    page = show(cluster(*members))[1].page
     expect(page.locator("#members .reason .note")).to_have_text(
         ["Needed for the quorum", "If it fails: Writes continue.", ""]
     )

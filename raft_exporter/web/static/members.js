@@ -6,7 +6,6 @@ import { pageOf } from "./sidecars.js";
 import { glyph, index, wholeDuration } from "./words.js";
 
 const MAX_ONLINE = 10;
-const QUORUM_IS_LOST = "The quorum is lost.";
 let all = false;
 
 /** Update the table, failing members first. `change` opens the dialog for overrides. */
@@ -90,7 +89,7 @@ function drawRow(row, member, history, reasons, change) {
       `Detected state: ${member.judged_state}, ${detected}`
     : detected);
   const effect = member.if_it_fails;
-  setText(consequence, effect === QUORUM_IS_LOST ? "Needed for the quorum" : effect && `If it fails: ${effect}`);
+  setText(consequence, member.needed_for_quorum ? "Needed for the quorum" : effect && `If it fails: ${effect}`);
 
   drawStrip(strip.firstElementChild, history.spans.get(member.id), history);
   setText(term, index(member.term));
