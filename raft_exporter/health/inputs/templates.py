@@ -85,12 +85,13 @@ class TemplateContext(Struct, frozen=True):
             template = template.replace(f"{{{key}}}", str(words))
         grammar = _SEVERAL if len(self.names) > 1 else _ONE
         template = " ".join(template.replace("{member}", "{first}", 1).split())
+        voters = self.other_voters if "{other_hosts}" in template else ()
         return template.format(
             first=listed(first),
             member=listed(self.names),
             others=self.others,
             one=first[0],
-            other_hosts=shlex.join(sorted(host_of(server.address) for server in self.other_voters)),
+            other_hosts=shlex.join(sorted(host_of(server.address) for server in voters)),
             id=shlex.quote(self.server.id),
             **grammar,
         )
