@@ -7,7 +7,7 @@ from pathlib import Path
 
 import coverage
 import pytest
-from hypothesis import settings
+from hypothesis import given, settings, strategies
 
 from lab.home import Home
 from lab.network import Network
@@ -48,6 +48,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
 def pytest_collection_finish() -> None:
     """Keep the collected tests out of each full garbage collection, which would pause a running test."""
+    # Hypothesis registers its generator at the first use, and warns if only frozen objects refer to it.
+    given(strategies.none())(lambda _: None)()
     gc.freeze()
 
 

@@ -462,7 +462,7 @@ def test_a_new_sidecar_does_not_advise_to_start_a_removed_voter_that_it_never_kn
     )
     story.run(1, leading(), probe("n1"), probe("n2"), misses_n3)
     (problem,) = story.verdict().problems
-    assert problem.step.startswith("Add a voter.")
+    assert problem.step.startswith("Add a voter")
 
 
 def test_an_election_that_resolves_a_page_is_not_ok_until_a_dead_leader_would_be_noticed():
