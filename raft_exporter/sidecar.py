@@ -44,6 +44,7 @@ from raft_exporter.sources.disk import DataDirectory
 from raft_exporter.sources.node_sources import NodeSources, check_tls
 from raft_exporter.sources.observer.source import ObserverSource
 from raft_exporter.sources.probe.source import ProbeSource
+from raft_exporter.sources.sidecars.batches import ReportBatches
 from raft_exporter.sources.sidecars.introductions import Introductions
 from raft_exporter.sources.sidecars.others import OtherSidecars
 from raft_exporter.sources.sidecars.trust import ReportTrust
@@ -448,9 +449,7 @@ class Sidecar:
             measured_writes=lambda: self._writes.measured,
             mutes=self._mutes,
             save=self._store.save,
-            report=lambda: self._others.report(
-                self.health.report(self.state, self._now()), self.overrides.entries()
-            ),
+            report=ReportBatches(self._report, self._others.report_gap).next,
             sealed=lambda: self.state.is_own_node_sealed(self._now()),
             introduce=lambda header: self._introductions.take(header, self._now()),
             evidence=self._evidence.export,
@@ -464,7 +463,14 @@ class Sidecar:
             store_error=lambda: self._store.error,
             wall=self._wall,
         )
-        return WebServer(make_app(parts, self._access), self._rejected)
+        return WebServer(make_app(parts, self._access), self._rejected, self._more_connections)
+
+    def _more_connections(self) -> int:
+        """Each other sidecar can keep a connection open."""
+        return len(self.state.members) if self.state.is_large else 0
+
+    def _report(self) -> bytes | None:
+        return self._others.report(self.health.report(self.state, self._now()), self.overrides.entries())
 
     def _set_test_alert(self, active: bool) -> None:
         """Start or end the test alert. It also ends by itself."""

@@ -26,7 +26,7 @@ def host_of(address: str) -> str:
     return address.rpartition(":")[0].strip("[]").lower()
 
 
-@lru_cache
+@lru_cache(maxsize=1024)
 def ip_of(address: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
     """Return the IP address in an address with a port, or None if it has a name."""
     try:

@@ -184,9 +184,17 @@ class ClusterState:
             self.roster.adopt([each.report.roster for each in reports.values() if each.report.roster])
             self.members.drop_removed(self.roster)
 
+    @property
+    def is_large(self) -> bool:
+        """Whether each sidecar uses only some of the reports."""
+        return len(self.members) > MAX_REPORTERS + 1
+
     def detection_interval(self, now: float) -> float:
         """Return the seconds until :meth:`detect` has to be called again."""
-        return self.thresholds.unit / (2 if self.all_answer(now) else 10)
+        if self.all_answer(now):
+            return self.thresholds.unit / 2
+        # Each call judges all members, and a large cluster often has one that is down.
+        return self.thresholds.unit / (4 if self.is_large else 10)
 
     def all_answer(self, now: float) -> bool:
         """Return whether all members are online and were heard within the last T."""

@@ -88,7 +88,7 @@ def same_address_key(text: str) -> tuple[str, int]:
     return (same_host_key(host), port)
 
 
-@lru_cache  # the addresses of all members are parsed at each run of the failure detector
+@lru_cache(maxsize=1024)  # the addresses of all members are parsed at each run of the failure detector
 def split_address(text: str) -> tuple[str, int] | None:
     """Return host and port, or None if the text is no address. The host can be empty, the port 0."""
     match = _ADDRESS.fullmatch(text)

@@ -115,8 +115,8 @@ class HealthChecks:
     def is_due(self, state: ClusterState, now: float) -> bool:
         """Return whether :meth:`update` should run although no member has changed its state.
 
-        While a member is down, the failure detector runs ten times per T. The checks need that rate only
-        for a problem that is about to fire.
+        While a member is down, the failure detector runs up to ten times per T. The checks need that rate
+        only for a problem that is about to fire.
         """
         is_expiring = any(
             0 <= now - problem.since - problem.raise_after < 1 for problem in self.findings.pending.values()

@@ -41,8 +41,9 @@ def one_line(text: str) -> str:
 
 def is_text(text: str, limit: int) -> bool:
     """Return whether a text has 1 to ``limit`` characters, and no control characters."""
-    return 1 <= len(text) <= limit and not any(
-        unicodedata.category(char) in {"Cc", "Cs", "Zl", "Zp"} for char in text
+    return 1 <= len(text) <= limit and (
+        text.isprintable()  # the usual case, and much faster
+        or not any(unicodedata.category(char) in {"Cc", "Cs", "Zl", "Zp"} for char in text)
     )
 
 

@@ -62,7 +62,7 @@ class Parts(Struct, frozen=True, kw_only=True):
     events: EventLog
     overrides: OverrideService
     save: Callable[[], Awaitable[bool]]
-    report: Callable[[], bytes | None]
+    report: Callable[[], Awaitable[bytes | None]]
     evidence: Callable[[], bytes]
     checkup: Callable[[], Checkup]
     restart_advice: Callable[[str], RestartAdvice]
@@ -156,7 +156,7 @@ class Handlers:
         return _json(groups)
 
     async def _report(self, request: web.Request) -> web.Response:
-        body = self._parts.report()
+        body = await self._parts.report()
         if body is None:
             self._parts.introduce(request.headers.get(introductions.HEADER, ""))
             raise web.HTTPServiceUnavailable(reason=SEALED_WITHOUT_ID if self._parts.sealed() else WITHOUT_ID)

@@ -44,9 +44,17 @@ _SHUTDOWN_SECONDS: Final = 0.4
 
 
 class WebServer:
-    """Serves ``app``. ``rejected`` is called with the reason of each rejected connection."""
+    """Serves ``app``. ``rejected`` is called with the reason of each rejected connection.
 
-    def __init__(self, app: web.Application, rejected: Callable[[str], None] = lambda _: None) -> None:
+    ``more_connections`` returns by how many connections the limit is raised.
+    """
+
+    def __init__(
+        self,
+        app: web.Application,
+        rejected: Callable[[str], None] = lambda _: None,
+        more_connections: Callable[[], int] = lambda: 0,
+    ) -> None:
         logging.getLogger("aiohttp.server").addFilter(_is_own_fault)
         self._runner = web.AppRunner(
             app,
@@ -57,6 +65,7 @@ class WebServer:
             shutdown_timeout=_SHUTDOWN_SECONDS,
         )
         self._rejected = rejected
+        self._more_connections = more_connections
         self._sockets: list[socket.socket] = []
         self._servers: list[asyncio.Server] = []
         self._connections: dict[_Connection, None] = {}
@@ -126,7 +135,7 @@ class WebServer:
 
     def _connect(self) -> asyncio.Protocol:
         """Create the protocol of a new TCP connection. asyncio calls it in a separate task for each one."""
-        if len(self._connections) >= MAX_CONNECTIONS:
+        if len(self._connections) >= MAX_CONNECTIONS + self._more_connections():
             self._rejected(FULL)
             starting = [each for each in self._connections if each.is_starting]
             ready = [each for each in self._connections if not each.is_starting]

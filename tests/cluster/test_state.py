@@ -132,6 +132,11 @@ def test_detection_is_less_frequent_while_all_members_are_online_and_were_heard_
     assert story.table.detection_interval(4.0) == 0.1
 
 
+def test_detection_is_less_frequent_with_more_than_nine_members():
+    servers = [replace(N1, id=f"n{number}", address=f"10.0.0.{number}:7000") for number in range(1, 11)]
+    assert [Story(*servers[:size]).table.detection_interval(0.0) for size in (9, 10)] == [0.1, 0.25]
+
+
 def test_the_api_of_the_leader_reports_the_logs_of_the_members(story):
     story.take(MemberLog("n3", 20), MemberLog("n9", 20), at=10.0)
     story.take(MemberLog("n3", 7, age=5.0), at=10.1)

@@ -24,6 +24,7 @@ from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.voters.failure_tolerance import Quorum
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.sources.sidecars.batches import ReportBatches
 from raft_exporter.sources.sidecars.report import encode
 from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
@@ -184,7 +185,7 @@ class FakeSidecar:
             events=self.event_log,
             overrides=self.overrides,
             save=AsyncMock(side_effect=lambda: self.stored),
-            report=lambda: self.report and encode(self.report),
+            report=ReportBatches(lambda: self.report and encode(self.report), lambda: 0.0).next,
             evidence=self.evidence,
             checkup=self.checkup,
             restart_advice=self.restart_advice,

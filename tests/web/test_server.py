@@ -29,11 +29,11 @@ class Site:
     def __init__(self):
         self.refused = Counter()
         self.go_on = asyncio.Event()
-        self.waiting = 0
+        self.waiting = self.more = 0
         app = web.Application()
         for name in ("", "wait", "large", "body", "broken"):
             app.router.add_get(f"/{name}", getattr(self, f"_{name}"))
-        self.server = WebServer(app, lambda reason: self.refused.update([reason]))
+        self.server = WebServer(app, lambda reason: self.refused.update([reason]), lambda: self.more)
 
     async def start(self, *listen, context=None, path=""):
         """Start to serve. Return the base URLs."""
@@ -252,8 +252,10 @@ async def test_the_unix_socket_of_another_process_is_an_error_unless_it_is_the_d
     assert await served_on_socket(path)
 
 
-async def test_a_new_connection_replaces_an_older_one_at_the_limit(site, monkeypatch, tmp_path):
-    monkeypatch.setattr(server, "MAX_CONNECTIONS", 2)
+@pytest.mark.parametrize("more", [0, 1])
+async def test_a_new_connection_replaces_an_older_one_at_the_limit(site, monkeypatch, tmp_path, more):
+    monkeypatch.setattr(server, "MAX_CONNECTIONS", 2 - more)
+    site.more = more
     await site.start(ANY, path=str(tmp_path / "s"))
     async with client(site.port) as first, client(site.port) as second:
         assert [(await each.ask())[0] for each in (first, second)] == [200, 200]

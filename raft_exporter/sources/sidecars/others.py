@@ -36,6 +36,9 @@ SOURCE: Final = "report"
 
 REASONS: Final = ("not_a_member", "another_cluster", *REJECTIONS)
 
+_MAX_GAP: Final = 0.1
+"""In seconds. A sidecar that asks can have a shorter HeartbeatTimeout than this one."""
+
 
 class _Target(Struct, frozen=True):
     """The address and credentials of a member's sidecar. A new target needs a new fetcher."""
@@ -114,6 +117,13 @@ class OtherSidecars:
             report, muted = replace(report, muted=tuple(muted)), []
         shared = [each.as_sent(wall) for each in overrides]
         return encode(report, shared, token, self._state.node, muted)
+
+    def report_gap(self) -> float:
+        """Return the least seconds between two own reports. A request can wait that long."""
+        if not self._state.is_large:
+            return 0.0
+        timing = self._timing()
+        return min(timing.interval / 5, timing.timeout / 5, _MAX_GAP)
 
     def known(self) -> Mapping[str, bool]:
         """Return the members whose sidecar has a known address, and whether its reports are used."""

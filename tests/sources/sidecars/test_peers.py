@@ -203,3 +203,13 @@ def test_a_large_cluster_uses_the_reports_of_the_leader_and_of_different_others(
 def test_a_cluster_of_nine_uses_all_reports():
     members = [f"n{number}" for number in range(1, 10)]
     assert choose_reporters(members, "n1", "n2") == members[1:]
+
+
+@pytest.mark.parametrize(
+    ("size", "limit", "gap"), [(9, None, 0.0), (10, None, 0.01), (256, None, 0.01), (10, 0.02, 0.004)]
+)
+async def test_a_request_waits_only_in_a_large_cluster_and_well_within_its_timeout(n1, size, limit, gap):
+    members = tuple(Server(f"n{each}", f"127.0.0.1:{7000 + each}") for each in range(1, size + 1))
+    n1.table.take(Configuration(members, 8), 0.0)
+    n1.apply(ReportsConfig(enabled=False, timeout=limit))
+    assert n1.peers.report_gap() == pytest.approx(gap)

@@ -1,0 +1,36 @@
+"""Answers many requests with one report.
+
+In a large cluster, all sidecars ask those of the voters. A report for each request would cost the square of
+the members. A cached report would make its contacts look fresher than they are, because the receiver counts
+their ages from the start of its request. So requests wait, and share a report that is newer than all of them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from raft_exporter.cluster.states import NEVER
+from raft_exporter.sources.member_tasks import Clock
+
+
+class ReportBatches:
+    """Calls ``create`` at most once in ``gap()`` seconds."""
+
+    clock = Clock()
+
+    def __init__(self, create: Callable[[], bytes | None], gap: Callable[[], float]) -> None:
+        self._create = create
+        self._gap = gap
+        self._body: bytes | None = None
+        self._created_at = NEVER
+        self._count = 0
+
+    async def next(self) -> bytes | None:
+        """Return a report that was created after the start of this call."""
+        count, due = self._count, self._created_at + self._gap()
+        if due > self.clock.now():
+            await self.clock.sleep_until(due)
+        if self._count == count:
+            self._body, self._created_at = self._create(), self.clock.now()
+            self._count += 1
+        return self._body
