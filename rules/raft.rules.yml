@@ -191,16 +191,18 @@ groups:
   - record: instance:raft_sidecar:last
     expr: >
       max by (cluster, namespace, job, instance, peer) (label_replace(label_replace(raft_node_info{id!=""}
-      or 0 * last_over_time(raft_node_info{id!=""}[1d]) and on (cluster, namespace, job, instance) up == 0,
-      "id", "$1", "exported_id", "(.+)"), "peer", "$1", "id", "(.*)"))
+      or 0 * last_over_time(raft_node_info{id!=""}[10m]) and on (cluster, namespace, job, instance) up == 0,
+      "id", "$1", "exported_id", "(.+)"), "peer", "$1", "id", "(.*)")
+      or 0 * (instance:raft_sidecar:max1d == 1) and on (cluster, namespace, job, instance) up == 0)
   - record: cluster:raft_seen:timestamp
     expr: time() * group by (cluster, namespace) (instance:raft_sidecar:last or cluster:raft_voting_sidecar:count > 0)
   # Stable: the Unix time at which the cluster last had a target, for a day; 0 if it has other labels since.
   - record: cluster:raft_last_seen:timestamp
     expr: >
       max by (cluster, namespace) (cluster:raft_seen:timestamp)
-      or 0 * group by (cluster, namespace) (last_over_time(instance:raft_sidecar:last[1d]) and on (instance, peer) instance:raft_sidecar:last)
-      or max by (cluster, namespace) (last_over_time(cluster:raft_seen:timestamp[1d]))
+      or 0 * group by (cluster, namespace) ((last_over_time(instance:raft_sidecar:last[10m]) or instance:raft_sidecar:max1d)
+      and on (instance, peer) instance:raft_sidecar:last)
+      or max by (cluster, namespace) (last_over_time(cluster:raft_seen:timestamp[10m]) or cluster:raft_seen:last1d > time() - 86400)
   - record: cluster_peer_name:raft_named_member:group
     expr: >
       topk by (cluster, namespace, peer) (1, group by (cluster, namespace, peer, name) (label_replace(label_replace(
@@ -230,6 +232,16 @@ groups:
       or instance_peer:raft_older_member:info) * on (cluster, namespace, peer) group_left (raft_member)
       label_replace(topk by (cluster, namespace, peer) (1, cluster_peer_name:raft_member:last), "raft_member", "$1", "name", "(.+)"),
       "raft_peer", "$1", "peer", "(.+)")
+
+# A day has many samples, so this group reads it rarely. The rules above add the last ten minutes.
+# After five minutes, a series would be stale.
+- name: raft.day
+  interval: 4m
+  rules:
+  - record: instance:raft_sidecar:max1d
+    expr: max by (cluster, namespace, job, instance, peer) (max_over_time(instance:raft_sidecar:last[1d]))
+  - record: cluster:raft_seen:last1d
+    expr: max by (cluster, namespace) (last_over_time(cluster:raft_seen:timestamp[1d]))
 
 # Sidecars of version 0.1.0 lack these metrics. Most have the start of each active check instead.
 # The others only have raft_health_check. Its zeros are costly, so only the checks that page are read each minute.

@@ -109,12 +109,12 @@ spec:
     rules:
     - record: instance:raft_sidecar:last
       expr: |
-        max by (cluster, namespace, job, instance, peer) (label_replace(label_replace(raft_node_info{id!=""} or 0 * last_over_time(raft_node_info{id!=""}[1d]) and on (cluster, namespace, job, instance) up == 0, "id", "$1", "exported_id", "(.+)"), "peer", "$1", "id", "(.*)"))
+        max by (cluster, namespace, job, instance, peer) (label_replace(label_replace(raft_node_info{id!=""} or 0 * last_over_time(raft_node_info{id!=""}[10m]) and on (cluster, namespace, job, instance) up == 0, "id", "$1", "exported_id", "(.+)"), "peer", "$1", "id", "(.*)") or 0 * (instance:raft_sidecar:max1d == 1) and on (cluster, namespace, job, instance) up == 0)
     - record: cluster:raft_seen:timestamp
       expr: time() * group by (cluster, namespace) (instance:raft_sidecar:last or cluster:raft_voting_sidecar:count > 0)
     - record: cluster:raft_last_seen:timestamp
       expr: |
-        max by (cluster, namespace) (cluster:raft_seen:timestamp) or 0 * group by (cluster, namespace) (last_over_time(instance:raft_sidecar:last[1d]) and on (instance, peer) instance:raft_sidecar:last) or max by (cluster, namespace) (last_over_time(cluster:raft_seen:timestamp[1d]))
+        max by (cluster, namespace) (cluster:raft_seen:timestamp) or 0 * group by (cluster, namespace) ((last_over_time(instance:raft_sidecar:last[10m]) or instance:raft_sidecar:max1d) and on (instance, peer) instance:raft_sidecar:last) or max by (cluster, namespace) (last_over_time(cluster:raft_seen:timestamp[10m]) or cluster:raft_seen:last1d > time() - 86400)
     - record: cluster_peer_name:raft_named_member:group
       expr: |
         topk by (cluster, namespace, peer) (1, group by (cluster, namespace, peer, name) (label_replace(label_replace( raft_peer_info{exported_name!=""} or raft_peer_info{name!=""} unless on (cluster, namespace, job, instance, name) up{name!=""}, "peer", "$1", "exported_peer", "(.+)"), "name", "$1", "exported_name", "(.+)")))
@@ -131,6 +131,13 @@ spec:
     - record: raft_cluster_peer
       expr: |
         label_replace((0 * instance_peer:raft_older_member:info and on (cluster, namespace, peer) instance_peer:raft_override_expiry:last or instance_peer:raft_older_member:info) * on (cluster, namespace, peer) group_left (raft_member) label_replace(topk by (cluster, namespace, peer) (1, cluster_peer_name:raft_member:last), "raft_member", "$1", "name", "(.+)"), "raft_peer", "$1", "peer", "(.+)")
+  - name: raft.day
+    interval: 4m
+    rules:
+    - record: instance:raft_sidecar:max1d
+      expr: max by (cluster, namespace, job, instance, peer) (max_over_time(instance:raft_sidecar:last[1d]))
+    - record: cluster:raft_seen:last1d
+      expr: max by (cluster, namespace) (last_over_time(cluster:raft_seen:timestamp[1d]))
   - name: raft.older
     interval: 1m
     rules:
