@@ -12,7 +12,7 @@ from bench.shared.simulator.raft import STEP
 from bench.shared.simulator.script import Script
 from bench.shared.simulator.world import World
 from lab.delivery.rules import RaisedAlert
-from lab.delivery.setups import SHIPPED, Setup
+from lab.delivery.setups import FASTEST, Setup
 from lab.judges.belief import Heard, first_messages
 from lab.judges.counting import COUNTING
 from lab.judges.history import Alert, History, Rule, Step
@@ -40,9 +40,9 @@ def history_of(world: World, committing: Sequence[str]) -> History:
 
 def needless_notifications(history: History, heard: Sequence[Heard], setup: Setup) -> Iterator[Violation]:
     """Yield each notification that needed no person."""
-    alerts, longer = [_alert(each, heard) for each in first_messages(heard)], setup.delay - SHIPPED.delay
+    alerts, longer = [_alert(each, heard) for each in first_messages(heard)], setup.delay - FASTEST.delay
     # A longer group_wait delays a page as much as a longer scrape interval does.
-    seen = replace(history, alerts=alerts, scrape_interval=SHIPPED.scrape_interval + longer)
+    seen = replace(history, alerts=alerts, scrape_interval=FASTEST.scrape_interval + longer)
     for rule, alert, why in needless(seen, seen.absences):
         yield Violation(_INVARIANTS[rule], f"{_title(alert)} at {alert.notified:.0f} s, but {why}")
 

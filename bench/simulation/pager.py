@@ -12,7 +12,7 @@ from bench.shared.simulator.world import World
 from bench.simulation.needed import endless_alerts, history_of, needless_notifications
 from bench.simulation.operators import Answers
 from lab.delivery.rules import RaisedAlert
-from lab.delivery.setups import SETUPS, SHIPPED, Setup, deliver
+from lab.delivery.setups import FASTEST, SETUPS, Setup, deliver
 from lab.judges.belief import Effect, Heard, too_hopeful, untrue
 
 WRITES_FAIL: Final = 30.0
@@ -41,7 +41,7 @@ def wrong_notifications(world: World, history: Answers) -> Iterator[Violation]:
     known: set[tuple[Invariant, bool]] = set()
     for setup in SETUPS:
         raised, heard = deliver(history.exports, setup, world.script.seed)
-        if setup == SHIPPED:
+        if setup == FASTEST:
             yield from (*_missing_pages(raised, due), *endless_alerts(seen, raised))
         found = [
             *_wrong_beliefs(heard, setup, effects, due),
@@ -70,7 +70,7 @@ def _wrong_beliefs(heard: Sequence[Heard], setup: Setup, effects: Effects, due: 
         return  # only Prometheus can confirm what a sidecar that is alone suspects
     outages = Spans((start + WRITES_FAIL + FOLLOWS_WITHIN, end) for start, end in effects.blocked)
     for effect, spans in ((Effect.AT_RISK, due), (Effect.BLOCKED, outages)):
-        delivered = ((start + setup.delay - SHIPPED.delay + SHIPPED.group_wait, end) for start, end in spans)
+        delivered = ((start + setup.delay - FASTEST.delay + FASTEST.group_wait, end) for start, end in spans)
         for start, end in too_hopeful(heard, effect, delivered):
             yield Violation(Invariant.TOO_HOPEFUL, f"{effect.name}, {start:.0f} to {end:.0f} s", end - start)
 

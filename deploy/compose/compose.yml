@@ -32,7 +32,7 @@ x-sidecar: &sidecar
   stop_grace_period: 5s
   healthcheck:
     test: [CMD, raft-exporter, healthcheck]
-    interval: 10s
+    interval: 30s
     timeout: 3s
     retries: 3
     start_period: 10s

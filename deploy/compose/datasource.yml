@@ -8,4 +8,4 @@ datasources:
     jsonData:
       httpMethod: POST
       # The scrape interval.
-      timeInterval: 5s
+      timeInterval: 15s

@@ -8,7 +8,8 @@ alerting:
         - targets: ["10.0.0.9:9093"]
 scrape_configs:
   - job_name: raft
-    scrape_interval: 5s
+    scrape_interval: 15s
+    params: {series: [small]}
     http_sd_configs:
       - {url: "http://10.0.0.1:19641/sd", refresh_interval: 30s}
       - {url: "http://10.0.0.2:19641/sd", refresh_interval: 30s}

@@ -38,7 +38,7 @@ class Setup(NamedTuple):
         return f"{' and '.join(ways)}, group_wait {self.group_wait} s"
 
 
-SHIPPED: Final = Setup()
+FASTEST: Final = Setup()
 SETUPS: Final = (
     *(Setup(*each) for each in product((5, 15, 60), (1, 30), (False, True))),
     *(Setup(0, wait, direct=True) for wait in (1, 30)),
@@ -52,7 +52,7 @@ class Delivery(NamedTuple):
     heard: list[Heard]
 
 
-def deliver(exports: Exports, setup: Setup = SHIPPED, seed: int = 0) -> Delivery:
+def deliver(exports: Exports, setup: Setup = FASTEST, seed: int = 0) -> Delivery:
     """Run Prometheus and Alertmanager. The seed chooses the scrapes that a slow Prometheus gets."""
     until = max(max(times) for times in exports.scrapes.values()) + _AFTERWARDS
     rng, scrapes, posts = random.Random(seed), defaultdict(list), defaultdict(list)

@@ -38,6 +38,7 @@ class Watch(Struct, frozen=True):
     rules: Sequence[Path] = ()
     interval: str = "1s"
     alertmanager: str = _NO_NOTIFICATIONS
+    series: str = "all"
 
 
 class ActiveAlert(Struct, frozen=True):
@@ -131,6 +132,7 @@ def prometheus_config(watch: Watch, alertmanager: str | None) -> str:
         "scrape_configs": [
             {
                 "job_name": "raft",
+                "params": {"series": [watch.series]},
                 "static_configs": [
                     {"targets": list(targets), "labels": {"cluster": cluster} if cluster else {}}
                     for cluster, targets in watch.targets.items()

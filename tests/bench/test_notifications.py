@@ -8,7 +8,7 @@ from bench.shared.simulator.world import World
 from bench.simulation.command import check, run
 from bench.simulation.needed import endless_alerts, history_of, needless_notifications
 from bench.simulation.random_faults import Fault, FaultKind, script_of
-from lab.delivery.setups import SHIPPED, deliver
+from lab.delivery.setups import FASTEST, deliver
 from lab.judges.belief import first_messages
 from tests.cluster.story import examples
 from tests.lab.test_delivery import exported
@@ -38,7 +38,7 @@ def opened(history, label):
 def test_each_notification_needs_a_person(away, problems, broken):
     world = World(script_of([THREE, RESTART_TIME, Fault(FaultKind.KILL, ("n3",), (10, away))], 300, 1))
     history, (raised, heard) = history_of(world, ["n1"] * round(300 / STEP)), deliver(exported(*problems))
-    found = *needless_notifications(history, heard, SHIPPED), *endless_alerts(history, raised)
+    found = *needless_notifications(history, heard, FASTEST), *endless_alerts(history, raised)
     assert [each.invariant for each in found] == broken
 
 

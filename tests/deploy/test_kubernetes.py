@@ -188,3 +188,19 @@ def test_the_dashboards_are_up_to_date():
 
     written = list(yaml.load_all(printed("dashboards", "--format", "kubernetes"), yaml.CSafeLoader))
     assert by_name(built(FOLDER / "monitoring")) == by_name(written)
+
+
+@pytest.mark.parametrize(
+    ("folder", "job", "options"),
+    [
+        ("monitoring", ("5s", None), ()),
+        ("monitoring-small", ("15s", {"series": ["small"]}), ("--alerts-only",)),
+    ],
+)
+def test_only_the_monitoring_for_new_users_is_small(folder, job, options):
+    specs = {each["kind"]: each.get("spec") for each in built(FOLDER / folder)}
+    (endpoint,) = specs["PodMonitor"]["podMetricsEndpoints"]
+    assert (endpoint["interval"], endpoint.get("params")) == job
+    assert (
+        specs["PrometheusRule"] == yaml.safe_load(printed("rules", "--format=kubernetes", *options))["spec"]
+    )

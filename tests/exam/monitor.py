@@ -48,7 +48,7 @@ class Monitor:
     def __enter__(self):
         home = self._cluster.home
         with ExitStack() as stack:
-            rules = [*self._cluster.exporter, "rules", "--to", str(home / "rules")]
+            rules = [*self._cluster.exporter, "rules", "--alerts-only", "--to", str(home / "rules")]
             rules += ["--without-inhibition"] if self._without_inhibition else []
             subprocess.run(rules, check=True, stdout=subprocess.DEVNULL)
             routes = MINIMAL_ROUTES if self._without_inhibition else CONFIG
@@ -76,10 +76,11 @@ class Monitor:
 
     def until_scraped(self):
         """Wait until Prometheus scrapes the sidecars of all members."""
-        wanted = {f"{self._cluster.sidecars[each.id].url}/metrics" for each in self._cluster.servers}
+        wanted = {self._cluster.sidecars[each.id].url for each in self._cluster.servers}
 
         def scraped():
-            return {each["scrapeUrl"] for each in self._programs.targets() if each["health"] == "up"}
+            urls = (each["scrapeUrl"] for each in self._programs.targets() if each["health"] == "up")
+            return {url.partition("/metrics")[0] for url in urls}
 
         require("Prometheus scrapes all sidecars", lambda: wanted <= scraped())
 

@@ -6,14 +6,14 @@ from itertools import product
 import msgspec
 from msgspec.structs import asdict, replace
 
-from lab.judges.history import SCRAPE_INTERVAL
+from lab.guide import GUIDE
 from lab.servers.systems import OLDEST, SYSTEMS, server_class
 from lab.servers.variants import VARIANTS
 from tests.exam import steps
 
 _VOTERS = (3, 3, 3, 4, 5, 6)
-_SCRAPE_INTERVALS = (5, 5, 5, 15, 15, 60)
-"""The usual values are more likely. They are also the cheapest to run."""
+_SCRAPE_INTERVALS = (15, 15, 15, 5, 5, 60)
+"""The usual values are more likely."""
 
 
 class Shape(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -23,7 +23,7 @@ class Shape(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     voters: int = 3
     non_voters: int = 0
     cleanup: bool = False
-    scrape_interval: int = SCRAPE_INTERVAL
+    scrape_interval: int = GUIDE.scrape_interval
 
     def __str__(self):
         return ",".join(f"{key}={value:d}" for key, value in asdict(self).items())

@@ -17,7 +17,7 @@ server:
           valueFrom: {secretKeyRef: {name: raft-exporter-token, key: token, optional: true}}
       ports: [{name: raft-exporter, containerPort: 19641}]
       resources: # no CPU limit: a throttled sidecar reports healthy members as unreachable
-        requests: {cpu: 50m, memory: 64Mi}
+        requests: {cpu: 50m, memory: 96Mi}
         limits: {memory: 256Mi}
       securityContext:
         runAsNonRoot: true

@@ -20,7 +20,7 @@ server:
         # - {name: BAO_TLS_SERVER_NAME, value: openbao.example.org}
       ports: [{name: raft-exporter, containerPort: 19641}]
       resources: # no CPU limit: a throttled sidecar reports healthy members as unreachable
-        requests: {cpu: 50m, memory: 64Mi}
+        requests: {cpu: 50m, memory: 96Mi}
         limits: {memory: 256Mi}
       securityContext:
         runAsNonRoot: true

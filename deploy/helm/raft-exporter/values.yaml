@@ -1,7 +1,7 @@
 # The chart installs resources for the Prometheus operator and Grafana. README.md describes how to add the sidecar to the
 # chart of your service.
 
-# What differs between sites, for the rules and the dashboards (docs/alerts.md, "Options").
+# What differs between sites, for the rules and the dashboards (docs/alerting.md, "Options").
 site:
   # The target label with the name of the Raft cluster. The PodMonitor sets it.
   clusterLabel: cluster
@@ -23,6 +23,8 @@ podMonitor:
   # At most 60s. A longer interval delays the alerts.
   interval: 5s
   scrapeTimeout: 4s
+  # "all", or "small" for half as many (docs/fleet.md, "The small set").
+  series: all
   # The label of pods with a sidecar. Its value is the name of the cluster.
   clusterLabel: raft-cluster
   # Namespaces of the pods. Default: all.

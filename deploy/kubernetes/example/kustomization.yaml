@@ -7,7 +7,7 @@ resources:
   - services.yaml
   - networkpolicy.yaml
   - poddisruptionbudget.yaml
-  - ../monitoring
+  - ../monitoring-small
 configMapGenerator:
   # A change of the file restarts the pods. To reload it without a restart, see README.md.
   - name: raft-exporter

@@ -82,7 +82,7 @@ spec:
             - {name: raft-exporter, containerPort: 19641}
           # No probes: one that fails makes the pod unready.
           resources:
-            requests: {cpu: 50m, memory: 64Mi}
+            requests: {cpu: 50m, memory: 96Mi}
             # No CPU limit: a throttled sidecar reports healthy members as unreachable.
             limits: {memory: 256Mi}
           securityContext:

@@ -8,5 +8,5 @@ datasources:
     url: http://localhost:9090
     jsonData:
       httpMethod: POST
-      # The scrape interval; a shorter step finds no new sample.
-      timeInterval: 5s
+      # At least the scrape interval. Otherwise, the panels with rates have gaps.
+      timeInterval: 15s

@@ -107,7 +107,8 @@ def other_hosts(plans: Sequence[SidecarPlan], join_file: Path, replace: Collecti
 def scrape_job(plans: Sequence[SidecarPlan]) -> Iterator[str]:
     """Yield the lines of the job for Prometheus."""
     yield "Add this to scrape_configs in prometheus.yml:"
-    yield from ("  - job_name: raft", "    scrape_interval: 5s", "    static_configs:")
+    yield from ("  - job_name: raft", "    scrape_interval: 15s", "    params: {series: [small]}")
+    yield "    static_configs:"
     for plan in plans:
         targets = ", ".join(f'"{join_address(host, plan.port)}"' for host in plan.hosts)
         yield f"      - targets: [{targets}]"

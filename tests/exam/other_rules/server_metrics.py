@@ -3,6 +3,7 @@
 import yaml
 from msgspec.structs import asdict
 
+from lab.judges.history import SCRAPE_INTERVAL
 from lab.monitoring import Monitoring
 from lab.programs import ENDS_WITH_PARENT, find
 from lab.servers.agent import MANAGEMENT_TOKEN
@@ -16,8 +17,8 @@ from tests.exam.other_rules.score import Page
 
 CONSUL_EXPORTER = "consul_exporter"
 """The published rules for Consul read the metrics of this program."""
-_INTERVAL = "5s"
-"""The same as in the example job of the sidecars."""
+_INTERVAL = f"{SCRAPE_INTERVAL}s"
+"""The same as for the sidecars."""
 _JOBS = {
     # openbao-observability selects this job name.
     "vault": {"job_name": "openbao", "metrics_path": "/v1/sys/metrics"},

@@ -3,7 +3,7 @@
 import pytest
 
 from lab.delivery.exports import SCRAPE_INTERVAL, Exports, Reader
-from lab.delivery.setups import SETUPS, SHIPPED, Setup, deliver
+from lab.delivery.setups import FASTEST, SETUPS, Setup, deliver
 from lab.judges.belief import Effect, too_hopeful
 from raft_exporter.cluster.evidence import Configuration, StatusLost
 from raft_exporter.health.alerts.prometheus_series import LAST_STEP, OUTAGE_HELD
@@ -35,10 +35,10 @@ class Watched(Sidecars):
                     self.exports.scrapes[node][round(self.now)] = reader.scrape(self.now) if runs else None
         return self
 
-    def heard(self, setup=SHIPPED, seed=0):
+    def heard(self, setup=FASTEST, seed=0):
         return deliver(self.exports, setup, seed).heard
 
-    def sent(self, setup=SHIPPED):
+    def sent(self, setup=FASTEST):
         return [f"{each.name} {each.labels['peer']}".strip() for each in self.heard(setup) if each.firing]
 
 
@@ -65,7 +65,7 @@ def test_a_short_outage_between_two_scrapes_does_not_use_up_the_page_of_a_lastin
 def test_an_outage_that_returns_after_its_resolved_message_pages_again():
     sidecars = Watched()
     without(without(without(sidecars, "n2", "n3", seconds=6), seconds=100), "n2", "n3", seconds=20)
-    for setup in (SHIPPED, Setup(direct=True), Setup(0, direct=True)):
+    for setup in (FASTEST, Setup(direct=True), Setup(0, direct=True)):
         assert [(each.name, each.firing) for each in sidecars.heard(setup)][:3] == [
             (LOST, True),
             (LOST, False),
@@ -78,7 +78,7 @@ def test_each_sidecar_says_how_long_the_outage_took_and_who_is_still_missing():
     text = "Writes work again, after 2 minutes. n3 is still down."
     assert resolutions(without(sidecars, "n3", seconds=10), "quorum_lost") == {text}
     sidecars.run(50)
-    for setup in (SHIPPED, Setup(0, direct=True)):
+    for setup in (FASTEST, Setup(0, direct=True)):
         first, end, *_ = (each for each in sidecars.heard(setup) if each.name == LOST)
         assert (first.resolution, end.firing, end.resolution, end.description) == ("", False, text, LAST_STEP)
 

@@ -52,7 +52,7 @@ The pod also needs the volumes of raft-exporter.sidecarVolumes, with the same pa
     {{- else }}
     requests:
       cpu: 50m
-      memory: 64Mi
+      memory: 96Mi
     limits:
       memory: 256Mi
     {{- end }}

@@ -27,6 +27,9 @@ spec:
     - port: raft-exporter
       interval: {{ .interval }}
       scrapeTimeout: {{ .scrapeTimeout }}
+      {{- if eq (.series | default "all") "small" }}
+      params: {series: [small]}
+      {{- end }}
       relabelings:
         - sourceLabels: [__meta_kubernetes_pod_label_{{ regexReplaceAll "[^a-zA-Z0-9_]" .clusterLabel "_" }}]
           targetLabel: {{ $site.clusterLabel | quote }}
