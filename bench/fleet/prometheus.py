@@ -53,15 +53,6 @@ class Evaluations:
         """Return the median evaluation time of each rule in seconds."""
         return {name: statistics.median(times) for name, times in self._rules.items()}
 
-    def load(self, intervals: Mapping[str, float]) -> float:
-        """Return the evaluation time per second of some groups at these intervals."""
-        return sum(seconds / intervals[name] for name, seconds in self.groups().items() if name in intervals)
-
-
-def intervals(rules: str) -> dict[str, float]:
-    """Return the interval of each group of a rule file in seconds."""
-    return {group["name"]: parse_duration(group["interval"]) for group in yaml.safe_load(rules)["groups"]}
-
 
 def paced(rules: str, interval: float) -> str:
     """Return the rule file with at most this interval (in seconds) for all groups."""

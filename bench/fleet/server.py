@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import gzip
 import re
 from collections.abc import AsyncIterator, Iterator, Sequence
 from pathlib import Path
@@ -16,6 +17,8 @@ from bench.fleet.cluster import NODES, SyntheticCluster, only, series
 
 _ONE_IN: Final = 50
 """One of so many clusters has a dead member."""
+_TURN_SECONDS: Final = 5
+"""So often, the values change. The simulation must leave CPU time for the scrapes."""
 _MEMBER: Final = re.compile(r'(?<=")(?=n\d)')
 """The beginning of a label value that is the id or the name of a member."""
 
@@ -51,7 +54,7 @@ class Fleet:
     """Serves the metrics of the sidecars on loopback. Healthy clusters differ only in their members."""
 
     def __init__(self, names: frozenset[str], *, small: bool = True) -> None:
-        self._names = names
+        self._names: frozenset[str] | None = names
         self._clusters = {
             kind: SyntheticCluster(faulty=kind == "faulty", small=small) for kind in ("healthy", "faulty")
         }
@@ -63,13 +66,18 @@ class Fleet:
         sidecar, _, cluster = path.rpartition("/")
         return f"{cluster}-".join(self._parts[sidecar])
 
+    def serve_all(self) -> None:
+        """From now on, serve all metrics that the sidecars export."""
+        self._names = None
+        self._render()
+
     def exported(self, size: int) -> tuple[int, int]:
         """Return how many series ``size`` clusters export, and how many of them are served."""
         every, served = 0, 0
         for kind, count in self._count(size).items():
             texts = [self._clusters[kind].text(node) for node in NODES]
             every += count * sum(map(series, texts))
-            served += count * sum(series(only(text, self._names)) for text in texts)
+            served += count * sum(series(self._served(text)) for text in texts)
         return every, served
 
     @contextlib.asynccontextmanager
@@ -89,24 +97,28 @@ class Fleet:
             turns.cancel()
             await runner.cleanup()
 
+    def _served(self, text: str) -> str:
+        return text if self._names is None else only(text, self._names)
+
     def _count(self, size: int) -> dict[str, int]:
         unhealthy = sum(faulty(cluster) for cluster in range(size))
         return {"healthy": size - unhealthy, "faulty": unhealthy}
 
     async def _turn(self) -> None:
         while True:
-            await asyncio.sleep(1)
+            await asyncio.sleep(_TURN_SECONDS)
             for cluster in self._clusters.values():
                 cluster.turn()
             self._render()
 
     def _render(self) -> None:
         self._parts = {
-            f"/{kind}/{node}": _MEMBER.split(only(cluster.text(node), self._names))
+            f"/{kind}/{node}": _MEMBER.split(self._served(cluster.text(node)))
             for kind, cluster in self._clusters.items()
             for node in NODES
         }
 
     async def _answer(self, request: web.Request) -> web.Response:
-        body = self.text(request.path).encode()
-        return web.Response(body=body, headers={"Content-Type": "text/plain; version=0.0.4"})
+        body = gzip.compress(self.text(request.path).encode(), compresslevel=1)
+        headers = {"Content-Type": "text/plain; version=0.0.4", "Content-Encoding": "gzip"}
+        return web.Response(body=body, headers=headers)

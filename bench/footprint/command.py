@@ -36,15 +36,16 @@ from bench.footprint.programs import (
     current_source,
     sidecar,
 )
-from bench.footprint.usage import usage
 from bench.shared.checkout import baseline_source
 from bench.shared.run import run
 from bench.shared.summary import finish, median_ratio, rounded, table
+from bench.shared.usage import usage
+from lab.guide import GUIDE
 from lab.servers.systems import SYSTEMS
 from lab.servers.variants import VARIANTS
 from raft_exporter.runtime.errors import DemoError, RaftExporterError
 
-_SCRAPE_SECONDS: Final = 5.0
+_VOTERS: Final = 5
 _PROBES: Final = 6.0
 """Probes per second of a sidecar with three members and a HeartbeatTimeout of 1 s."""
 _WARM_UP: Final = 15.0
@@ -81,6 +82,8 @@ class Setup(Struct, frozen=True):
     baseline: str
     home: Path
     session: aiohttp.ClientSession
+    members: int
+    """The size of a large cluster."""
 
     def sidecars(self, name: str, members: Sequence[Members]) -> list[Program]:
         """Return the current sidecar and that of the baseline, each with its own members."""
@@ -117,8 +120,8 @@ async def measure_idle(setup: Setup) -> list[Figure]:
         for program in (*sidecars, prober):
             await stack.enter_async_context(program.serving(session))
         for members, program in zip(clusters, sidecars, strict=True):
-            await stack.enter_async_context(_meanwhile(members.ask_for_reports(program.url, session)))
-            await stack.enter_async_context(_meanwhile(_repeat(program, session, _SCRAPE_SECONDS)))
+            await stack.enter_async_context(_meanwhile(members.ask_for_reports(program.url)))
+            await stack.enter_async_context(_meanwhile(_repeat(program, session, GUIDE.scrape_interval)))
         await stack.enter_async_context(_meanwhile(_repeat(prober, session, 1 / _PROBES)))
         await asyncio.sleep(_WARM_UP)
         disks = [
@@ -149,7 +152,7 @@ async def measure_scrapes(setup: Setup) -> list[Figure]:
         members = Members(size)
         async with members.serving():
             ours = sidecar(f"scrape-{size}", current_source(setup.home), members, setup.home)
-            async with ours.serving(session), _meanwhile(members.ask_for_reports(ours.url, session)):
+            async with ours.serving(session), _meanwhile(members.ask_for_reports(ours.url)):
                 await asyncio.sleep(_SETTLE)
                 text = await ours.scrape(session, accept=PLAIN_TEXT)
                 other = client_golang(f"go-{size}", text, setup.home)
@@ -224,35 +227,44 @@ async def measure_start(setup: Setup) -> list[Figure]:
 
 
 async def measure_members(setup: Setup) -> list[Figure]:
-    """Measure CPU time and memory of a sidecar in a large cluster, relative to a small one."""
-    session, programs = setup.session, []
+    """Measure CPU time and memory of a voter's sidecar in a large cluster, relative to a small one."""
+    session, programs, size = setup.session, [], setup.members
     async with contextlib.AsyncExitStack() as stack:
-        for members in (Members(50), Members(3)):
+        for members in (Members(setup.members, _VOTERS), Members(3)):
             await stack.enter_async_context(members.serving())
             program = sidecar(f"members-{len(members.ids)}", current_source(setup.home), members, setup.home)
             await stack.enter_async_context(program.serving(session))
-            await stack.enter_async_context(_meanwhile(members.ask_for_reports(program.url, session)))
-            await stack.enter_async_context(_meanwhile(_repeat(program, session, _SCRAPE_SECONDS)))
+            await stack.enter_async_context(_meanwhile(members.ask_for_reports(program.url)))
+            await stack.enter_async_context(_meanwhile(_repeat(program, session, GUIDE.scrape_interval)))
             programs.append(program)
         await asyncio.sleep(_WARM_UP)
         cpu = [await _cpu_rates(programs, setup.seconds) for _ in range(setup.n)]
         large, small = (usage(program.pid).resident for program in programs)
     return [
-        compare("CPU with 50 members, ms per second", [(one, other) for one, other in cpu], "3 members"),
-        compare("memory with 50 members, MB", [(large, small)], "3 members"),
+        compare(f"CPU with {size} members, ms per second", [(one, other) for one, other in cpu], "3 members"),
+        compare(f"memory with {size} members, MB", [(large, small)], "3 members"),
     ]
+
+
+async def measure_one_down(setup: Setup) -> list[Figure]:
+    """Measure the CPU time of a voter's sidecar while a non-voter is down. All other sidecars ask it."""
+    return await _cpu_after_failure(setup, down=1, voters=_VOTERS)
 
 
 async def measure_many_down(setup: Setup) -> list[Figure]:
     """Measure the CPU time in a large cluster that barely has its quorum."""
+    return await _cpu_after_failure(setup, down=(setup.members - 1) // 2, voters=setup.members)
+
+
+async def _cpu_after_failure(setup: Setup, *, down: int, voters: int) -> list[Figure]:
     async with (
-        _after_failure(setup, size=50, down=24) as (ours, baseline),
-        _meanwhile(_repeat(ours, setup.session, _SCRAPE_SECONDS)),
-        _meanwhile(_repeat(baseline, setup.session, _SCRAPE_SECONDS)),
+        _after_failure(setup, size=setup.members, down=down, voters=voters) as (ours, baseline),
+        _meanwhile(_repeat(ours, setup.session, GUIDE.scrape_interval)),
+        _meanwhile(_repeat(baseline, setup.session, GUIDE.scrape_interval)),
     ):
         cpu = [await _cpu_rates((ours, baseline), setup.seconds) for _ in range(setup.n)]
-    pairs = [(rates[0], rates[1]) for rates in cpu]
-    return [compare("CPU with 24 of 50 members down, ms per second", pairs, f"commit {setup.baseline}")]
+    name = f"CPU with {down} of {setup.members} members down, ms per second"
+    return [compare(name, [(rates[0], rates[1]) for rates in cpu], f"commit {setup.baseline}")]
 
 
 async def measure_all_down(setup: Setup) -> list[Figure]:
@@ -266,16 +278,18 @@ async def measure_all_down(setup: Setup) -> list[Figure]:
 
 
 @contextlib.asynccontextmanager
-async def _after_failure(setup: Setup, *, size: int, down: int) -> AsyncIterator[tuple[Program, Program]]:
+async def _after_failure(
+    setup: Setup, *, size: int, down: int, voters: int | None = None
+) -> AsyncIterator[tuple[Program, Program]]:
     """Run the current sidecar and that of the baseline. The context opens after members have failed."""
-    clusters = [Members(size), Members(size)]
+    clusters = [Members(size, voters), Members(size, voters)]
     async with contextlib.AsyncExitStack() as stack:
         for members in clusters:
             await stack.enter_async_context(members.serving())
-        ours, baseline = setup.sidecars(f"down-{size}", clusters)
+        ours, baseline = setup.sidecars(f"down-{down}-of-{size}", clusters)
         for members, program in zip(clusters, (ours, baseline), strict=True):
             await stack.enter_async_context(program.serving(setup.session))
-            await stack.enter_async_context(_meanwhile(members.ask_for_reports(program.url, setup.session)))
+            await stack.enter_async_context(_meanwhile(members.ask_for_reports(program.url)))
         await asyncio.sleep(_SETTLE)
         for members in clusters:
             members.kill(members.ids[-down:])
@@ -289,6 +303,7 @@ MEASUREMENTS: Final[dict[str, Callable[[Setup], Awaitable[list[Figure]]]]] = {
     "memory": measure_memory,
     "start": measure_start,
     "members": measure_members,
+    "one-down": measure_one_down,
     "many-down": measure_many_down,
     "all-down": measure_all_down,
 }
@@ -353,13 +368,15 @@ async def _meanwhile(requests: Coroutine[Any, Any, None]) -> AsyncIterator[None]
         await asyncio.gather(task, return_exceptions=True)
 
 
-async def measure(names: Sequence[str], n: int, seconds: float, baseline: str, home: Path) -> list[Figure]:
+async def measure(
+    names: Sequence[str], n: int, seconds: float, baseline: str, home: Path, *, members: int
+) -> list[Figure]:
     """Measure the named figures one after the other."""
     figures = []
     async with aiohttp.ClientSession(auto_decompress=False) as session:
         for name in names:
             print(f"measuring: {name}", file=sys.stderr)
-            figures += await MEASUREMENTS[name](Setup(n, seconds, baseline, home, session))
+            figures += await MEASUREMENTS[name](Setup(n, seconds, baseline, home, session, members))
     return figures
 
 
@@ -382,19 +399,24 @@ def lay_out(figures: Sequence[Figure]) -> str:
 
 @click.command(help=__doc__)
 @click.option("--only", multiple=True, type=click.Choice(list(MEASUREMENTS)), help="Measure only this.")
-@click.option(
-    "--n", default=10, show_default=True, type=click.IntRange(min=1), help="Number of measurements."
-)
+@click.option("--n", default=5, show_default=True, type=click.IntRange(min=1), help="Number of measurements.")
 @click.option(
     "--window",
     "seconds",
-    default=6.0,
+    default=float(GUIDE.scrape_interval),
     show_default=True,
     type=click.FloatRange(min=0, min_open=True),
     help="Seconds of each measurement of an idle sidecar or server.",
 )
 @click.option(
     "--baseline", metavar="COMMIT", help=f"The older commit. Default: {_FIRST}, or none with --server."
+)
+@click.option(
+    "--members",
+    default=50,
+    show_default=True,
+    type=click.IntRange(min=_VOTERS + 1),
+    help="Size of a large cluster.",
 )
 @click.option("--server", type=click.Choice(list(SYSTEMS)), help="Measure the cost for this system.")
 @click.option(
@@ -410,6 +432,7 @@ def main(
     n: int,
     seconds: float,
     baseline: str | None,
+    members: int,
     server: str | None,
     parts: tuple[str, ...],
     variant: str,
@@ -437,7 +460,9 @@ def main(
     BUILD.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(dir=BUILD) as home:  # on a disk, because /tmp can be in memory
         try:
-            figures = run(measure(only or tuple(MEASUREMENTS), n, seconds, baseline, Path(home)))
+            figures = run(
+                measure(only or tuple(MEASUREMENTS), n, seconds, baseline, Path(home), members=members)
+            )
         except (RaftExporterError, aiohttp.ClientError) as error:
             raise click.ClickException(str(error)) from error
     results = [rounded(figure) for figure in figures]

@@ -1,7 +1,6 @@
 """The simulated members of a cluster of any size, with their Raft ports and sidecars on loopback.
 
-One real sidecar is part of this cluster. It probes all members and fetches the reports of all sidecars, and
-they fetch its report.
+One real sidecar is part of this cluster. It probes all members and exchanges reports with the others.
 """
 
 from __future__ import annotations
@@ -9,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import time
 from collections.abc import AsyncIterator, Iterable
 from functools import partial
 from typing import Final
@@ -18,10 +18,14 @@ import msgpack
 from aiohttp import web
 
 from raft_exporter.sources.probe.wire import PROBE
+from raft_exporter.sources.sidecars.others import choose_reporters
 
 OWN: Final = "n1"
 _HOST: Final = "127.0.0.1"
 _REPORT: Final = "/api/v1/report"
+_INTERVAL: Final = 0.5
+_CALM_INTERVAL: Final = 1.5
+"""Seconds between two requests of a sidecar: while a member is down, and while all are online."""
 _ANSWERS: Final = {"silence_seconds": 0.2, "heartbeat_seconds": None, "raft_seconds": 0.2}
 _REFUSES: Final = {"silence_seconds": 60.0, "refusals": 60, "refused_for_seconds": 60.0}
 
@@ -29,15 +33,18 @@ _REFUSES: Final = {"silence_seconds": 60.0, "refusals": 60, "refused_for_seconds
 class Members:
     """The members of a cluster: the node of the real sidecar, and others with a simulated sidecar each.
 
-    ``probes`` and ``reports`` count the received requests.
+    The first ``voters`` vote, by default all. ``probes`` and ``reports`` count the received requests.
     """
 
-    def __init__(self, size: int) -> None:
+    def __init__(self, size: int, voters: int | None = None) -> None:
         self.ids = [f"n{number}" for number in range(1, size + 1)]
+        self.voters = set(self.ids[:voters])
         self.raft: dict[str, str] = {}
         self.sidecars: dict[str, str] = {}
         self.probes = 0
         self.reports = 0
+        self.answers = 0
+        """The reports that the real sidecar has returned."""
         self._writers: dict[asyncio.StreamWriter, str] = {}
         self._ports: dict[str, asyncio.Server] = {}
         self._down: set[str] = set()
@@ -75,22 +82,37 @@ class Members:
                 "node": {"id": OWN, "raft": self.raft[OWN]},
                 "web": {"listen": [listen]},
                 "observer": {"listen": []},
-                "peers": [{"id": peer, "address": self.raft[peer]} for peer in others],
+                "peers": [self._server(peer) for peer in others],
                 "reports": {"sidecars": [{"id": peer, "url": self.sidecars[peer]} for peer in others]},
                 "store": {"path": store},
             }
         )
 
-    async def ask_for_reports(self, url: str, session: aiohttp.ClientSession) -> None:
-        """Fetch the report of the real sidecar as often as it fetches those of the others."""
-        asked = 0
-        while True:
-            if asked < self.reports:
-                asked += 1
-                async with session.get(url + _REPORT) as answer:
-                    await answer.read()
-            else:
-                await asyncio.sleep(0.02)
+    @property
+    def askers(self) -> int:
+        """How many sidecars fetch the report of the real one."""
+        return sum(OWN in choose_reporters(self.ids, peer, None, self.voters) for peer in self.ids)
+
+    async def ask_for_reports(self, url: str) -> None:
+        """Fetch the report of the real sidecar as the others do: each has its own connection and phase."""
+        askers = self.askers
+        async with asyncio.TaskGroup() as tasks:
+            for number in range(askers):
+                tasks.create_task(self._ask(url, number / askers))
+
+    async def _ask(self, url: str, phase: float) -> None:
+        async with aiohttp.ClientSession(raise_for_status=True) as session:
+            while True:
+                interval = _INTERVAL if self._down else _CALM_INTERVAL
+                await asyncio.sleep(interval - (time.monotonic() + phase * interval) % interval)
+                with contextlib.suppress(aiohttp.ClientConnectionError, aiohttp.ClientPayloadError):
+                    async with session.get(url + _REPORT) as answer:
+                        await answer.read()
+                    self.answers += 1
+
+    def _server(self, peer: str) -> dict[str, str]:
+        suffrage = "voter" if peer in self.voters else "nonvoter"
+        return {"id": peer, "address": self.raft[peer], "suffrage": suffrage}
 
     async def _answer(self, peer: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         answer = {
@@ -119,6 +141,7 @@ class Members:
                 "members": [
                     {"id": member, **(_REFUSES if member in self._down else _ANSWERS)} for member in self.ids
                 ],
+                "configuration": {"servers": [self._server(member) for member in self.ids]},
             }
             self._bodies[peer] = json.dumps(report).encode()
         return self._bodies[peer]

@@ -24,9 +24,9 @@ from msgspec import Struct, field
 from msgspec.structs import replace
 from prometheus_client.parser import text_string_to_metric_families
 
-from bench.footprint.usage import usage
 from bench.shared.checkout import baseline_source
 from bench.shared.summary import table
+from bench.shared.usage import usage
 from lab.servers.cluster import on_own_hosts
 from lab.servers.openbao import AUDIT_LOG
 from lab.servers.variants import VARIANTS

@@ -18,7 +18,7 @@ def baseline_source(commit: str, home: Path) -> Path:
     source = home / "baseline"
     if not source.exists():
         archive = str(home.absolute() / "baseline.tar")
-        folders = ("raft_exporter", "bench", "rules", "grafana", "deploy")
+        folders = ("raft_exporter", "bench", "rules", "grafana", "deploy", "docs")
         home.mkdir(parents=True, exist_ok=True)
         output_of(["git", "archive", "--prefix=baseline/", "--output", archive, commit, *folders], ROOT)
         output_of(["tar", "-xf", archive], home)

@@ -1,6 +1,7 @@
 from __future__ import annotations
 
 import asyncio
+import math
 from pathlib import Path
 from typing import Any
 
@@ -10,13 +11,16 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from bench.fleet import command as fleet
 from bench.fleet.cluster import NODES, VICTIM, SyntheticCluster, only, read_by, series
-from bench.fleet.prometheus import Evaluations, intervals, paced
+from bench.fleet.prometheus import Evaluations, paced
 from bench.fleet.server import Fleet, configuration
+from bench.fleet.trial import Cost, Pace
+from lab.guide import GUIDE
 from lab.programs import find
 from raft_exporter.views.metrics import METRICS
 
 pytestmark = pytest.mark.slow
 
+FILES = sorted(GUIDE.checkout.glob("rules/*.yml"))
 RULES = """\
 groups:
   - name: one
@@ -51,22 +55,19 @@ def answer(*groups: tuple[str, float, str, float, list[tuple[str, float]]]) -> d
     }
 
 
-def cost(clusters: int, load: float, missed: int = 0) -> fleet.Cost:
-    return fleet.Cost(
-        clusters=clusters,
-        exported=2780 * clusters,
-        loaded=890 * clusters,
-        recorded=146 * clusters,
-        alerts=clusters // 50,
-        groups={"raft.rules": load / 2, "raft.peers": load / 4},
-        rules={f"raft.rules[{n}] r{n}": load / (n + 2) for n in range(8)},
-        load=load,
-        alerts_load=load / 2,
-        alert_samples=1000,
-        cpu=2 * load,
-        missed=missed,
+def cost(cores: float) -> Cost:
+    return Cost(
+        clusters=1000,
+        series=3000,
+        samples_per_second=200,
+        scraping=0.3,
+        rules=cores,
+        missed=0,
+        samples_read={"a.yml": 1000},
         memory=2**30,
-        panels={"Problems": load},
+        groups={"fast": 0.1, "slow": 0.2},
+        rule_times={f"r{n}": 1 / (n + 2) for n in range(8)},
+        panels={},
     )
 
 
@@ -109,7 +110,7 @@ def test_the_metrics_of_rules_are_found_in_expressions_and_annotations() -> None
 
 def test_every_metric_that_the_shipped_rules_read_is_exported() -> None:
     text = SyntheticCluster(faulty=False).text("n1")
-    for path in fleet.RULES:
+    for path in FILES:
         for name in read_by(path.read_text()):
             only_while_active = name.endswith(
                 ("_active", "_alert", "_alone", "_cause", "_repair", "_timestamp_seconds")
@@ -165,41 +166,33 @@ def test_each_evaluation_counts_once() -> None:
         evaluations.take(answer(("fast", 30, at, seconds, [("a", seconds / 2)]), slow))
     assert evaluations.groups() == {"fast": 0.2, "slow": 0.6}
     assert evaluations.rules() == {"fast[0] a": 0.1, "slow[0] a": 0.6}
-    assert evaluations.load({"fast": 5, "slow": 60}) == pytest.approx(0.2 / 5 + 0.6 / 60)
-    assert evaluations.load({"slow": 60}) == pytest.approx(0.6 / 60)
 
 
-def test_all_rule_groups_get_the_same_interval() -> None:
+def test_slow_groups_get_the_longest_interval() -> None:
     shipped = "groups: [{name: a, interval: 1m, rules: [{record: r, expr: up}]}]"
-    assert intervals(shipped) == {"a": 60}
-    assert intervals(paced(shipped, 30)) == {"a": 30}
-    for path in fleet.RULES:
+    for longest, interval in ((30, "30s"), (math.inf, "60s")):
+        assert yaml.safe_load(paced(shipped, longest))["groups"][0]["interval"] == interval
+    for path in FILES:
         groups, same = (
             yaml.safe_load(text)["groups"] for text in (path.read_text(), paced(path.read_text(), 30))
         )
         assert [group["rules"] for group in groups] == [group["rules"] for group in same]
 
 
-def test_growth_is_one_if_the_load_grows_linearly() -> None:
-    assert fleet.growth([cost(1, 0.01), cost(100, 1.0), cost(1000, 20.0)]) == [None, 1.0, 2.0]
+def test_the_output_has_the_ratios_and_the_most_expensive_rules() -> None:
+    figures, groups, rules = fleet.lay_out(["new", "old"], [cost(0.02), cost(0.05)]).split("\n\n")
+    assert "| CPU for the rules, ms per second | 20 | 50 | 0.4 |" in " ".join(figures.split())
+    assert [line.split()[1] for line in groups.splitlines()[2:]] == ["slow", "fast"]
+    assert [line.split()[1] for line in rules.splitlines()[2:]] == [f"r{n}" for n in range(6)]
 
 
-def test_the_output_has_sizes_groups_and_the_most_expensive_rules() -> None:
-    tables = fleet.lay_out([cost(100, 1.0), cost(1000, 20.0, missed=3)]).split("\n\n")
-    sizes, groups, rules, panels = tables
-    first, last = sizes.splitlines()[2:]
-    assert [cell.strip() for cell in first.split("|")][1:6] == ["100", "278,000", "89,000", "14,600", "2"]
-    assert [cell.strip() for cell in last.split("|")][6:11] == ["20,000.0", "40,000.0", "20,000", "2.00", "3"]
-    assert [line.split()[1] for line in groups.splitlines()[2:]] == ["raft.rules", "raft.peers"]
-    assert [line.split()[1] for line in rules.splitlines()[2:]] == [f"raft.rules[{n}]" for n in range(6)]
-    assert panels.splitlines()[-1].split() == ["|", "Problems", "|", "1,000.0", "|", "20,000.0", "|"]
-
-
-def test_a_real_prometheus_evaluates_the_shipped_rules_over_a_fleet() -> None:
+def test_a_real_prometheus_evaluates_the_guides_rules_over_a_fleet() -> None:
     find("prometheus")
-    measured = asyncio.run(fleet.measure(1, scrape=1.0, interval=1.0, settle=0.0, watch=3.0))
-    assert measured.loaded < measured.exported
-    assert measured.recorded > 0
-    assert measured.groups["raft.rules"] > 0
-    assert measured.cpu > 0
-    assert measured.alert_samples > 0
+    guide, pace = GUIDE._replace(scrape_interval=5), Pace(settle=0, watch=1.5, longest_interval=1)
+    (measured,) = asyncio.run(fleet.measure([guide], 1, pace, panels=True))
+    assert measured.groups["raft.pager"] > 0
+    assert "raft.rules" not in measured.groups
+    assert measured.scraping > 0
+    assert measured.samples_read["raft.alerts.yml"] > 0
+    a_day_each_minute = len(NODES) * 1440**2
+    assert a_day_each_minute / 4 < measured.samples_read["raft.rules.yml"] < a_day_each_minute

@@ -40,3 +40,8 @@ async def test_a_killed_member_refuses_connections_and_its_sidecar_reports_that(
         async with session.get(f"{members.sidecars['n3']}/api/v1/report") as answer:
             rows = decode(await answer.read(), time.time()).report.members
     assert [row.peer for row in rows if row.refusals and row.refused_for] == ["n3"]
+
+
+@pytest.mark.parametrize(("size", "voters", "askers"), [(3, None, 2), (50, 5, 49)])
+def test_all_other_sidecars_ask_a_voter(size: int, voters: int | None, askers: int) -> None:
+    assert Members(size, voters).askers == askers

@@ -1,7 +1,7 @@
-"""Compare the time from a fault to its page with that of a version without the restart time.
+"""Compare the time from a fault to its page with that of another version.
 
 Each version has its own real nodes, sidecars, rules, Prometheus and Alertmanager. Both get each fault at the
-same moment. Prometheus scrapes every 5 s.
+same moment. Prometheus has the job and the rules of that version's guide.
 """
 
 from __future__ import annotations
@@ -21,6 +21,7 @@ from msgspec import Struct
 from bench.shared.checkout import ROOT, baseline_source
 from bench.shared.summary import finish, table
 from lab.faults import killed, stalled_leader
+from lab.guide import Guide
 from lab.monitoring import WHOLE, Monitoring
 from lab.raftnodes.cluster import Cluster, Settings
 from raft_exporter.demo.cluster import until
@@ -46,7 +47,7 @@ def _kill_follower(cluster: Cluster) -> AbstractContextManager[None]:
 
 
 class Case(Struct, frozen=True):
-    """A fault. The current sidecars have the ``restart_time``."""
+    """A fault. The sidecars have the ``restart_time``."""
 
     fault: Callable[[Cluster], AbstractContextManager[None]]
     restart_time: str = "5m"
@@ -65,10 +66,10 @@ CASES: Final = {
 @contextmanager
 def _watched(source: Path, home: Path) -> Iterator[tuple[dict[str, Cluster], Receiver]]:
     """Run a cluster for each case, with the sidecars and the files of the checkout ``source``."""
-    clusters = {}
+    clusters, guide = {}, Guide.of(source)
     for number, (name, case) in enumerate(CASES.items()):
         (home / str(number)).mkdir(parents=True)
-        settings = Settings(store="bolt", restart_time=case.restart_time if source == ROOT else "")
+        settings = Settings(store="bolt", restart_time=case.restart_time)
         clusters[name] = Cluster(home / str(number), settings=settings)
         for sidecar in clusters[name].sidecars.values():
             sidecar.env |= {"PYTHONPATH": str(source), "PYTHONSAFEPATH": "1"}
@@ -77,9 +78,10 @@ def _watched(source: Path, home: Path) -> Iterator[tuple[dict[str, Cluster], Rec
         routes = (source / "deploy/alertmanager/alertmanager.yml").read_text()
         watch = Watch(
             {name: cluster.targets for name, cluster in clusters.items()},
-            sorted(source.glob("rules/*.yml")),
-            "5s",
+            guide.rule_files,
+            f"{guide.scrape_interval}s",
             routes.replace("http://127.0.0.1:9099", receiver.url),
+            guide.series,
         )
         monitoring = stack.enter_context(Monitoring(home, watch))
         for cluster in clusters.values():
@@ -124,7 +126,9 @@ def measure(baseline: Path, home: Path) -> dict[str, list[float]]:
 
 @click.command(help=__doc__)
 @click.option("--n", default=5, show_default=True, type=click.IntRange(1), help="Number of measurements.")
-@click.option("--baseline", default="f4fbe21a", show_default=True, metavar="COMMIT", help="The older commit.")
+@click.option(
+    "--baseline", default="c761314f", show_default=True, metavar="COMMIT", help="Version 0.5.0 or later."
+)
 def main(n: int, baseline: str) -> None:
     """Run the benchmark and print the results."""
     with tempfile.TemporaryDirectory(prefix="raft-exporter-") as home:
@@ -134,5 +138,5 @@ def main(n: int, baseline: str) -> None:
     for name in CASES:
         ours, theirs = result[name] = [[round(each[name][side], 1) for each in rounds] for side in (0, 1)]
         cells = (f"{statistics.median(each):.1f} ({min(each)} to {max(each)})" for each in (ours, theirs))
-        rows.append([name, *cells, f"{statistics.median(ours) / statistics.median(theirs):.2f}"])
-    finish(table(["seconds to the page", "current", baseline, "ratio"], rows), {"seconds": result})
+        rows.append([name, *cells, f"{statistics.median(ours) - statistics.median(theirs):+.1f}"])
+    finish(table(["seconds to the page", "current", baseline, "difference"], rows), {"seconds": result})

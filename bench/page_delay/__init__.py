@@ -1,0 +1,1 @@
+"""Compares the time from a fault to its page with that of another version."""

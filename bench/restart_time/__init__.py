@@ -1,1 +1,0 @@
-"""Whether the restart time delays the pages that must not wait."""

@@ -1,0 +1,1 @@
+"""Counts the samples that a real cluster sends to Prometheus."""

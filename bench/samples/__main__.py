@@ -1,0 +1,5 @@
+"""``python -m bench.samples``."""
+
+from bench.samples.command import main
+
+main()

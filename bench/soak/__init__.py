@@ -1,0 +1,1 @@
+"""Measures the memory of sidecars during hours of faults."""
