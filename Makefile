@@ -158,10 +158,12 @@ generate: rules dashboards docs ## Write the generated rules, dashboards and pag
 docs: setup ## Generate the reference pages, the table of rules and the OpenAPI document
 	mkdir -p build
 	$(PYTHON_BIN) -m generators.reference.metrics > build/metrics.md
+	$(PYTHON_BIN) -m generators.reference.metrics --for-rules > build/rule-metrics.md
 	$(PYTHON_BIN) -m generators.reference.configuration > build/configuration.md
 	$(PYTHON_BIN) -m generators.reference.commands > build/cli.md
 	$(PYTHON_BIN) -m generators.reference.openapi > build/openapi.json
 	mv build/metrics.md build/configuration.md build/cli.md docs/
+	mv build/rule-metrics.md docs/development/
 	mv build/openapi.json raft_exporter/web/static/
 	$(PYTHON_BIN) -m generators.reference.rules_table
 	$(PYTHON_BIN) -m generators.reference.alerts_table

@@ -18,6 +18,7 @@ import pytest
 import yaml
 
 from generators.reference.configuration import SHARED, sections
+from lab.guide import GUIDE
 from lab.programs import find
 from raft_exporter import config
 from raft_exporter.cli import main
@@ -73,6 +74,11 @@ def test_the_readme_links_every_page_for_users_and_contributing_every_page_for_d
     for page in set(DOCS) - {ROOT / "docs" / "runbook.md"}:  # it only forwards the links of released rules
         text = contributing if page.parent.name == "development" else readme
         assert f"({page.relative_to(ROOT)})" in text
+
+
+def test_the_manual_stays_short() -> None:
+    manual = [ROOT / "README.md", *(ROOT / "docs").glob("*.md")]
+    assert sum(len(page.read_text().split()) for page in manual) < 33_000
 
 
 def commands(text: str) -> Iterator[list[str]]:
@@ -165,6 +171,14 @@ def test_prometheus_accepts_the_scrape_job(text: str, tmp_path: Path) -> None:
     check = [promtool, "check", "config", "--syntax-only", str(file)]
     result = subprocess.run(check, capture_output=True, text=True, check=False)
     assert result.returncode == 0, result.stderr
+
+
+def test_each_job_for_a_new_user_is_that_of_the_guide() -> None:
+    texts = [text for page in DOCS for text in blocks(page.read_text(), "yaml") if "scrape_configs" in text]
+    texts.append((ROOT / "deploy/examples/prometheus.yml").read_text())
+    jobs = [job for text in texts for job in yaml.safe_load(text)["scrape_configs"]]
+    assert {(job["scrape_interval"], *job["params"]["series"]) for job in jobs} == {("15s", "small")}
+    assert GUIDE[1:] == (15, "small", True)
 
 
 def test_the_minimum_of_series_has_all_that_the_alerts_and_the_fleet_dashboard_read() -> None:

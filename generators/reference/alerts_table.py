@@ -1,4 +1,4 @@
-"""Writes the rows of the health checks into the table of docs/alerts.md."""
+"""Writes the rows of the health checks into the table of docs/alerting.md."""
 
 import re
 from pathlib import Path
@@ -6,22 +6,19 @@ from typing import Final
 
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.check import HealthCheck, Subject
+from raft_exporter.health.checks.check import HealthCheck
 
-PAGE: Final = Path(__file__).resolve().parents[2] / "docs" / "alerts.md"
-ROWS: Final = re.compile(r"(?:^\| \[Raft.* \| `\w+` \| \w+ \|\n)+", re.MULTILINE)
+PAGE: Final = Path(__file__).resolve().parents[2] / "docs" / "alerting.md"
+ROWS: Final = re.compile(r"(?:^\| \[Raft.* \| `\w+` \|\n)+", re.MULTILINE)
 """The rows with a check. Those of the alerts that only Prometheus raises follow them."""
 
 
 def _row(check: HealthCheck) -> str:
-    has_member = check.subject is not Subject.CLUSTER or check.caused_by_restart
     cells = (
-        f"[{check.alert}](#{check.alert.lower()})",
+        f"[{check.alert}](alerts.md#{check.alert.lower()})",
         check.severity,
-        check.summary.format(member="n2"),
         f"{check.raise_after(Thresholds.of(1.0)):g} s",
         f"`{check.name}`",
-        "override" if has_member else "silence",
     )
     return f"| {' | '.join(cells)} |\n"
 

@@ -13,6 +13,7 @@ from msgspec import Meta, Struct
 
 from raft_exporter.cli.flags import FLAGS
 from raft_exporter.cluster.thresholds import Policy
+from raft_exporter.config import addresses, alert_labels, names, urls
 from raft_exporter.config.durations import DURATION, format_duration
 from raft_exporter.config.schema import Config, TlsConfig
 from raft_exporter.config.strict_yaml import Notation, join_path, unwrap
@@ -27,27 +28,47 @@ KEYS: Final[Mapping[str, tuple[str, ...]]] = {name: (key,) for name, (key, _) in
 SHARED: Final[Mapping[type[Struct], str]] = {TlsConfig: "TLS"}
 """Groups of keys that several other groups contain. Each has one section."""
 
-_SHORT_VALUE: Final = 40
-"""Characters. A longer description of a value is not repeated in the next row."""
+_SHORT: Final = {
+    DURATION: "duration",
+    names.FILE_PATH: "file",
+    names.DIRECTORY_PATH: "directory",
+    names.NAME: "name",
+    names.SERVER_ID: "name",
+    names.FIELD_PATH: "field",
+    addresses.ADDRESS: "`host:port`",
+    addresses.LISTEN_ADDRESS: "`host:port` or `:port`",
+    addresses.SOCKET_PATH: "path",
+    addresses.HOST_NAME: "host name",
+    urls.NODE_URL: "URL, or `unix:///path`",
+    urls.API_URL: "URL",
+    urls.SIDECAR_URL: "URL without a path",
+    urls.SIDECAR_TEMPLATE: "URL without a path",
+    alert_labels.LINK: "URL",
+    alert_labels.TARGET_LABEL: "label name",
+    alert_labels.ALERT_LABEL: "`label=value`",
+}
+"""The words for the values that the introduction explains, by their description in an error."""
 
 _QUOTED: Final = re.compile(r"(?<!\w)'([^']+)'(?!\w)")
-_SCALARS: Final = {bool: "`true` or `false`", int: "a whole number", float: "a number", str: "a string"}
+_SCALARS: Final = {bool: "boolean", int: "integer", float: "number", str: "string"}
 
 
 def _heartbeat_timeouts() -> str:
     """Return the default HeartbeatTimeout of each system."""
-    names: dict[float, list[str]] = {}
+    systems: dict[float, list[str]] = {}
     for adapter in SYSTEMS.values():
-        names.setdefault(adapter.default_heartbeat_timeout, []).extend(adapter.names)
-    names.pop(Adapter.default_heartbeat_timeout, None)
-    exceptions = [f"{format_duration(each)} for {', '.join(sorted(names[each]))}" for each in sorted(names)]
+        systems.setdefault(adapter.default_heartbeat_timeout, []).extend(adapter.names)
+    systems.pop(Adapter.default_heartbeat_timeout, None)
+    exceptions = [
+        f"{format_duration(each)} for {', '.join(sorted(systems[each]))}" for each in sorted(systems)
+    ]
     return f"{', '.join(exceptions)}, and {format_duration(Adapter.default_heartbeat_timeout)} for others"
 
 
 _INTRODUCTION: Final = f"""\
 # Configuration
 
-`make generate` generates this page from `raft_exporter/config/schema.py`.
+`make generate` writes this reference from `raft_exporter/config/schema.py`.
 
 The sidecar needs no configuration file if the [flags of `run`](cli.md#run) are enough. Example of a file:
 
@@ -69,13 +90,14 @@ $ raft-exporter run --config raft-exporter.yml
 ```
 
 - All keys are optional. [every-key.yml](every-key.yml) has an example of each.
-- Unknown keys, invalid values and conflicting thresholds are errors. The sidecar prints one line per error
-  and exits with code 2.
+- Unknown keys, invalid values and conflicting thresholds are errors.
 - The file is YAML without anchors, aliases and tags. Put IPv6 addresses in quotes: `"[::1]:7000"`.
 - Flags and environment variables override the file. Commas or spaces separate the values of a repeatable flag
   in one text: `RAFT_EXPORTER_RUN_PEER=n2=10.0.0.2:7000,n3=10.0.0.3:7000`.
 - Relative paths are relative to the file. If a file exists only in the working directory, the sidecar uses
   that one. `~` is the home directory of the sidecar's user.
+- A name has 1 to 256 characters, without control characters. A URL has http or https, and no user. A field is
+  a path of keys and list positions, such as `raft.peers.0`.
 - Durations are written as `500ms`, `1s`, `1m30s`, `2h`, `30d` or `4w`.
 - **T** is the HeartbeatTimeout of the node, but at most 1s. If the node does not report its HeartbeatTimeout,
   it is {_heartbeat_timeouts()}.
@@ -127,21 +149,17 @@ def _section(name: str, cls: type[Struct]) -> str:
             "The thresholds of [the failure detector](development/architecture.md#how-a-state-is-detected).\n"
             "[Measurements](development/measurements.md#mistakes) has the results with the defaults."
         )
-    columns = ["| key | description | value | default | flag |", "|---|---|---|---|---|"]
+    columns = ["| key | description | value and default |", "|---|---|---|"]
     return "\n".join([*head, *columns, *_rows(name, cls)]) + "\n\n"
 
 
 def _rows(name: str, cls: type[Struct]) -> Iterator[str]:
     """Yield a row for each key of a group, and of the groups in it."""
-    previous = None
     for field in msgspec.structs.fields(cls):
         path = f"{name}.{field.encode_name}"
         key = field.encode_name if cls in SHARED else path
-        flags = ", ".join(f"`--{flag.replace('_', '-')}`" for flag, keys in KEYS.items() if path in keys)
-        value = _value(field, cls)
-        shown = "as above" if value == previous and len(value) > _SHORT_VALUE else value
-        previous = value
-        yield f"| `{key}` | {_description(field.type)} | {shown} | {_default(field)} | {flags} |"
+        value = "; ".join(filter(None, (_value(field, cls), _default(field))))
+        yield f"| `{key}` | {_description(field.type)} | {value} |"
         group, many = _group(field.type)
         if group is not None and group not in SHARED:
             yield from _rows(path + ("[]" if many else ""), group)
@@ -170,19 +188,19 @@ def as_code(text: str) -> str:
 def _value(field: msgspec.structs.FieldInfo, cls: type[Struct]) -> str:
     group, many = _group(field.type)
     if group is not None:
-        text = f"see [{SHARED[group]}](#{SHARED[group].lower()})" if group in SHARED else "see below"
-        return f"a list, {text}" if many else text
+        text = f"[{SHARED[group]}](#{SHARED[group].lower()})" if group in SHARED else "keys below"
+        return f"list: {text}" if many else text
     base, extras = unwrap(field.type)
     if many:
         base, extras = unwrap(typing.get_args(base)[0])
-    text = "a multiple of T" if cls is Policy else _kind(base, extras)
-    return ("a list, each " if many else "") + text + _bounds(unwrap(field.type)[1])
+    text = "multiple of T" if cls is Policy else _kind(base, extras)
+    return ("list: " if many else "") + text + _bounds(unwrap(field.type)[1])
 
 
 def _kind(base: Any, extras: list[object]) -> str:
     for extra in extras:
         if isinstance(extra, Notation):
-            return "a duration" if extra.expected == DURATION else as_code(extra.expected)
+            return _SHORT.get(extra.expected) or as_code(extra.expected)
     if typing.get_origin(base) is Literal:
         return ", ".join(f"`{word}`" for word in typing.get_args(base))
     return _SCALARS[base]
@@ -208,7 +226,7 @@ def _default(field: msgspec.structs.FieldInfo) -> str:
     value = field.default
     if value is msgspec.NODEFAULT:
         return "required"
-    if value is None or isinstance(value, Struct):
+    if value is None or isinstance(value, Struct) or value == ():
         return ""
     if isinstance(value, bool):
         return f"`{str(value).lower()}`"

@@ -1,4 +1,4 @@
-"""Writes docs/metrics.md from the definitions of the metrics."""
+"""Writes docs/metrics.md, or with --for-rules docs/development/rule-metrics.md."""
 
 from __future__ import annotations
 
@@ -130,41 +130,53 @@ def markdown() -> str:
         "",
         "## Reference",
         "",
-        "`make generate` generates this page from `raft_exporter/views/metrics.py`.",
+        "`make generate` writes this reference from `raft_exporter/views/metrics.py`.",
         "",
         "- The label `peer` is the server id of a member.",
         "- The series of a member end when it leaves the configuration.",
         "- An unknown value is NaN, not 0.",
         "- `/metrics?series=small` returns [fewer series](fleet.md#the-small-set).",
         "- Prometheus adds the labels `cluster`, `instance` and `job`.",
-        "- The last column lists the [systems](systems.md) on which a metric has a value. Requirements are",
+        "- The second table has the [systems](systems.md) on which a metric has a value. Requirements are",
         '  in brackets. "Go service" means a service with the observer. The certificate metric requires TLS.',
         "  For a described program, the fields of its description decide.",
         "- On other systems, or without the requirement, a gauge is NaN or has no series. **A counter or",
         "  histogram stays 0**, because earlier releases promise its series.",
         "",
-        *_table(metric for metric in metrics.METRICS if metric not in (*_FOR_RULES, *_FOR_EARLIER_RULES)),
-        "",
+        *_tables(metric for metric in metrics.METRICS if metric not in (*_FOR_RULES, *_FOR_EARLIER_RULES)),
         "## Process metrics",
         "",
-        "The standard metrics of Prometheus' Python client. `process_*` needs `/proc`.",
+        "These are the standard ones of Prometheus' Python client. `process_*` needs `/proc`.",
         "",
-        *_HEAD,
-        *(_row(metric.name, metric.kind, metric.labels, metric.help) for metric, _ in process_metrics()),
+        "| metric | type | labels |",
+        "|---|---|---|",
+        *(_row(metric) for metric, _ in process_metrics()),
         "",
         "## For the shipped rules",
         "",
-        "The [alert rules](development/rules.md) and dashboards read these. Yours do not need them.",
+        "Your own queries do not need [these metrics](development/rule-metrics.md).",
         "",
-        *_table(_FOR_RULES),
+        "### [For earlier releases](development/rule-metrics.md#for-earlier-releases)",
+    ]
+    return "\n".join(lines) + "\n"
+
+
+def for_rules() -> str:
+    """Return the content of docs/development/rule-metrics.md."""
+    lines = [
+        "# Metrics for the shipped rules",
         "",
+        "The [alert rules](rules.md) and dashboards read these. [Metrics](../metrics.md) has all others.",
+        "`make generate` writes this reference.",
+        "",
+        *_tables(_FOR_RULES),
         "## For earlier releases",
         "",
         "The rules and recorded series of earlier releases read these.",
         "",
-        *_table(_FOR_EARLIER_RULES),
+        *_tables(_FOR_EARLIER_RULES),
     ]
-    return "\n".join(lines) + "\n"
+    return "\n".join(lines)
 
 
 def systems_of(metric: str) -> str:
@@ -187,15 +199,26 @@ def systems_of(metric: str) -> str:
     )
 
 
-def _table(listed: Iterable[metrics.Metric]) -> Iterator[str]:
-    yield from _HEAD_WITH_SYSTEMS
+def _tables(listed: Iterable[metrics.Metric]) -> Iterator[str]:
+    """Yield a table of the metrics that all systems have, and one of the others."""
+    common, others = [], []
     for metric in listed:
-        yield f"{_row(metric.name, metric.kind, metric.labels, metric.help)} {systems_of(metric.name)} |"
+        row, systems = (
+            f"{_row(metric)} {metric.help.removesuffix(' NaN if unknown.')} |",
+            systems_of(metric.name),
+        )
+        if systems == "all":
+            common.append(row)
+        else:
+            others.append(f"{row} {systems} |")
+    yield from (*_HEAD, *common, "")
+    if others:
+        yield from ("These depend on the system:", "", *_HEAD_WITH_SYSTEMS, *others, "")
 
 
-def _row(name: str, kind: str, labels: Iterable[str], meaning: str) -> str:
-    return f"| `{name}` | {kind} | {', '.join(f'`{label}`' for label in labels)} | {meaning} |"
+def _row(metric: metrics.Metric) -> str:
+    return f"| `{metric.name}` | {metric.kind} | {', '.join(f'`{label}`' for label in metric.labels)} |"
 
 
 if __name__ == "__main__":
-    sys.stdout.write(markdown())
+    sys.stdout.write(for_rules() if sys.argv[1:] == ["--for-rules"] else markdown())

@@ -34,9 +34,8 @@ _S = TypeVar("_S", bound=Struct)
 def check_config(path: Path, *, syntax_only: bool) -> None:
     """Check a configuration file.
 
-    Also checks the files it refers to: the web configuration file, tokens, certificates and keys. If
-    such a file's directory does not exist, as on a build host, that is only a warning. Prints one line per
-    error. The exit code is 2 if there are errors.
+    Also checks the files it refers to. A missing directory, as on a build host, is only a warning. The exit
+    code is 2 if there are errors.
     """
     for warning in variables_without_effect(os.environ):
         _warn(warning)

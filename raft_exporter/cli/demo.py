@@ -55,8 +55,7 @@ def demo(
 ) -> None:
     """Run a demo cluster on this machine.
 
-    Starts three Raft nodes with their sidecars, and Prometheus and Alertmanager if they are installed.
-    Prints the address of a page on which you can inject faults, and watch what the sidecars report.
+    Starts three Raft nodes with sidecars, and prints a URL where you can inject faults.
     """
     if fault and check:
         raise click.UsageError("expected either --check or --fault")

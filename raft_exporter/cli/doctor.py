@@ -37,10 +37,8 @@ _RESULTS: Final[dict[bool | None, tuple[str, str]]] = {
 def doctor(sidecars: SidecarChoice, *, no_log: bool, unit: str | None) -> None:
     """Diagnose a running sidecar.
 
-    Shows first what to fix, then what you can add, then all other checks: the data sources, the token's
-    permissions, the members' Raft ports and sidecars, the network, the clocks and the database. The problems
-    of the cluster follow. If the server on this host is in trouble, the end of its log comes last. That needs
-    the right to read the journal. The exit code is 1 if a check fails.
+    Checks its sources, token, network, clocks and database, and shows what to fix. If this host's server is
+    in trouble, its log comes last. The exit code is 1 if a check fails.
     """
     client = sidecars.one()
     checkup = client.checkup()

@@ -32,9 +32,8 @@ _INTERVAL: Final = 0.25
 def health(sidecars: SidecarChoice, *, json: bool) -> None:
     """Show what is wrong with the cluster, and what to do.
 
-    The exit code is 0 if nothing is wrong, 1 for a warning, 2 for a critical problem, and 3 if that is
-    unknown: the sidecar can't tell, or does not answer. Nagios and similar systems use the same exit codes.
-    In the first 10 seconds of a sidecar, the command waits until it can tell.
+    The exit codes are those of Nagios: 0 ok, 1 warning, 2 critical, and 3 if the sidecar can't tell, or does
+    not answer. It waits out a sidecar's first 10 seconds if necessary.
     """
     client = sidecars.one()
     found = _settled(client)

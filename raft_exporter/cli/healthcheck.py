@@ -48,8 +48,7 @@ def _base_url(_: click.Context, __: click.Parameter, text: str) -> SplitResult:
 def healthcheck(url: SplitResult) -> None:
     """Check that a sidecar responds.
 
-    Use it as the health check of a container. The exit code is 0 if the sidecar responds within 2 seconds,
-    and 1 otherwise. To check that the sidecar has data, request /-/ready.
+    For containers. The exit code is 0 if it responds within 2 seconds, and 1 otherwise.
     """
     shown = url._replace(path=url.path.rstrip("/") + _PATH).geturl()
     failed = f"{sidecar_at(url.geturl())} is not healthy"

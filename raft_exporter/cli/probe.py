@@ -56,9 +56,8 @@ def probe(
 ) -> None:
     """Query the Raft port of a node.
 
-    Shows the id, term and last log index of the node at ADDRESS (HOST:PORT), without a sidecar. The command
-    sends one AppendEntries request of term 0, which does not change the node. Vault and OpenBao only answer
-    members of the cluster. For them, the command only shows whether the node runs and is unsealed.
+    Shows the id, term and last log index at ADDRESS (HOST:PORT). It needs no sidecar, and changes nothing.
+    For Vault and OpenBao, it only shows whether the node runs unsealed.
     """
     host, number = configuration.parse_address(address)
     port = port or usual_port(number)

@@ -100,8 +100,7 @@ def rehearse(
 ) -> None:
     """Test other thresholds with recent evidence.
 
-    The sidecar keeps the evidence of the last 15 minutes in memory. The command replays it with the recorded
-    and with the changed thresholds, and shows both results side by side.
+    Replays the last 15 minutes with the recorded and the changed thresholds, side by side.
     """
     stored = StoredEvidence(store) if store is not None and file is None and has_evidence(store) else None
     records: Callable[[], Iterator[Record]]

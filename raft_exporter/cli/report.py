@@ -45,11 +45,8 @@ class _Bundle(Struct, frozen=True):
 def report(file: Path, seconds: float, *, all_events: bool) -> None:
     """Write the timeline of an incident as Markdown.
 
-    FILE is a bundle. The report begins with the time in which writes were blocked, the time in which that is
-    unknown, and each incident with its cause. It then lists what to do, all problems, and a timeline.
-
-    Limits: the files events.json, cluster.json and writes.json can have 64 MiB each and 256 MiB together. The
-    whole bundle can have 10,000 files and 4 GiB after unpacking.
+    FILE is a bundle, with at most 10,000 files and 4 GiB after unpacking. Its events.json, cluster.json and
+    writes.json can have 64 MiB each, and 256 MiB together.
     """
     try:
         bundle = _load(file)

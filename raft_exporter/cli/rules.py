@@ -29,7 +29,7 @@ _KUBERNETES_FILE: Final = "raft-exporter.prometheusrule.yml"
 _GROUPS: Final = re.compile(r"^groups:\n", re.MULTILINE)
 
 
-@click.command(epilog="Example: raft-exporter rules --to /etc/prometheus/raft")
+@click.command(epilog="Example: raft-exporter rules --alerts-only --to /etc/prometheus/raft")
 @click.option(
     "--to",
     type=click.Path(path_type=Path),
@@ -99,7 +99,7 @@ def rules(
 ) -> None:
     """Write the Prometheus alert and recording rules.
 
-    See docs/alerts.md.
+    See docs/alerting.md.
     """
     check_format(format_, namespace, label)
     site, alerts_only = Site(**options), alerts_only or target == "managed"

@@ -71,10 +71,9 @@ def setup(
 ) -> None:
     """Set up this host's sidecars for Vault, OpenBao, Consul or Nomad.
 
-    Run it as root. On the first host, use a shell in which the system's own command works with an
-    administrator's token. It creates a read-only policy and a token after asking, writes the secrets and the
-    configuration, starts the unit, and runs doctor. You can run it again: it writes what is missing, and
-    keeps each existing file unless you add --replace.
+    Run it as root. On the first host, the system's own command must work with an administrator's token. It
+    asks before it creates a read-only policy and a token. A second run keeps existing files, unless you add
+    --replace.
     """
     if join and cluster:
         raise click.UsageError("expected --cluster or --join: the join file has the name")

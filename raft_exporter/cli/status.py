@@ -44,8 +44,8 @@ _BLOCKED_SIGNALS: Final = {signal.SIGWINCH, *_STOP_SIGNALS}
 def status(client: SidecarClient, *, details: bool, watch: bool, interval: float, as_json: bool) -> None:
     """Show the state of the cluster.
 
-    Shows how many voters can fail before the cluster loses its quorum, what is wrong, and each member, as one
-    sidecar sees it. lag: log entries that the member does not have yet.
+    Shows the failure tolerance, the problems and the members, as one sidecar sees them. lag: log entries that
+    a member lacks.
     """
     if watch and as_json:
         raise click.UsageError("expected either --watch or --json")

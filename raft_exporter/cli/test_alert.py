@@ -73,11 +73,9 @@ def test_alert(
 ) -> None:
     """Test alert delivery end to end.
 
-    Follows a test alert from the sidecar through Prometheus and Alertmanager to the receiver, and prints each
-    stage that it reaches, or where it is stuck. Then checks that Prometheus scrapes all sidecars of this
-    cluster, with labels that no other cluster has. Warns if Alertmanager's configuration can delay a page, or
-    send several notifications for one incident. The alert is critical, so it goes to your pager. Requires
-    access to the sidecar's Unix socket, or RAFT_EXPORTER_TOKEN in the environment.
+    Sends a critical alert through Prometheus and Alertmanager to your pager, and shows where it gets stuck.
+    Also checks the targets, routes and inhibit rules. Requires the sidecar's Unix socket, or
+    RAFT_EXPORTER_TOKEN.
     """
     monitoring, journey = Prometheus(prometheus), _Journey(patience)
     is_early = monitoring.has_earlier_test()

@@ -219,7 +219,7 @@ class ApiConfig(Struct, frozen=True):
     ] = LoginConfig()
     interval: Annotated[
         Interval | None,
-        Meta(description="Time between two requests. Default and maximum: T (HeartbeatTimeout, at most 1s)."),
+        Meta(description="Time between two requests. Default and maximum: T."),
     ] = None
     timeout: Annotated[
         Interval | None,
@@ -434,7 +434,7 @@ class ReportsConfig(Struct, frozen=True):
         Interval | None,
         Meta(
             description="Time between two requests to a sidecar. Default: half of T, and 1.5 T while all "
-            "members are online. Maximum: T (HeartbeatTimeout, at most 1s)."
+            "members are online. Maximum: T."
         ),
     ] = None
     timeout: Annotated[

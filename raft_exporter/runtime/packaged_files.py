@@ -22,10 +22,10 @@ PROVISIONING_FILES: Final = ("datasources/raft.yml", "dashboards/raft.yml")
 
 RUNBOOK_PAGE: Final = "alerts.md"
 MANUAL_PAGES: Final = (
-    *(RUNBOOK_PAGE, "configuration.md", "dashboards.md", "fleet.md", "glossary.md", "installation.md"),
-    *("operations.md", "systems.md"),
+    *(RUNBOOK_PAGE, "alerting.md", "configuration.md", "dashboards.md", "fleet.md", "glossary.md"),
+    *("installation.md", "operations.md", "systems.md"),
 )
-"""The runbook, and the pages of the docs that it links to."""
+"""The runbook, the pages of the docs that it links to, and some that those link to."""
 
 
 def rule_texts(*, earlier: bool = False) -> dict[str, str]:

@@ -64,7 +64,9 @@ def runbook_page(markdown: str) -> str:
     parser = MarkdownIt("commonmark", {"html": False}).enable("table")
     tokens = parser.parse(markdown)
     headings = [
-        (heading, text.content) for heading, text in pairwise(tokens) if heading.type == "heading_open"
+        (heading, "".join(each.content for each in text.children or ()))
+        for heading, text in pairwise(tokens)
+        if heading.type == "heading_open"
     ]
     for heading, text in headings:
         heading.attrSet("id", re.sub(r"[^\w\- ]", "", text.lower()).replace(" ", "-"))

@@ -73,5 +73,5 @@ def test_the_table_of_systems_is_complete(adapter):
     lines = PAGE.partition("## Tokens and telemetry")[2].splitlines()
     (row,) = [line for line in lines if line.startswith(f"| {', '.join(adapter.names)} |")]
     cells = [cell.strip() for cell in row.strip("|").split("|")]
-    assert len(cells) == 5
+    assert len(cells) == 3
     assert all(cells)

@@ -70,15 +70,17 @@ def test_the_pod_stops_after_a_minute_if_no_sidecar_answers(hook):
     assert hook("http://127.0.0.1:1") == 60
 
 
-def test_the_sidecar_runs_until_the_restart_is_safe_and_mutes_the_alerts(clock):
-    program, *arguments = containers()["raft-exporter"]["lifecycle"]["preStop"]["exec"]["command"]
+def test_the_sidecar_runs_until_the_restart_is_safe(clock):
+    *_, script = containers()["raft-exporter"]["lifecycle"]["preStop"]["exec"]["command"]
+    (program, *arguments), (_, seconds) = map(str.split, script.split(";"))
+    assert int(seconds) > 2, "the other hook can need so long for its next request"
     sidecar = Busy(cluster(member("n1"), member("n2")))
     sidecar.refusals = 20
     with sidecar:
         options = ["--url", sidecar.url]
         result = CliRunner().invoke(main, [*arguments, *options], env={"RAFT_EXPORTER_TOKEN": TOKEN})
     assert (program, result.exit_code) == ("raft-exporter", 0)
-    assert clock.now == 100.0 + 18 * 0.5 + 2.0
+    assert clock.now == 100.0 + 20 * 0.5 + 2.0
 
 
 KUBECTL = """

@@ -1,4 +1,4 @@
-"""docs/alerts.md: every alert has a section, and its commands, queries and tables are correct."""
+"""The runbook and Alerting: every alert has a section, and its commands, queries and tables are correct."""
 
 import re
 import shlex
@@ -18,13 +18,12 @@ from tests.rules import rulebook
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 RUNBOOK = (REPOSITORY / "docs" / "alerts.md").read_text()
+ALERTING = (REPOSITORY / "docs" / "alerting.md").read_text()
+BOTH = RUNBOOK + ALERTING
 PARTS = ["Meaning", "Impact", "Diagnosis", "Mitigation"]
-MAX_LINES = 15
+MAX_LINES, MAX_WORDS = 12, 150
 ALERTS = {name: rule.source for name, rule in rulebook.ALERTS.items()}
 CHECKS_FIRST = [check.alert for check in CHECKS]
-MUTED = {check.alert for check in CHECKS if check.subject is not Subject.CLUSTER}
-MUTED |= {"RaftQuorumAtRisk", "RaftVotersMissing", "RaftExporterDown"}
-"""Alerts that an override of the member mutes."""
 
 
 def sections(page):
@@ -37,12 +36,12 @@ def alert_sections():
 
 
 def blocks(language):
-    found = re.findall(rf"^( *)```{language}\n(.*?)^\1```$", RUNBOOK, re.MULTILINE | re.DOTALL)
+    found = re.findall(rf"^( *)```{language}\n(.*?)^\1```$", BOTH, re.MULTILINE | re.DOTALL)
     return [line.strip() for _, block in found for line in block.splitlines() if line.strip()]
 
 
 def inline_code():
-    return re.findall(r"`([^`\n]+)`", RUNBOOK)
+    return re.findall(r"`([^`\n]+)`", BOTH)
 
 
 def commands():
@@ -71,26 +70,31 @@ def test_every_section_has_four_parts_and_fits_on_a_screen(name):
     text = alert_sections()[name]
     assert re.findall(r"^\*\*(\w+):\*\* \S", text, re.MULTILINE) == PARTS
     assert len([line for line in text.splitlines() if line.strip()]) <= MAX_LINES
+    assert len(text.split()) <= MAX_WORDS
+
+
+def test_the_runbook_begins_with_an_alert():
+    assert next(iter(sections(RUNBOOK))) in ALERTS
 
 
 def test_the_generated_rows_of_the_checks_are_up_to_date():
-    assert alerts_table.ROWS.findall(RUNBOOK) == [alerts_table.rows()]
+    assert alerts_table.ROWS.findall(ALERTING) == [alerts_table.rows()]
 
 
 def test_the_list_of_alerts_has_every_alert_with_its_severity():
-    listed = {name: cells[0] for name, cells in alert_rows(RUNBOOK).items()}
+    listed = {name: cells[0] for name, cells in alert_rows(ALERTING).items()}
     assert listed == {name: alert["labels"]["severity"] for name, alert in ALERTS.items()}
 
 
-def test_the_list_of_alerts_names_an_override_exactly_where_it_mutes_the_alert():
-    listed = {name: cells[4] for name, cells in alert_rows(RUNBOOK).items()}
-    assert set(listed.values()) == {"override", "silence"}
-    assert {name for name, way in listed.items() if way == "override"} == MUTED
+def test_alerting_names_the_other_alerts_that_an_override_mutes():
+    sentence = ALERTING.partition("An override mutes the checks about its member")[2].partition(".")[0]
+    muted = {check.alert for check in CHECKS if check.subject is Subject.CLUSTER and check.caused_by_restart}
+    assert set(re.findall(r"Raft\w+", sentence)) == muted | {"RaftExporterDown"}
 
 
 def test_the_list_of_alerts_has_the_delay_and_the_name_of_each_check():
-    thresholds, rows = Thresholds.of(1.0), alert_rows(RUNBOOK)
-    listed = {check.alert: rows[check.alert][2:4] for check in CHECKS}
+    thresholds, rows = Thresholds.of(1.0), alert_rows(ALERTING)
+    listed = {check.alert: rows[check.alert][1:] for check in CHECKS}
     assert listed == {
         check.alert: [f"{check.raise_after(thresholds):g} s", f"`{check.name}`"] for check in CHECKS
     }
@@ -130,7 +134,7 @@ def test_every_query_can_be_parsed(query):
 def test_every_metric_and_every_recorded_series_that_is_named_exists():
     scraped = {metric.name for metric in METRICS}
     scraped |= {f"{metric.name}_bucket" for metric in METRICS if metric.kind is MetricType.HISTOGRAM}
-    named = set(re.findall(r"(?<![\w/])(?:\w+:)?raft_\w+(?::\w+)?", RUNBOOK)) - {
+    named = set(re.findall(r"(?<![\w/])(?:\w+:)?raft_\w+(?::\w+)?", BOTH)) - {
         "raft_multiplier",
         "raft_trailing_logs",
         "raft_cluster",

@@ -146,7 +146,7 @@ def surface(root: Path, main: click.Command, *, undocumented: bool = False) -> s
     context = click.Context(main, info_name="raft-exporter", auto_envvar_prefix="RAFT_EXPORTER")
     return {
         *commands(context, undocumented=undocumented),
-        *metrics((root / "docs/metrics.md").read_text()),
+        *metrics("".join(path.read_text() for path in (root / "docs").rglob("*metrics.md"))),
         *rules([path.read_text() for path in (root / "rules").rglob("*.yml")]),
         *api(json.loads((root / "raft_exporter/web/static/openapi.json").read_text())),
     }

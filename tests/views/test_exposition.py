@@ -17,7 +17,7 @@ import pytest
 from prometheus_client.openmetrics.parser import text_string_to_metric_families as parse_openmetrics
 from prometheus_client.parser import text_string_to_metric_families
 
-from generators.reference.metrics import markdown
+from generators.reference.metrics import for_rules, markdown
 from raft_exporter.cluster.evidence import (
     Configuration,
     Evidence,
@@ -164,6 +164,7 @@ def exposition(table: ClusterState) -> Exposition:
 
 def test_the_documentation_is_up_to_date() -> None:
     assert (DOCS / "metrics.md").read_text() == markdown(), "run `make generate`"
+    assert (DOCS / "development/rule-metrics.md").read_text() == for_rules(), "run `make generate`"
 
 
 def test_the_documented_command_writes_the_documentation() -> None:

@@ -27,7 +27,7 @@ def test_links_lead_to_served_pages_and_never_to_a_copy_of_the_repository():
 
 def test_each_page_of_the_manual_that_the_runbook_links_to_is_served_with_its_anchors():
     links = set(re.findall(r"\]\((\w+\.md)#?([\w-]*)\)", manual_text(RUNBOOK_PAGE)))
-    assert {name for name, _ in links} == set(MANUAL_PAGES) - {RUNBOOK_PAGE}
+    assert {name for name, _ in links} <= set(MANUAL_PAGES)
     for name, anchor in links:
         assert f' id="{anchor}' in runbook_page(manual_text(name))
 
@@ -46,3 +46,8 @@ def test_a_table_is_aligned_without_inline_styles():
 
 def test_html_in_the_text_stays_text():
     assert "&lt;script&gt;" in runbook_page("# <script>alert(1)</script>")
+
+
+def test_the_anchor_of_a_section_that_has_moved_leads_to_its_new_place():
+    page = runbook_page(manual_text(RUNBOOK_PAGE))
+    assert '<h4 id="load-the-rules"><a href="alerting.html#load-the-rules">' in page
