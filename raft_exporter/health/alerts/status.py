@@ -17,7 +17,7 @@ from raft_exporter.health.checks.leader import ALL_SEALED, WRITES_UNKNOWN
 from raft_exporter.health.checks.members import VOTERS_MISSING
 from raft_exporter.health.checks.node import KNOWS_REMOVAL, NODE_ISOLATED, STATE_UNKNOWN, TEST_ALERT
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.inputs.templates import TemplateContext
+from raft_exporter.health.inputs.templates import TemplateContext, for_system
 from raft_exporter.health.maintenance import all_overrides
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict
@@ -85,7 +85,8 @@ def status_of(
         word = UNKNOWN if doubt else OK
     planned = {override.peer for override in all_overrides(state, now) if override.until_online}
     effect = effect_of(verdict, notices, planned, doubts_writes=bool(about_writes), has_doubt=bool(doubt))
-    return HealthStatus(word, doubt or Doubt(), effect)
+    text, check = doubt or Doubt()
+    return HealthStatus(word, Doubt(for_system(text, sidecar.instance), check), effect)
 
 
 def _severities(sidecar: SidecarStatus, notices: Notices) -> set[Severity]:

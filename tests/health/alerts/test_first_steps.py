@@ -9,7 +9,7 @@ from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.views.problem_labels import LENGTH
-from tests.cluster.story import examples, names_all, unanswered
+from tests.cluster.story import Story, examples, names_all, probe, unanswered, unreachable
 from tests.health.alerts.test_notifications import KEYS, PROFILES
 from tests.health.sidecars import Sidecars
 
@@ -146,3 +146,10 @@ def test_the_sidecar_of_a_hung_leader_learns_of_the_failover_from_the_others():
     text = page(sidecars.run(25))
     assert "n1 is hung." in text
     assert "kill -9" not in text
+
+
+def test_the_commands_in_a_doubt_select_the_system_of_the_instance():
+    story = Story()
+    story.sidecar = SidecarStatus(instance="nomad")
+    story.run(60, probe("n1"), unreachable("n2"), unreachable("n3"))
+    assert "raft-exporter recovery-plan --system nomad" in story.verdict().unknown
