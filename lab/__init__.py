@@ -6,6 +6,7 @@
 | start Vault, OpenBao, Consul, Nomad or rqlite | ``servers.cluster`` |
 | start nodes of the demo, which need only milliseconds | ``raftnodes.cluster`` |
 | run the package and servers under a real systemd | ``machines`` |
+| get the scrape job and the rules of Getting started | ``guide`` |
 | cause a fault | ``faults`` |
 | write through each server | ``writer`` |
 | receive notifications | ``monitoring.Alerting`` |

@@ -39,8 +39,8 @@ _SHORT: Final = {
     addresses.LISTEN_ADDRESS: "`host:port` or `:port`",
     addresses.SOCKET_PATH: "path",
     addresses.HOST_NAME: "host name",
-    urls.NODE_URL: "URL, or `unix:///path`",
-    urls.API_URL: "URL",
+    urls.API_URL: "URL, or `unix:///path`",
+    urls.NODE_URL: "URL",
     urls.SIDECAR_URL: "URL without a path",
     urls.SIDECAR_TEMPLATE: "URL without a path",
     alert_labels.LINK: "URL",
@@ -149,7 +149,7 @@ def _section(name: str, cls: type[Struct]) -> str:
             "The thresholds of [the failure detector](development/architecture.md#how-a-state-is-detected).\n"
             "[Measurements](development/measurements.md#mistakes) has the results with the defaults."
         )
-    columns = ["| key | description | value and default |", "|---|---|---|"]
+    columns = ["| key | description | value |", "|---|---|---|"]
     return "\n".join([*head, *columns, *_rows(name, cls)]) + "\n\n"
 
 
@@ -229,12 +229,12 @@ def _default(field: msgspec.structs.FieldInfo) -> str:
     if value is None or isinstance(value, Struct) or value == ():
         return ""
     if isinstance(value, bool):
-        return f"`{str(value).lower()}`"
+        return f"default `{str(value).lower()}`"
     if isinstance(value, tuple):
-        return f"`[{', '.join(msgspec.json.encode(each).decode() for each in value)}]`"
+        return f"default `[{', '.join(msgspec.json.encode(each).decode() for each in value)}]`"
     if isinstance(value, float) and any(isinstance(extra, Notation) for extra in unwrap(field.type)[1]):
-        return f"`{format_duration(value)}`"
-    return f"`{value:.15g}`" if isinstance(value, int | float) else f"`{value}`"
+        return f"default `{format_duration(value)}`"
+    return f"default `{value:.15g}`" if isinstance(value, int | float) else f"default `{value}`"
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""The commands of Kubernetes, Operations and Alerting, run from the text of these pages.
+"""The commands of Kubernetes, Operations, Alerting and Installation, run from the text of these pages.
 
 The lab has no Kubernetes. So Helm only renders, and ``kubectl exec`` runs its command beside a real sidecar.
 """
@@ -15,6 +15,7 @@ import requests
 import yaml
 
 from lab.guide import GUIDE
+from lab.machines import booted
 from lab.monitoring import Alerting
 from lab.programs import find
 from lab.servers.cluster import Cluster
@@ -156,3 +157,18 @@ def test_the_commands_for_a_maintenance_that_ends_in_an_incident(sh, cluster, tm
     assert "peers.json" in sh(block("operations", "recovery-plan"))
     assert "offline" in sh(block("operations", "incident.md"))
     assert "quorum is lost" in (tmp_path / "incident.md").read_text()
+
+
+def test_the_archive_is_installed_reloaded_and_removed(namespaces, tmp_path):
+    with booted(1, tmp_path) as (machine,):
+        machine.run("dpkg-deb --extract raft-exporter_*.deb files; cp -a files/opt /")
+        machine.run(block("installation", "systemd-sysusers"))
+        machine.run("echo 'node: {id: n1}' > /etc/raft-exporter/raft-exporter.yml")
+        machine.run("systemctl enable --now raft-exporter; raft-exporter healthcheck")
+        pid = machine.run("systemctl show --property MainPID --value raft-exporter").strip()
+        assert "restart" in machine.run(block("installation", "kill -HUP").replace("PID", pid))
+        machine.run(block("operations", "rm -r /opt"))
+        left = machine.sh(
+            f"ls -d /proc/{pid} /{{opt,usr/local/bin,etc/systemd/system{{,/*}}}}/raft-exporter*"
+        )
+        assert left.stdout == ""

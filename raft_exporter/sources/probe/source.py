@@ -11,7 +11,6 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Outcome, ProbeResult
-from raft_exporter.cluster.reports import MAX_REPORTERS
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.config import Config
 from raft_exporter.config.addresses import parse_address
@@ -157,7 +156,7 @@ class ProbeSource:
 
     def _timing(self) -> Timing:
         probe, unit = self._config.probe, self._state.thresholds.unit
-        if probe.interval is None and len(self._state.members) > MAX_REPORTERS + 1:
+        if probe.interval is None and self._state.is_large:
             return Timing.of(unit, unit, probe.timeout or unit / 2)  # each sidecar probes all members
         return Timing.of(unit, probe.interval, probe.timeout)
 
