@@ -449,7 +449,7 @@ class Sidecar:
             measured_writes=lambda: self._writes.measured,
             mutes=self._mutes,
             save=self._store.save,
-            report=ReportBatches(self._report, self._others.report_gap).next,
+            report=ReportBatches(self._report, lambda: self._others.report_gap).next,
             sealed=lambda: self.state.is_own_node_sealed(self._now()),
             introduce=lambda header: self._introductions.take(header, self._now()),
             evidence=self._evidence.export,

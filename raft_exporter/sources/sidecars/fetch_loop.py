@@ -45,6 +45,13 @@ class FetchTiming(Struct, frozen=True):
             connect=min(max(limit / 4, 0.25), limit),
         )
 
+    def report_gap(self, *, calm: bool) -> float:
+        """Return how long a request may wait for its report: T/5, or T/10 between the rare ``calm`` requests.
+
+        The report that the other sidecar has must stay valid meanwhile.
+        """
+        return min(self.interval * (0.2 if calm else 0.4), self.timeout / 4)
+
 
 class FetchLoop(ABC):
     """Fetches the report of the sidecar of ``peer`` again and again. The subclasses define the request."""

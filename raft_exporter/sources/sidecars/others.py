@@ -36,9 +36,6 @@ SOURCE: Final = "report"
 
 REASONS: Final = ("not_a_member", "another_cluster", *REJECTIONS)
 
-_MAX_GAP: Final = 0.1
-"""In seconds. A sidecar that asks can have a shorter HeartbeatTimeout than this one."""
-
 
 class _Target(Struct, frozen=True):
     """The address and credentials of a member's sidecar. A new target needs a new fetcher."""
@@ -78,6 +75,8 @@ class OtherSidecars:
         self._session: aiohttp.ClientSession | None = None
         self._fetchers = PerMember(self._fetcher)
         self._updated_at = state.started_at
+        self.report_gap = 0.0
+        """The least seconds between two own reports."""
         self.clocks: dict[str, float] = {}
         """The seconds by which the clock of each member's sidecar is ahead of the clock of this one."""
         for reason in REASONS:
@@ -90,6 +89,8 @@ class OtherSidecars:
     def update(self, now: float) -> None:
         """Start and stop fetchers, so that there is one for each member whose sidecar has a known address."""
         self._updated_at = now
+        timing, calm = self._timing(), self._config.interval is None and self._state.all_answer(now)
+        self.report_gap = timing.report_gap(calm=calm) if self._state.is_large else 0.0
         if not self._config.enabled:
             self._fetchers.assign({})
             return
@@ -103,7 +104,6 @@ class OtherSidecars:
         self._fetchers.assign(
             {peer: _Target(places[peer], self.trust.at(places[peer].url)) for peer in chosen}
         )
-        timing, calm = self._timing(), self._config.interval is None and self._state.all_answer(now)
         for fetcher in self._fetchers.workers():
             fetcher.timing, fetcher.calm = timing, calm
 
@@ -117,13 +117,6 @@ class OtherSidecars:
             report, muted = replace(report, muted=tuple(muted)), []
         shared = [each.as_sent(wall) for each in overrides]
         return encode(report, shared, token, self._state.node, muted)
-
-    def report_gap(self) -> float:
-        """Return the least seconds between two own reports. A request can wait that long."""
-        if not self._state.is_large:
-            return 0.0
-        timing = self._timing()
-        return min(timing.interval / 5, timing.timeout / 5, _MAX_GAP)
 
     def known(self) -> Mapping[str, bool]:
         """Return the members whose sidecar has a known address, and whether its reports are used."""

@@ -17,6 +17,7 @@ from raft_exporter.config.schema import TlsConfig
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.sources.sidecars.fetch_loop import FetchTiming
 from raft_exporter.sources.sidecars.others import OtherSidecars, choose_reporters
 from raft_exporter.sources.sidecars.proof import verify_request
 from raft_exporter.sources.sidecars.report import Message, encode
@@ -206,10 +207,17 @@ def test_a_cluster_of_nine_uses_all_reports():
 
 
 @pytest.mark.parametrize(
-    ("size", "limit", "gap"), [(9, None, 0.0), (10, None, 0.01), (256, None, 0.01), (10, 0.02, 0.004)]
+    ("size", "limit", "gap"), [(9, None, 0.0), (10, None, 0.02), (256, None, 0.02), (10, 0.02, 0.005)]
 )
 async def test_a_request_waits_only_in_a_large_cluster_and_well_within_its_timeout(n1, size, limit, gap):
     members = tuple(Server(f"n{each}", f"127.0.0.1:{7000 + each}") for each in range(1, size + 1))
     n1.table.take(Configuration(members, 8), 0.0)
     n1.apply(ReportsConfig(enabled=False, timeout=limit))
-    assert n1.peers.report_gap() == pytest.approx(gap)
+    assert n1.peers.report_gap == pytest.approx(gap)
+
+
+@pytest.mark.parametrize(("interval", "calm"), [(None, True), (None, False), (10.0, False)])
+def test_the_last_report_stays_valid_while_a_request_waits_and_travels(interval, calm):
+    timing, round_trip = FetchTiming.of(1.0, interval, None), 0.35
+    age = timing.interval * (3 if calm else 1) + timing.report_gap(calm=calm) + round_trip
+    assert age < Thresholds.of(1.0).suspect_after
