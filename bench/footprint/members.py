@@ -16,9 +16,21 @@ from typing import Final
 import aiohttp
 import msgpack
 from aiohttp import web
+from msgspec.structs import replace
 
+from raft_exporter.cluster.evidence import (
+    Assessment,
+    Configuration,
+    Report,
+    ReportedMember,
+    ReportedVoter,
+    Server,
+    Suffrage,
+)
+from raft_exporter.health.voters.standing import Absence, Standing
 from raft_exporter.sources.probe.wire import PROBE
 from raft_exporter.sources.sidecars.others import choose_reporters
+from raft_exporter.sources.sidecars.report import encode
 
 OWN: Final = "n1"
 _HOST: Final = "127.0.0.1"
@@ -26,8 +38,11 @@ _REPORT: Final = "/api/v1/report"
 _INTERVAL: Final = 0.5
 _CALM_INTERVAL: Final = 1.5
 """Seconds between two requests of a sidecar: while a member is down, and while all are online."""
-_ANSWERS: Final = {"silence_seconds": 0.2, "heartbeat_seconds": None, "raft_seconds": 0.2}
-_REFUSES: Final = {"silence_seconds": 60.0, "refusals": 60, "refused_for_seconds": 60.0}
+_ANSWERS: Final = ReportedMember(
+    "", silence=1 / 7, heartbeat=1 / 3, raft=1 / 7, host=1 / 7, port_answered=True
+)
+"""Real ages have as many digits."""
+_REFUSES: Final = ReportedMember("", silence=60.0, refusals=60, refused_for=60.0, port_answered=True)
 
 
 class Members:
@@ -82,7 +97,10 @@ class Members:
                 "node": {"id": OWN, "raft": self.raft[OWN]},
                 "web": {"listen": [listen]},
                 "observer": {"listen": []},
-                "peers": [self._server(peer) for peer in others],
+                "peers": [
+                    {"id": each.id, "address": each.address, "suffrage": each.suffrage}
+                    for each in map(self._server, others)
+                ],
                 "reports": {"sidecars": [{"id": peer, "url": self.sidecars[peer]} for peer in others]},
                 "store": {"path": store},
             }
@@ -110,9 +128,8 @@ class Members:
                         await answer.read()
                     self.answers += 1
 
-    def _server(self, peer: str) -> dict[str, str]:
-        suffrage = "voter" if peer in self.voters else "nonvoter"
-        return {"id": peer, "address": self.raft[peer], "suffrage": suffrage}
+    def _server(self, peer: str) -> Server:
+        return Server(peer, self.raft[peer], Suffrage.VOTER if peer in self.voters else Suffrage.NONVOTER)
 
     async def _answer(self, peer: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         answer = {
@@ -134,16 +151,23 @@ class Members:
         writer.close()
 
     def _report(self, peer: str) -> bytes:
+        """Return a report with all that a real one has about each member."""
         if peer not in self._bodies:
-            report = {
-                "version": 1,
-                "node": {"id": peer, "address": self.raft[peer], "role": "follower", "term": 2},
-                "members": [
-                    {"id": member, **(_REFUSES if member in self._down else _ANSWERS)} for member in self.ids
-                ],
-                "configuration": {"servers": [self._server(member) for member in self.ids]},
-            }
-            self._bodies[peer] = json.dumps(report).encode()
+            voters = (
+                ReportedVoter(each, Standing.LOST, Absence.FAILED)
+                if each in self._down
+                else ReportedVoter(each, Standing.COUNTS, takes_part=True)
+                for each in sorted(self.voters)
+            )
+            report = Report(
+                peer,
+                tuple(replace(_REFUSES if each in self._down else _ANSWERS, peer=each) for each in self.ids),
+                address=self.raft[peer],
+                configuration=Configuration(tuple(map(self._server, self.ids)), None),
+                host_names=tuple((each, f"host-{number}") for number, each in enumerate(self.ids)),
+                assessment=Assessment(voters=tuple(voters)),
+            )
+            self._bodies[peer] = encode(report)
         return self._bodies[peer]
 
     async def _serve_report(self, peer: str, stack: contextlib.AsyncExitStack) -> str:

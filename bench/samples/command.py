@@ -10,7 +10,7 @@ import tempfile
 import time
 from collections.abc import Iterable
 from pathlib import Path
-from typing import Final
+from typing import Final, cast
 
 import click
 import requests
@@ -21,6 +21,7 @@ from bench.shared.checkout import baseline_source
 from bench.shared.summary import finish, table
 from lab.guide import GUIDE, Guide
 from lab.servers.cluster import Cluster, on_own_hosts
+from lab.servers.sidecar import Sidecar
 from lab.servers.variants import VARIANTS
 from raft_exporter.cli.exit_codes import reported
 
@@ -42,7 +43,7 @@ def _of_sidecars(cluster: Cluster, guide: Guide) -> int:
     program = ["env", f"PYTHONPATH={guide.checkout}", sys.executable, "-P", "-m", "raft_exporter"]
     for member, sidecar in cluster.sidecars.items():
         sidecar.stop()
-        cluster.sidecars[member] = sidecar.with_program(program)
+        cluster.sidecars[member] = cast("Sidecar", sidecar).with_program(program)
         cluster.sidecars[member].start()
     time.sleep(_SETTLE)
     with requests.Session() as session:

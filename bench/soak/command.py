@@ -13,7 +13,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, closing, contextmanager
 from pathlib import Path
-from typing import Final
+from typing import Final, cast
 
 import click
 from msgspec.structs import replace
@@ -22,6 +22,7 @@ from bench.shared.summary import finish, table
 from bench.shared.usage import Usage, usage
 from lab.faults import frozen, isolated, killed
 from lab.servers.cluster import Cluster, on_own_hosts
+from lab.servers.sidecar import Sidecar
 from lab.servers.systems import SYSTEMS
 from lab.servers.variants import VARIANTS, chosen_variant
 from lab.timeline import Timeline
@@ -68,7 +69,7 @@ def _being_read(cluster: Cluster) -> Iterator[None]:
     def read() -> None:
         while not stopped.wait(_READ_SECONDS):
             for sidecar in cluster.sidecars.values():
-                sidecar.metrics()
+                cast("Sidecar", sidecar).metrics()
                 sidecar.view()
 
     thread = threading.Thread(target=read)

@@ -166,7 +166,7 @@ def test_the_archive_is_installed_reloaded_and_removed(namespaces, tmp_path):
         machine.run("echo 'node: {id: n1}' > /etc/raft-exporter/raft-exporter.yml")
         machine.run("systemctl enable --now raft-exporter; raft-exporter healthcheck")
         pid = machine.run("systemctl show --property MainPID --value raft-exporter").strip()
-        assert "restart" in machine.run(block("installation", "kill -HUP").replace("PID", pid))
+        assert machine.run(block("installation", "kill -HUP").replace("PID", pid)) == "ok\n"
         machine.run(block("operations", "rm -r /opt"))
         left = machine.sh(
             f"ls -d /proc/{pid} /{{opt,usr/local/bin,etc/systemd/system{{,/*}}}}/raft-exporter*"
