@@ -41,14 +41,15 @@ def _series(answers: Iterable[requests.Response]) -> int:
 
 def _of_sidecars(cluster: Cluster, guide: Guide) -> int:
     program = ["env", f"PYTHONPATH={guide.checkout}", sys.executable, "-P", "-m", "raft_exporter"]
-    for member, sidecar in cluster.sidecars.items():
+    sidecars = cast("dict[str, Sidecar]", cluster.sidecars)
+    for member, sidecar in sidecars.items():
         sidecar.stop()
-        cluster.sidecars[member] = cast("Sidecar", sidecar).with_program(program)
-        cluster.sidecars[member].start()
+        sidecars[member] = sidecar.with_program(program)
+        sidecars[member].start()
     time.sleep(_SETTLE)
     with requests.Session() as session:
         session.trust_env = False
-        urls = (f"{each.url}/metrics?series={guide.series}" for each in cluster.sidecars.values())
+        urls = (f"{each.url}/metrics?series={guide.series}" for each in sidecars.values())
         return _series(session.get(url, timeout=10) for url in urls)
 
 
