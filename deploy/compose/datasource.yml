@@ -7,5 +7,5 @@ datasources:
     isDefault: true
     jsonData:
       httpMethod: POST
-      # The scrape interval.
+      # At least the scrape interval.
       timeInterval: 15s

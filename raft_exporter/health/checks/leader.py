@@ -161,8 +161,8 @@ _AUDIT: Final = Cause(
 )
 _API_DOWN: Final = Cause(
     "api_down",
-    "On {member}, check the firewall rules for the API port, and the number of open files. If both look "
-    f"fine, restart the server {causes.IF_SAFE}.",
+    "On {member}, check for a hung disk, a firewall rule for the API port, and too many open files. If you "
+    f"can't repair it quickly, restart the server {causes.IF_SAFE}. A hung one needs kill -9.",
     "The API of the leader {member} is not responding.",
     blocks_writes=False,  # the other servers forward their writes to another port
     urgent=False,
