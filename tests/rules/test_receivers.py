@@ -92,10 +92,11 @@ def alertmanager(receiver, handler, tmp_path):
         monitoring = Monitoring(tmp_path, Watch({}, alertmanager=json.dumps(config)))
         monitoring.prometheus = None
 
-        def sent(alerts, title):
+        def sent(alerts, title, naming=""):
+            """A new group can be sent with only its first alert. Then wait for a text ``naming`` the last."""
             url = f"{monitoring.alertmanager_url}/api/v2/alerts"
             requests.post(url, json=alerts, timeout=PATIENCE).raise_for_status()
-            until(title, lambda: title in dict(messages), PATIENCE)
+            until(title, lambda: title in dict(messages) and naming in dict(messages)[title], PATIENCE)
             return dict(messages)[title]
 
         with monitoring:
@@ -168,7 +169,7 @@ def test_only_a_pager_that_renders_no_html_gets_angle_brackets(receiver, shown, 
     first, second = shown.format("n2"), shown.format("n3")
     with alertmanager(receiver, Pager, tmp_path) as sent:
         alerts = [offline("<b>n2</b>"), offline("<b>n3</b>", dashboard_url="http://<b>n3</b>")]
-        body = sent(alerts, f"a/vault: {first} is offline.")
+        body = sent(alerts, f"a/vault: {first} is offline.", naming="n3")
     assert body.splitlines() == [
         f"Start {first}.",
         f"a/vault: {second} is offline. Start {second}.",
