@@ -18,7 +18,7 @@ from bench.fleet.cluster import NODES, SyntheticCluster, only, series
 _ONE_IN: Final = 50
 """One of so many clusters has a dead member."""
 _TURN_SECONDS: Final = 5
-"""So often, the values change. The simulation must leave CPU time for the scrapes."""
+"""The interval at which the values change. The simulation must leave CPU time for the scrapes."""
 _MEMBER: Final = re.compile(r'(?<=")(?=n\d)')
 """The beginning of a label value that is the id or the name of a member."""
 

@@ -69,7 +69,7 @@ def _connection(commands: list[click.Context]) -> str:
 
 
 def _section(context: click.Context, common: Collection[str]) -> str:
-    """Of the ``common`` rows, a command has only the flags."""
+    """Return the section of a command. It lists only the flags of the ``common`` options."""
     command, rows = context.command, _rows(context)
     parts = [f"## `{_name(context)}`\n", _paragraph(command.help or "")]
     if isinstance(command, click.Group):
