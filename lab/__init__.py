@@ -13,5 +13,5 @@
 | ask what the example for Alertmanager inhibits | ``alertmanager_example`` |
 | get notifications without processes, with a driven clock | ``delivery`` |
 | judge what happened | ``judges`` |
-| get the files of a release | ``commits`` |
+| list the releases, and get their files | ``releases``, ``commits`` |
 """

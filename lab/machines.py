@@ -25,6 +25,7 @@ from msgspec.structs import replace
 from lab.commits import extract
 from lab.network import Network, inside
 from lab.programs import ENDS_WITH_PARENT, find
+from lab.releases import LAST_RELEASE
 from lab.servers.cluster import Cluster
 from lab.servers.systems import SYSTEMS
 from lab.servers.variants import VARIANTS
@@ -32,7 +33,6 @@ from lab.waiting import PATIENCE, require
 from raft_exporter.demo.cluster import Process, until
 
 ROOT = Path(__file__).parents[1]
-LAST_RELEASE = "c761314f"
 _PATH = "/usr/local/bin:/usr/bin:/usr/sbin"
 _PYTHON = {sys.base_prefix: "/srv/python", site.getsitepackages()[0]: "/srv/libraries", ROOT: "/srv/checkout"}
 """The unit hides /root, /home and /tmp, so the checkout and its Python get other paths."""

@@ -24,6 +24,7 @@ from lab.faults import killed, stalled_leader
 from lab.guide import Guide
 from lab.monitoring import WHOLE, Monitoring
 from lab.raftnodes.cluster import Cluster, Settings
+from lab.releases import LAST_RELEASE
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.monitoring import Watch
 from raft_exporter.demo.receiver import Receiver
@@ -127,7 +128,7 @@ def measure(baseline: Path, home: Path) -> dict[str, list[float]]:
 @click.command(help=__doc__)
 @click.option("--n", default=5, show_default=True, type=click.IntRange(1), help="Number of measurements.")
 @click.option(
-    "--baseline", default="c761314f", show_default=True, metavar="COMMIT", help="Version 0.5.0 or later."
+    "--baseline", default=LAST_RELEASE, show_default=True, metavar="COMMIT", help="Version 0.5.0 or later."
 )
 def main(n: int, baseline: str) -> None:
     """Run the benchmark and print the results."""

@@ -20,6 +20,7 @@ from prometheus_client.parser import text_string_to_metric_families
 from bench.shared.checkout import baseline_source
 from bench.shared.summary import finish, table
 from lab.guide import GUIDE, Guide
+from lab.releases import LAST_RELEASE
 from lab.servers.cluster import Cluster, on_own_hosts
 from lab.servers.sidecar import Sidecar
 from lab.servers.variants import VARIANTS
@@ -62,7 +63,9 @@ def _of_servers(cluster: Cluster) -> int:
 
 @click.command(help=__doc__)
 @click.option("--system", type=click.Choice(list(_PATHS)), default="vault", show_default=True)
-@click.option("--baseline", default="c761314f", show_default=True, metavar="COMMIT", help="The older commit.")
+@click.option(
+    "--baseline", default=LAST_RELEASE, show_default=True, metavar="COMMIT", help="The older commit."
+)
 @reported
 def main(system: str, baseline: str) -> None:
     """Run the benchmark."""

@@ -8,19 +8,22 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
+from lab.releases import commit_of
 from raft_exporter.runtime.errors import DemoError
 
 ROOT: Final = Path(__file__).resolve().parents[2]
 
 
 def baseline_source(commit: str, home: Path) -> Path:
-    """Extract and compile what the benchmarks of a commit need. Return its directory."""
+    """Extract and compile what the benchmarks of a commit or release need. Return its directory."""
     source = home / "baseline"
     if not source.exists():
         archive = str(home.absolute() / "baseline.tar")
         folders = ("raft_exporter", "bench", "rules", "grafana", "deploy", "docs")
         home.mkdir(parents=True, exist_ok=True)
-        output_of(["git", "archive", "--prefix=baseline/", "--output", archive, commit, *folders], ROOT)
+        output_of(
+            ["git", "archive", "--prefix=baseline/", "--output", archive, commit_of(commit), *folders], ROOT
+        )
         output_of(["tar", "-xf", archive], home)
         compileall.compile_dir(source, quiet=1)
     return source

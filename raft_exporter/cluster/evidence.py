@@ -274,7 +274,7 @@ class MainLoopWorked(Struct, frozen=True, tag=True):
 class TelemetryHeard(Struct, frozen=True, tag=True):
     """The node sent telemetry. It would have contained all heartbeats until then.
 
-    An observer's ``main_loop`` comes as a field: ``rehearse`` of 407e67b refuses records of a new type.
+    An observer's ``main_loop`` comes as a field: ``rehearse`` of 0.1.0 refuses records of a new type.
     """
 
     age: float = 0.0

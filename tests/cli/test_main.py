@@ -13,7 +13,7 @@ from raft_exporter.cli import main
 from tests.cli.commands import printed, run
 from tests.upgrade.releases import RECORDED
 
-REHEARSE = ("rehearse", "--file", RECORDED / "407e67b" / "evidence.gz")
+REHEARSE = ("rehearse", "--file", RECORDED / "0.1.0-2" / "evidence.gz")
 
 
 def test_version():

@@ -130,7 +130,7 @@ def test_the_documented_queries_read_existing_metrics(query):
 
 def test_a_comment_describes_each_released_series():
     text = (DOCS.parent / "rules" / "raft.rules.yml").read_text()
-    released = (Path(__file__).parents[1] / "upgrade/released/1e329783/surface.txt").read_text()
+    released = (Path(__file__).parents[1] / "upgrade/released/0.2.0/surface.txt").read_text()
     listed = re.findall(r"# Stable: .*\n(?: *#.*\n)* *- record: (\S+)", text)
     assert set(listed) == {each for each in RECORDS if f"series {each}\n" in released} - LABELS.keys()
 

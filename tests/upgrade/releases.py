@@ -1,6 +1,6 @@
-"""The releases that this version must stay compatible with.
+"""What each release in ``lab/releases.py`` promises.
 
-``python -m tests.upgrade.releases COMMIT`` records a release in the folder ``released``. It needs Go:
+``python -m tests.upgrade.releases VERSION`` records a release in the folder ``released``. It needs Go:
 ``observer.jsonl`` there has the first messages that its ``raftnode`` sends to ``-observer``.
 """
 
@@ -28,8 +28,6 @@ RECORDED: Final = Path(__file__).with_name("released")
 ANSWERS: Final = ("checkup", "cluster", "events", "health", "overrides")
 """The recorded answers of the API."""
 
-RELEASES: Final = sorted(path.name for path in RECORDED.iterdir())
-
 
 async def record_sidecar(package: Path, home: Path, to: Path) -> None:
     """Run a sidecar while n3 goes offline and the overrides of n3 and n4 change. Keep what it stores."""
@@ -47,11 +45,11 @@ async def record_sidecar(package: Path, home: Path, to: Path) -> None:
         shutil.copy(cluster.store("n1"), to / "state.db")
 
 
-def main(commit: str) -> None:
+def main(version: str) -> None:
     """Record a release."""
-    to = RECORDED / commit
+    to = RECORDED / version
     with TemporaryDirectory() as home, TemporaryDirectory() as state:
-        checkout = extract(commit, Path(home))
+        checkout = extract(version, Path(home))
         to.mkdir(exist_ok=True)
         names = subprocess.check_output([sys.executable, surface.__file__, checkout])
         (to / "surface.txt").write_bytes(names)

@@ -89,7 +89,7 @@ class Version:
         ports = dict(zip(WATCHED, free_ports(len(WATCHED)), strict=True))
         others = [f"--sidecars={node}=http://127.0.0.1:{port}" for node, port in ports.items()]
         others.append(f"--sidecars=n3=http://127.0.0.1:{free_ports(1)[0]}")
-        web = {} if package.name == "d4fa789" else {"web": {"socket": ""}}
+        web = {} if package.name == "0.1.0-1" else {"web": {"socket": ""}}
         (home / "c.yml").write_text(json.dumps(web | {"reports": {"enabled": reports}}))
         self.sidecars = {}
         for node, port in ports.items():
@@ -150,7 +150,7 @@ class Version:
         found = set()
         for command in _COMMANDS:
             words = [*command.split(), "--url", sidecars.url]
-            if self.package.name == "d4fa789" and words[0] == "rehearse":
+            if self.package.name == "0.1.0-1" and words[0] == "rehearse":
                 continue  # it reads only files
             code, output = self.run(*words)
             if self.run(words[0], "--help")[0] == 0 and (code != 2 or output):

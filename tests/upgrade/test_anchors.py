@@ -2,10 +2,13 @@
 
 import pytest
 
+from lab.releases import LAST_RELEASE
 from tests.test_docs import ROOT, anchors
 
 
-@pytest.mark.parametrize(("release", "pages"), [("c761314f", "*.md"), ("f4fbe21a", "alerts.md")])
+@pytest.mark.parametrize(
+    ("release", "pages"), [(LAST_RELEASE, "*.md"), ("0.5.0", "*.md"), ("0.4.0", "alerts.md")]
+)
 def test_each_anchor_still_exists(released, release, pages):
     old = list((released(release) / "docs").glob(pages))
     assert old

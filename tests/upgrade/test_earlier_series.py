@@ -38,7 +38,7 @@ def input_series(small):
 @pytest.mark.slow
 def test_each_series_has_the_released_values(released, tmp_path, small):
     promtool = find("promtool")
-    first = (released("d4fa789") / "rules/raft.rules.yml").read_text()
+    first = (released("0.1.0-1") / "rules/raft.rules.yml").read_text()
     renamed = re.sub(r"\b(?=(?:cluster|instance)\w*:raft_)", "old_", first).replace(
         "name: raft.", "name: old."
     )
@@ -79,5 +79,5 @@ def test_the_file_is_written_on_request_and_then_kept_up_to_date(tmp_path):
 
 
 def test_the_rules_of_the_first_release_are_not_replaced_without_their_series(released, tmp_path):
-    shutil.copy(released("d4fa789") / "rules/raft.rules.yml", tmp_path)
+    shutil.copy(released("0.1.0-1") / "rules/raft.rules.yml", tmp_path)
     assert EARLIER_RULE_FILE in printed("rules", "--to", tmp_path)

@@ -3,8 +3,8 @@
 import pytest
 
 from lab.programs import find
+from lab.releases import RELEASES
 from tests.observer.go_module import SERVICE, TAG, heartbeats, service_with
-from tests.upgrade.releases import RELEASES
 
 pytestmark = pytest.mark.parametrize("tags", ["", TAG])
 

@@ -6,8 +6,9 @@ import pytest
 from click.testing import CliRunner
 from requests_mock import ANY
 
+from lab.releases import RELEASES
 from raft_exporter.cli import main
-from tests.upgrade.releases import RECORDED, RELEASES
+from tests.upgrade.releases import RECORDED
 
 URL = "http://sidecar.example:19641"
 COMMANDS = {

@@ -4,9 +4,9 @@ from contextlib import asynccontextmanager
 
 import pytest
 
+from lab.releases import RELEASES
 from tests.upgrade.fake_cluster import LONG, MEMBERS, ONLINE, fake_cluster
 from tests.upgrade.raft_ports import PortState
-from tests.upgrade.releases import RELEASES
 from tests.upgrade.sidecars import ROOT, H
 
 pytestmark = pytest.mark.slow
@@ -31,7 +31,7 @@ async def mixed(cluster, old):
         yield n1, n2
 
 
-@pytest.mark.parametrize("old", ["407e67b"], indirect=True)
+@pytest.mark.parametrize("old", ["0.1.0-2"], indirect=True)
 async def test_both_versions_understand_the_reports_and_overrides_of_each_other(cluster, old):
     async with mixed(cluster, old) as (n1, n2):
         began = cluster.clock.now
@@ -153,10 +153,10 @@ async def test_after_a_downgrade_the_overrides_are_kept(cluster, old):
             await cluster.until_detected((n1, {}), (n2, {}), within=4 * H)
             kept = (await n1.events())[: len(events)] == events
     moved = list(cluster.home.glob("n1.db.*-*"))
-    assert (kept, len(moved)) == ((False, 1) if old.name == "d4fa789" else (True, 0))
+    assert (kept, len(moved)) == ((False, 1) if old.name == "0.1.0-1" else (True, 0))
 
 
-@pytest.mark.parametrize("old", ["407e67b"], indirect=True)
+@pytest.mark.parametrize("old", ["0.1.0-2"], indirect=True)
 async def test_a_secret_on_only_one_sidecar_blocks_only_the_reports(cluster, old):
     async with mixed(cluster, old) as (n1, n2):
         config = cluster.config("n2")

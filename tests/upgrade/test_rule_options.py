@@ -6,14 +6,15 @@ import sys
 import pytest
 import yaml
 
+from lab.releases import RELEASES
 from tests.cli.commands import printed
-from tests.upgrade.releases import RECORDED, RELEASES
+from tests.upgrade.releases import RECORDED
 
 pytestmark = pytest.mark.slow
 
 ADDED = {"team": "storage", "namespace": "monitoring", "cluster": "prod", "job": "sidecars"}
 WITH_OPTION = [name for name in RELEASES if "--alert-label" in (RECORDED / name / "surface.txt").read_text()]
-ONLY_OTHER_LABELS = "20d5cbbe"
+ONLY_OTHER_LABELS = "0.3.0"
 """This release refuses namespace, cluster and job."""
 
 

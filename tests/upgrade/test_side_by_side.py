@@ -8,10 +8,10 @@ import pytest
 import requests
 
 from lab.raftnodes.cluster import Settings
+from lab.releases import RELEASES
 from raft_exporter.demo.cluster import until
 from raft_exporter.runtime.errors import DemoError
 from tests.integration.scrape import PATIENCE
-from tests.upgrade.releases import RELEASES
 from tests.upgrade.side_by_side import WATCHED, Tee, Version, missing_series
 from tests.upgrade.sidecars import ROOT
 
@@ -61,7 +61,7 @@ def until_all(versions, *series):
     def exported(version):
         with suppress(requests.RequestException):
             found = version.series()
-            has_checks = version.package.name != "d4fa789"
+            has_checks = version.package.name != "0.1.0-1"
             return found >= {each for each in series if has_checks or "raft_health" not in each}
         return False
 
@@ -98,7 +98,7 @@ def raise_and_clear_a_check(versions, cluster):
     cluster.nodes["n3"].restart()
     until_all(versions, "n1 raft_health_check{check=peer_offline,peer=n3} 0", *all_online(cluster))
     # It has lost its log, and the leader waits for up to 10 s until it sends entries again.
-    for version in (each for each in versions if each.package.name != "d4fa789"):
+    for version in (each for each in versions if each.package.name != "0.1.0-1"):
         until("n3 has caught up", lambda v=version: v.run("health", "--url", v.url)[0] == 0, PATIENCE)
 
 
@@ -124,7 +124,7 @@ def test_a_program_for_a_release_works_with_this_version(released, home):
 
 
 REFUSED_BY_MISTAKE = {
-    "20d5cbbe": {("safe-to-restart n1", 0), ("maintenance start n2 --wait 1s", 0), ("health", 2)}
+    "0.3.0": {("safe-to-restart n1", 0), ("maintenance start n2 --wait 1s", 0), ("health", 2)}
 }
 """The exit codes of 0.2.0 that a later release did not keep without reports."""
 

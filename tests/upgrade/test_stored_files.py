@@ -11,6 +11,7 @@ import msgspec
 import pytest
 from click.testing import CliRunner
 
+from lab.releases import RELEASES
 from raft_exporter.cli import main
 from raft_exporter.cluster.evidence import (
     Configuration,
@@ -30,7 +31,7 @@ from raft_exporter.storage import database
 from raft_exporter.storage.events import evidence_ages
 from tests.sources.observer.test_source import hang_up, listening
 from tests.storage.test_store import replaced
-from tests.upgrade.releases import RECORDED, RELEASES
+from tests.upgrade.releases import RECORDED
 from tests.waiting import until
 
 MEMBERS = {"n1": "online", "n2": "online", "n3": "offline", "n4": "online"}
@@ -110,7 +111,7 @@ async def test_the_stream_of_a_released_observer_is_evidence(release, tmp_path):
 @pytest.fixture
 def first_database(tmp_path):
     """Return a database with evidence, after this version has used it."""
-    path = Path(shutil.copy(RECORDED / "d4fa789" / "state.db", tmp_path))
+    path = Path(shutil.copy(RECORDED / "0.1.0-1" / "state.db", tmp_path))
     database.write(path, database.load(path, 10)[0], StoreConfig())
     return path
 

@@ -3,11 +3,12 @@
 import pytest
 
 from lab.programs import find
+from lab.releases import RELEASES
 from raft_exporter import config
 from raft_exporter.cli import main
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
-from tests.upgrade.releases import RECORDED, RELEASES
+from tests.upgrade.releases import RECORDED
 from tests.upgrade.sidecars import ROOT
 from tests.upgrade.surface import go, surface
 
@@ -25,7 +26,7 @@ REPLACED = {
     "alert RaftSourceDown {job}",
     "alert RaftSourceDown {source}",
 }
-"""Names of d4fa789 that CHANGELOG.md replaces."""
+"""Names of 0.1.0-1 that CHANGELOG.md replaces."""
 
 ALWAYS_EMPTY = {
     f"alert {check.alert} {{{label}}}"
@@ -75,6 +76,6 @@ def test_released_configuration_keys_are_accepted(release):
 
 def test_the_runbook_leads_the_links_of_earlier_rules_to_each_alert():
     lines = (ROOT / "docs/runbook.md").read_text().splitlines()
-    alerts = {name.split()[1] for name in recorded("d4fa789", "alert")}
+    alerts = {name.split()[1] for name in recorded("0.1.0-1", "alert")}
     links = {f'- <a name="{name.lower()}"></a>[{name}](alerts.md#{name.lower()})' for name in alerts}
     assert links == {line for line in lines if line.startswith("- ")}

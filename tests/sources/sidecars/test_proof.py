@@ -151,7 +151,7 @@ WITH_MEMBER = (
     "Raft-Report nonce=000102030405060708090a0b0c0d0e0f, member=n%202, "
     "proof=dbdc2657417d945cf47b5932c44d08fbb4fade644a84a76df65dfbdc994c728b"
 )
-"""A request for the report of ``n 2`` by the version d4fa789. It also requires this form."""
+"""A request for the report of ``n 2`` by the version 0.1.0-1. It also requires this form."""
 
 
 def test_a_request_that_names_the_member_is_accepted():

@@ -1,0 +1,22 @@
+"""The releases that this version must stay compatible with. All other files name them by their version."""
+
+from typing import Final
+
+RELEASES: Final = {
+    "0.1.0-1": "d4fa789",
+    "0.1.0-2": "407e67b",
+    "0.1.0-3": "37eb3cf",
+    "0.2.0": "1e329783",
+    "0.3.0": "20d5cbbe",
+    "0.4.0": "f4fbe21a",
+    "0.5.0": "c761314f",
+    "0.6.0": "d671c190",
+}
+"""The commit or tag of each version, oldest first. The first three all call themselves 0.1.0."""
+
+FIRST_RELEASE, *_, LAST_RELEASE = RELEASES
+
+
+def commit_of(name: str) -> str:
+    """Return the commit of a released version. Any other name already is a commit."""
+    return RELEASES.get(name, name)
