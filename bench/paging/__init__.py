@@ -1,1 +1,0 @@
-"""The time from a fault until its notification."""

@@ -1,5 +1,0 @@
-"""``python -m bench.paging``."""
-
-from bench.paging.command import main
-
-main()
