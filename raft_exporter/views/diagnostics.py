@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from msgspec import Struct
 
 from raft_exporter.cluster.addresses import host_of
-from raft_exporter.cluster.evidence import Role, Sign
+from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.facts import probe_unanswered
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.member import Member, age
@@ -28,6 +28,7 @@ from raft_exporter.health.checks.needs import (
 )
 from raft_exporter.health.inputs.certificates import CertificateFile
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
+from raft_exporter.health.inputs.signs import MEANINGS
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.sources.node_api.adapter import NO_SETTING, OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of
@@ -38,12 +39,7 @@ from raft_exporter.views.wording import duration
 
 _MAX_LAG = 0.5
 """Seconds by which the event loop can be late without a warning."""
-_PROBE_SIGNS = {
-    Sign.UNRESOLVED: ("{host} does not resolve on this host", "check its DNS record, and the resolver"),
-    Sign.EXPIRED: ("its certificate has expired", "renew it before any server restarts"),
-    Sign.OTHER_CA: ("its certificate is from another CA", "compare it with probe.tls.ca_file"),
-    Sign.CERTIFICATE_LACKS_NAME: ("its certificate lacks a name", "compare it with probe.tls.server_name"),
-}
+_PROBE_SIGNS = {sign: row.at_raft_port for sign, row in MEANINGS.items() if row.at_raft_port}
 _MAX_PROBE_AGE = 5.0
 """Seconds."""
 
@@ -335,7 +331,7 @@ def _raft_port(
         return Check(name, True, f"last answer {duration(answer_age)} ago")
     if now - member.evidence.vouched_at < _MAX_PROBE_AGE:
         return Check(name, True, "open for members only; its own sidecar reports its state")
-    if member.probe_sign:
+    if member.probe_sign in _PROBE_SIGNS:
         text, hint = _PROBE_SIGNS[member.probe_sign]
         return Check(name, False, text.format(host=host_of(member.server.address)), hint)
     return _failed_port(name, member, around, thresholds)

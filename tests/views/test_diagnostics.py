@@ -16,6 +16,7 @@ from raft_exporter.cluster.evidence import (
     Role,
     Server,
     ServerOpinion,
+    Sign,
 )
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
@@ -378,3 +379,12 @@ def test_a_silent_port_on_this_host_suggests_a_new_address():
     found = checks(table("n1", "n2"))
     assert "this host still has the address n1" in found["Raft port of n1"].hint
     assert "its host is up" in found["Raft port of n2"].hint
+
+
+@pytest.mark.parametrize("sign", Sign)
+def test_a_probe_that_fails_with_any_sign_has_a_line_with_a_hint(sign):
+    state = table("n1", "n2")
+    state.take(ProbeResult("n2", ProbeKind.RAFT, Outcome.BAD_ANSWER, sign=sign), NOW - 0.5)
+    assert state.members["n2"].probe_sign is sign
+    port = checks(state)["Raft port of n2"]
+    assert (port.ok, bool(port.hint)) == (False, True)

@@ -10,6 +10,7 @@ from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.checks.check import Cause, CheckInput
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
+from raft_exporter.health.inputs.signs import MEANINGS
 from raft_exporter.health.voters import participation
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence
 
@@ -68,45 +69,14 @@ OTHER_CLUSTER: Final = Cause(
     "on another server. Take the side without your data out of the load balancer.",
     "A server of another cluster answers in place of {member}.",
 )
-EXPIRED: Final = Cause(
-    "expired",
-    "Renew and reload the certificates of all servers. A server that restarts before that can't reconnect.",
-    "{member} {has} an expired certificate.",
-)
+BY_SIGN: Final = {sign: Cause(sign.value, row.step, row.summary) for sign, row in MEANINGS.items()}
+EXPIRED: Final = BY_SIGN[Sign.EXPIRED]
+REMOVED: Final = BY_SIGN[Sign.REMOVED]
+UNRESOLVED: Final = BY_SIGN[Sign.UNRESOLVED]
 API_EXPIRED: Final = Cause(
     "api_expired",
     "Renew the API certificate on {member}, and reload the server. Then check the other servers.",
     EXPIRED.summary,
-)
-LACKS_NAME: Final = Cause(
-    "certificate_lacks_name",
-    "Compare the names in the certificate on {member} with those of a working server. Issue one with all "
-    "names, and reload the server.",
-    "{member} {has} a certificate that lacks a name.",
-)
-OTHER_CA: Final = Cause(
-    "other_ca",
-    "Give {member} a certificate from the previous CA, or add the new CA on all servers and sidecars. Then "
-    "reload them.",
-    "{member} {has} a certificate from another CA.",
-)
-UNRESOLVED: Final = Cause(
-    "unresolved",
-    "Check that {member} {is} running: a pod has a DNS record only while it exists. Then check the record "
-    "and the resolver with getent hosts.",
-    "The DNS name of {member} does not resolve.",
-)
-NO_NEW_CONNECTIONS: Final = Cause(
-    "no_new_connections",
-    "Look for too many open files in the log on {member}. If so, raise the limit with prlimit --nofile, and "
-    "find the client with ss -tn. Otherwise, check the connection limits of the host.",
-    "{member} {is} running, but {is} not accepting new connections.",
-)
-REMOVED: Final = Cause(
-    "removed",
-    "Stop {one}, and copy its data directory to a safe place. If it is still a peer, {remove_peer}. If it "
-    "should be a member, empty the directory, {rejoin}.",
-    "{member} {is} running, but {is} marked as removed from the cluster.",
 )
 REPLACED: Final = Cause(
     "replaced",
@@ -160,15 +130,7 @@ NOT_FOLLOWING: Final = Cause(
 CATCHING_UP: Final = (BEHIND, SNAPSHOT, SNAPSHOT_LOOP)
 """The results of :func:`why_behind`."""
 
-_BY_SIGN: Final = {
-    Sign.REMOVED: REMOVED,
-    Sign.EXPIRED: EXPIRED,
-    Sign.OTHER_CA: OTHER_CA,
-    Sign.CERTIFICATE_LACKS_NAME: LACKS_NAME,
-    Sign.NO_NEW_CONNECTIONS: NO_NEW_CONNECTIONS,
-    Sign.UNRESOLVED: UNRESOLVED,
-}
-OBSERVED: Final = (*_BY_SIGN.values(), API_EXPIRED)
+OBSERVED: Final = (*BY_SIGN.values(), API_EXPIRED)
 """The results of :func:`observed`."""
 
 OFFLINE: Final = (
@@ -189,7 +151,7 @@ _BY_REASON: Final = {
 
 def observed(seen: CheckInput, peer: str) -> Cause | None:
     """Return the cause of which any sidecar has a sign."""
-    cause = next((cause for sign, cause in _BY_SIGN.items() if (peer, sign) in seen.signs), None)
+    cause = next((cause for sign, cause in BY_SIGN.items() if (peer, sign) in seen.signs), None)
     is_only_api = not seen.sidecar.profile.raft_uses_api_certificate and not _raft_has_expired(seen, peer)
     return API_EXPIRED if cause is EXPIRED and is_only_api else cause
 

@@ -9,6 +9,7 @@ from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import Cause, CheckInput, Finding
+from raft_exporter.health.inputs.signs import Fault, signs_of
 from raft_exporter.health.voters import links, participation
 
 _LOOPBACK: Final = Cause(
@@ -66,8 +67,7 @@ NOT_IN_GOSSIP: Final = Cause(
 )
 CAUSES: Final = (_LOOPBACK, _ONE_WAY, _GOSSIP, _NO_FORWARDING, NOT_IN_GOSSIP)
 _NOT_CONNECTABLE: Final[dict[str, Cause]] = {
-    Sign.UNRESOLVED: causes.UNRESOLVED,
-    Sign.NO_NEW_CONNECTIONS: causes.NO_NEW_CONNECTIONS,
+    sign: causes.BY_SIGN[sign] for sign in signs_of(Fault.CONNECTIONS)
 }
 
 _UNREACHABLE_AFTER: Final = 10.0

@@ -24,6 +24,7 @@ from raft_exporter.health.checks.check import (
 )
 from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUESTS, has_commits, has_status
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.inputs.signs import MEANINGS
 
 _STUCK: Final = 30.0
 """Seconds in which a busy state machine always applies an entry."""
@@ -176,10 +177,8 @@ _NO_COMMITS: Final = Cause(
 )
 _REFUSES_CLIENTS: Final[dict[Sign | None, Cause]] = {
     sign: replace(cause, blocks_writes=False, urgent=False)  # existing connections still carry writes
-    for sign, cause in (
-        (Sign.NO_NEW_CONNECTIONS, causes.NO_NEW_CONNECTIONS),
-        (Sign.EXPIRED, causes.API_EXPIRED),
-    )
+    for sign, cause in (causes.BY_SIGN | {Sign.EXPIRED: causes.API_EXPIRED}).items()
+    if MEANINGS[sign].refuses_clients
 }
 
 

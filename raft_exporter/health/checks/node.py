@@ -25,6 +25,7 @@ from raft_exporter.health.checks.check import (
 from raft_exporter.health.checks.needs import DISK, SNAPSHOTS, has_disk, has_status
 from raft_exporter.health.inputs.durations import expiry
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
+from raft_exporter.health.inputs.signs import Fault, signs_of
 from raft_exporter.health.voters.standing import Absence
 
 _UNSAVED: Final = 100_000
@@ -240,8 +241,8 @@ _API_FAILURES: Final = {
 
 
 _BAD_CERTIFICATES: Final[dict[Sign | None, Cause]] = {
-    sign: replace(cause, step=_API_FAILURES["tls"].step)
-    for sign, cause in ((Sign.OTHER_CA, causes.OTHER_CA), (Sign.CERTIFICATE_LACKS_NAME, causes.LACKS_NAME))
+    sign: replace(causes.BY_SIGN[sign], step=_API_FAILURES["tls"].step)
+    for sign in signs_of(Fault.UNTRUSTED_CERTIFICATE)
 }
 
 

@@ -5,14 +5,15 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Final
 
-from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.states import State
+from raft_exporter.health.inputs.signs import Fault, signs_of
 from raft_exporter.health.voters.voter_input import VoterInput
 
 _OPINION_AGE: Final = 35.0
 """Seconds after the return of a member in which the leader's autopilot may still describe the time before."""
-_UNTRUSTED: Final = (Sign.OTHER_CA, Sign.CERTIFICATE_LACKS_NAME)
+_UNTRUSTED: Final = signs_of(Fault.UNTRUSTED_CERTIFICATE)
+_INVALID: Final = signs_of(Fault.INVALID_CERTIFICATE)
 _MISSED: Final = ("failed", "not_following")
 """The absences in the report of the leader's sidecar that say that the leader does not reach a voter."""
 
@@ -74,7 +75,7 @@ def _missed_by(leader: str, known: VoterInput) -> list[str]:
 def _returned_with_bad_certificate(known: VoterInput, member: Member) -> bool:
     """Return whether a member has been unknown since it stopped, because its sidecar rejects its certificate.
 
-    The other servers reject an expired one too. With another fault, the sidecar's settings can be the cause,
+    The other servers reject an invalid one too. With another fault, the sidecar's settings can be the cause,
     so the leader's autopilot must not regard the member as healthy.
     """
     peer, last_seen_at = member.server.id, member.evidence.reported_at
@@ -83,7 +84,7 @@ def _returned_with_bad_certificate(known: VoterInput, member: Member) -> bool:
     received = known.reports_within(known.thresholds.suspect_after).get(peer)
     signs = {sign for about, sign in (received.assessment.signs if received else ()) if about == peer}
     is_healthy = known.autopilot.get(peer, False)
-    return Sign.EXPIRED in signs or (not is_healthy and not signs.isdisjoint(_UNTRUSTED))
+    return not signs.isdisjoint(_INVALID) or (not is_healthy and not signs.isdisjoint(_UNTRUSTED))
 
 
 def _has_just_returned(member: Member, now: float) -> bool:
