@@ -180,7 +180,8 @@ ALERT: Final = Metric(
     "After a problem that has notified, it stays for 20 s to two minutes, "
     "and is then 0 for five minutes. raft_title and raft_text say what is wrong. raft_step is the first "
     "step, which continues in raft_more. raft_section is the anchor in the runbook. The texts can change in "
-    "any version. For quorum_at_risk, raft_missing has the ids of the missing voters. "
+    "any version, except for the step of a problem that has ended, and 'All voters work.' at the end of "
+    "a resolution. For quorum_at_risk, raft_missing has the ids of the missing voters. "
     "raft_url is this sidecar, or another one while this node is down. "
     "After the end of the problem, raft_resolution says what is true now. "
     "raft_part_of is the check that stands for the same incident, if that is another one.",
