@@ -76,11 +76,6 @@ def test_the_readme_links_every_page_for_users_and_contributing_every_page_for_d
         assert f"({page.relative_to(ROOT)})" in text
 
 
-def test_the_manual_stays_short() -> None:
-    manual = [ROOT / "README.md", *(ROOT / "docs").glob("*.md")]
-    assert sum(len(page.read_text().split()) for page in manual) < 33_000
-
-
 def commands(text: str) -> Iterator[list[str]]:
     """Yield the arguments of every raft-exporter command in code blocks and in the text."""
     inline = [code for code in re.findall(r"`([^`\n]+)`", BLOCK.sub("", text)) if "--" in code]

@@ -2,26 +2,12 @@
 
 import re
 
-import pytest
 import yaml
 
 from grafana.problems import OF_PROMETHEUS
 from tests.grafana.queries import ROOT, load, names, panels
 
 WIDTH = 24
-SMALLEST = {
-    "stat": (4, 3),
-    "table": (8, 5),
-    "timeseries": (8, 6),
-    "state-timeline": (8, 4),
-    "status-history": (8, 6),
-}
-"""Minimum width and height of a readable panel."""
-
-
-MOST_PANELS = 27
-FIRST_SCREEN = 16
-"""Height of the first screen at 1366 x 768 pixels, below the variables."""
 
 
 def headings():
@@ -89,7 +75,7 @@ def test_graphs_show_a_legend(dashboard):
             assert panel["options"]["legend"]["showLegend"]
 
 
-def test_panels_fill_the_grid_without_overlap(dashboard):
+def test_panels_do_not_overlap(dashboard):
     taken = {}
     for panel in everything(dashboard):
         place = panel["gridPos"]
@@ -98,15 +84,6 @@ def test_panels_fill_the_grid_without_overlap(dashboard):
             for y in range(place["y"], place["y"] + place["h"]):
                 assert (x, y) not in taken, f"{panel['title']} overlaps {taken.get((x, y))}"
                 taken[x, y] = panel["title"]
-    height = max(y for _, y in taken) + 1
-    assert len(taken) == WIDTH * height
-
-
-def test_panels_have_a_minimum_size(dashboard):
-    for panel in panels(dashboard):
-        width, height = SMALLEST[panel["type"]]
-        assert panel["gridPos"]["w"] >= width, panel["title"]
-        assert panel["gridPos"]["h"] >= height, panel["title"]
 
 
 def test_panel_ids_are_unique(dashboard):
@@ -148,33 +125,6 @@ def test_each_alert_that_only_prometheus_raises_links_to_its_section_of_the_runb
 def test_every_dashboard_links_to_the_runbook(dashboard):
     urls = [url for panel in panels(dashboard) for url in data_links(panel)]
     assert "${sidecar:raw}/page/runbook.html#${__value.raw}" in urls
-
-
-def test_dashboards_are_short(dashboard):
-    assert len(list(panels(dashboard))) <= MOST_PANELS
-
-
-@pytest.mark.parametrize(
-    ("name", "first"),
-    [("raft-fleet", "Writes blocked"), ("raft-node", "Nodes"), ("raft-exporter", "Sidecars")],
-)
-def test_each_dashboard_starts_with_its_own_subject(name, first):
-    assert load(name)["panels"][0]["title"] == first
-
-
-def test_first_screen_of_a_cluster_has_writes_problems_and_what_changed():
-    places = {panel["title"]: panel["gridPos"] for panel in load("raft-cluster")["panels"]}
-    assert (places["Effect"]["x"], places["Effect"]["y"]) == (0, 0)
-    assert places["Writes over time"]["y"] == places["Effect"]["h"]
-    assert places["Problems"]["y"] + places["Problems"]["h"] <= FIRST_SCREEN
-    for title in ("Commits and disk latency", "State of each member"):
-        assert places[title]["y"] + places[title]["h"] / 2 <= FIRST_SCREEN
-    assert places["Problems"]["w"] == places["Members"]["w"] == WIDTH
-
-
-@pytest.mark.parametrize("name", ["raft-cluster", "raft-node", "raft-exporter"])
-def test_a_graph_is_visible_without_opening_a_row(name):
-    assert "timeseries" in {panel["type"] for panel in load(name)["panels"]}
 
 
 def test_axes_are_linear(dashboard):

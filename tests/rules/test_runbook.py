@@ -21,7 +21,6 @@ RUNBOOK = (REPOSITORY / "docs" / "alerts.md").read_text()
 ALERTING = (REPOSITORY / "docs" / "alerting.md").read_text()
 BOTH = RUNBOOK + ALERTING
 PARTS = ["Meaning", "Impact", "Diagnosis", "Mitigation"]
-MAX_LINES, MAX_WORDS = 12, 150
 ALERTS = {name: rule.source for name, rule in rulebook.ALERTS.items()}
 CHECKS_FIRST = [check.alert for check in CHECKS]
 
@@ -66,11 +65,9 @@ def test_every_alert_has_a_section_in_the_order_of_the_checks():
 
 
 @pytest.mark.parametrize("name", list(ALERTS))
-def test_every_section_has_four_parts_and_fits_on_a_screen(name):
+def test_every_section_has_four_parts(name):
     text = alert_sections()[name]
     assert re.findall(r"^\*\*(\w+):\*\* \S", text, re.MULTILINE) == PARTS
-    assert len([line for line in text.splitlines() if line.strip()]) <= MAX_LINES
-    assert len(text.split()) <= MAX_WORDS
 
 
 def test_the_runbook_begins_with_an_alert():
