@@ -208,3 +208,14 @@ def test_without_reports_a_lost_quorum_is_critical_but_not_proven():
     health = sidecars.run(10).view("n1").health
     assert (health.status, health.checks, health.writes) == ("critical", (), None)
     assert "may be lost" in health.unknown
+
+
+def test_the_page_for_two_missing_voters_of_five_is_muted_only_if_both_have_an_override():
+    sidecars = Sidecars(5)
+    sidecars.dead, page = {"n4", "n5"}, ("quorum_at_risk", "")
+    story = sidecars["n1"]
+    story.override("n4", "ignore")
+    sidecars.run(20)
+    assert page in story.health.published.series
+    story.override("n5", "ignore")
+    assert [each.muted for each in story.verdict().problems if each.key == page] == [True]

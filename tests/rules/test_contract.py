@@ -11,6 +11,7 @@ from promql_parser import AggregateExpr, MatrixSelector, SubqueryExpr, parse
 
 from generators.reference.metrics import QUERIES
 from raft_exporter.cli.site_rules import PLACE
+from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.runtime.packaged_files import ALERT_FILE, rule_texts
@@ -18,6 +19,7 @@ from raft_exporter.views.metrics import METRICS
 from rules import check_alerts
 from rules.__main__ import files
 from tests.cli.commands import printed
+from tests.rules import rulebook
 from tests.rules.rulebook import ALERTS, GROUPS, RECORDS, RULES, every, selectors
 
 DOCS = Path(__file__).parents[2] / "docs"
@@ -148,3 +150,12 @@ def test_the_rules_for_managed_services_use_only_what_all_of_them_accept():
     assert [rule["alert"] for group in groups for rule in group["rules"]] == [*ALERTS]
     assert not re.search("keep_firing_for|externalLabels", json.dumps(groups))
     assert not any(isinstance(each, yaml.AliasToken) for each in yaml.scan(text))
+
+
+@pytest.mark.parametrize(
+    "check", [each for each in CHECKS if not each.doubts_writes], ids=lambda each: each.name
+)
+def test_each_weight_above_a_suspicion_raises_the_alert(check):
+    expression = rulebook.ALERTS[check.alert].source["expr"]
+    weights = re.findall(r"raft_cluster_alert\{[^}]*\}(?:\[\w+\]\))? >= (\d+)", expression)
+    assert set(map(int, weights)) == {Witness.STARTING}

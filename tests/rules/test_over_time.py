@@ -185,3 +185,16 @@ def test_the_rules_for_victoriametrics_query_the_best_text(run):
     scenario.fires(60, "RaftPeerOffline", cluster.alert("peer_offline", "n3"))
     scenario.fires(120, "RaftPeerOffline", later)
     run(scenario)
+
+
+def test_the_page_of_a_sidecar_that_is_not_alone_outlasts_it(run):
+    scenario, paging = Scenario(step=15), []
+    for check in ("leader_stalled", "no_leader", "quorum_at_risk"):
+        for weight in (1.3, 2.3, 3.3, 4.3):
+            name = f"{check}-{weight}"
+            cluster = scenario.cluster(name, size=1)
+            cluster.report(check, weight=weight, n1=1)
+            cluster.end("n1", 61)
+            paging += [name] * (weight > 2)
+    scenario.query(240, 'group by (cluster) (ALERTS{check!=""})', each_cluster(*paging))
+    run(scenario)

@@ -1,13 +1,14 @@
 """The files that setup reads and writes."""
 
 import json
+import os
 from pathlib import Path
 
 import pytest
 import trustme
 
 from raft_exporter import config
-from raft_exporter.cli.host_setup.files import CA, CERT, FILE_NAMES, KEY, Content, read_pem
+from raft_exporter.cli.host_setup.files import CA, CERT, FILE_NAMES, KEY, Content, read_pem, write_file
 from raft_exporter.cli.host_setup.join_file import SharedSettings, join_text, read_join_file
 from raft_exporter.cli.host_setup.listener import refuse_certificate_of_server
 from raft_exporter.cli.host_setup.sidecar_config import configuration_text
@@ -119,3 +120,11 @@ def test_the_configuration_has_each_text_as_it_is(name):
     )
     assert found.node.api.tls.files == ("nomad/ca.pem", "nomad/client.pem", "nomad/client.key")
     assert (found.web.listen, found.reports.url) == ((":19642",), "http://{host}:19642")
+
+
+@pytest.mark.parametrize(("group", "mode"), [(None, 0o600), (os.getegid(), 0o640)], ids=["owner", "group"])
+def test_other_users_cannot_read_a_written_secret(group, mode, tmp_path):
+    path = written(tmp_path, "old")
+    path.chmod(0o666)
+    write_file(path, "hush", group)
+    assert (path.read_text(), path.stat().st_mode & 0o777) == ("hush", mode)

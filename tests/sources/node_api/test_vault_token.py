@@ -1,5 +1,6 @@
 """The login and the renewal of the token, with the answers of Vault."""
 
+import asyncio
 from unittest.mock import AsyncMock, Mock
 
 import pytest
@@ -8,14 +9,15 @@ from raft_exporter.config.schema import LoginConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.http import HttpAnswer
+from raft_exporter.sources.node_api import vault_token
 from raft_exporter.sources.node_api.vault_token import TokenKeeper
 
 GRANTED = HttpAnswer(200, "application/json", b'{"auth": {"client_token": "t", "lease_duration": 172800}}')
 
 
-def keeper_with(login, api):
+def keeper_with(login, api, token=None):
     api.without = lambda _: api
-    return TokenKeeper(login, AsyncMock(return_value=api), lambda: None)
+    return TokenKeeper(login, AsyncMock(return_value=api), lambda: token)
 
 
 @pytest.mark.parametrize(
@@ -54,3 +56,24 @@ async def test_after_a_restart_the_lifetime_is_that_of_the_token_and_not_its_res
         await keeper._keep(token)
         assert keeper.ends_in == pytest.approx(172800, abs=60)
     assert api.get.await_count == 1
+
+
+async def test_a_token_is_renewed_after_half_of_its_time(monkeypatch):
+    now, renewed_at, token = 0.0, [], Secret("t")
+
+    async def sleep(seconds):
+        nonlocal now
+        now += seconds
+        if now > 700:
+            raise asyncio.CancelledError
+
+    async def renew(*_):
+        renewed_at.append(now)
+        return HttpAnswer(200, "application/json", b'{"auth": {"client_token": "t", "lease_duration": 600}}')
+
+    loop = Mock(time=lambda: now)
+    monkeypatch.setattr(vault_token, "asyncio", Mock(sleep=sleep, get_running_loop=lambda: loop))
+    api = Mock(post=renew, get=AsyncMock(return_value=HttpAnswer(403, "application/json", b"{}")))
+    with pytest.raises(asyncio.CancelledError):
+        await keeper_with(LoginConfig(), api, token).run()
+    assert renewed_at == [0, 300, 600]
