@@ -29,6 +29,9 @@ _OTHER_NAMES = {
 _NOT_PACKAGED = {"consul", "consul_exporter", "rqlited", "weaviate", "placement", "dkron", "orchestrator"}
 """Neither Debian nor conda-forge has these, so CI can't require them."""
 
+only_python = False
+"""Set during a test of ``make test``, which must work without any program."""
+
 
 class MissingError(DemoError):
     """This machine lacks a program or a permission. The test is skipped, unless it ``fails``."""
@@ -38,8 +41,13 @@ class MissingError(DemoError):
         self.fails = is_packaged and os.environ.get("CI", "").lower() in {"1", "true"}
 
 
+def _refuse_in_quick_test(what):
+    assert not only_python, f"this test needs {what}, so it needs the mark lab"
+
+
 def need(what, get):
     """Return the result of ``get``. MissingError if it is None, or if the call fails."""
+    _refuse_in_quick_test(what)
     try:
         found = get()
     except (OSError, RaftExporterError) as error:
@@ -51,6 +59,7 @@ def need(what, get):
 
 def find(name):
     """Return the path of a program: on the PATH, or where the Makefile installs it. MissingError if none."""
+    _refuse_in_quick_test(name)
     if name in _OF_THE_DEMO:
         return str(need(name, _OF_THE_DEMO[name]))
     folders, hint = [os.environ.get("PATH", os.defpath), *_SYSTEM_FOLDERS], "on the PATH"

@@ -15,7 +15,9 @@ from lab.programs import MissingError, find
 from raft_exporter.runtime import units, unix_socket
 from raft_exporter.sources.node_api.finder import Finder
 
-_LONGEST = ("tests/e2e/", "tests/upgrade/", "tests/bench/", "tests/rules/")
+pytest_plugins = ["tests.parts"]
+
+_LONGEST = ("tests/e2e/", "tests/upgrade/", "tests/bench/", "tests/rules/", "tests/health/")
 """These folders run first, so that no worker begins a long file when the others are done."""
 _HOMES = pytest.StashKey[Path]()
 
@@ -30,19 +32,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         action="store_true",
         help="run the tests of set-ups with an added label, and those in tests/e2e with all groups at 60 s",
     )
-    parser.addoption("--part", help="run only the tests with this mark part(); see CONTRIBUTING.md")
 
 
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Select the tests of --part. Without that option, select those that belong to no part."""
-    parts = {item: mark.args[0] for item in items if (mark := item.get_closest_marker("part"))}
-    chosen = config.getoption("part")
-    if chosen and chosen not in parts.values():
-        raise pytest.UsageError(
-            f"--part: expected one of {', '.join(sorted({*parts.values()}))}, got {chosen}"
-        )
-    config.hook.pytest_deselected(items=[item for item in items if parts.get(item) != chosen])
-    items[:] = [item for item in items if parts.get(item) == chosen]
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     items.sort(key=lambda item: not item.nodeid.startswith(_LONGEST))
 
 

@@ -155,6 +155,7 @@ JOBS = [
 ]
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize("text", JOBS)
 def test_prometheus_accepts_the_scrape_job(text: str, tmp_path: Path) -> None:
     promtool = find("promtool")
@@ -241,6 +242,7 @@ class Hosts:
         return directory
 
 
+@pytest.mark.lab
 def test_the_tls_example_for_three_hosts_works(tmp_path: Path) -> None:
     for tool in ("openssl", "curl", "bash"):
         find(tool)

@@ -77,6 +77,7 @@ def test_a_helm_chart_gets_a_sidecar_with_valid_flags(path):
     assert {"name": "raft-exporter", "containerPort": 19641} in container["ports"]
 
 
+@pytest.mark.lab
 def test_prometheus_accepts_the_scrape_job():
     path = EXAMPLES / "prometheus.yml"
     assert yaml.safe_load(path.read_text())["scrape_configs"]

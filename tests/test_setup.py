@@ -46,6 +46,7 @@ class Checkout:
         for name, text in {"python": PYTHON, "id": "#!/bin/sh\necho 1000\n"}.items():
             (home / name).write_text(text)
             (home / name).chmod(0o755)
+        self._home = home
         self._environment = {
             "PATH": f"{home}:{os.environ['PATH']}",
             "PYTHON": str(home / "python"),
@@ -58,6 +59,14 @@ class Checkout:
         environment = self._environment | {"FOR": purpose}
         subprocess.run([self.root / "scripts" / "setup"], env=environment, check=False, capture_output=True)
         return self._log.read_text().split()
+
+    def missing_packages(self, *needs: str) -> list[str]:
+        """Return the packages that the script wants on a machine without any program of the lab."""
+        (self._home / "bash_env").write_text('command() { [[ $2 = */python ]] && builtin command "$@"; }')
+        environment = self._environment | {"BASH_ENV": str(self._home / "bash_env")}
+        command = [self.root / "scripts" / "setup", *needs]
+        said = subprocess.run(command, env=environment, check=True, capture_output=True, text=True).stderr
+        return said.partition("--no-install-recommends")[2].split()
 
     def change_requirements(self) -> None:
         with (self.root / "requirements-dev.lock").open("a") as lock:
@@ -107,3 +116,27 @@ def test_the_demo_needs_less_and_the_tests_add_the_rest(tmp_path):
     assert checkout.set_up("demo") == []
     assert checkout.set_up() == ["uv", "install"]
     assert checkout.set_up("demo") == []
+
+
+def test_only_a_named_need_asks_for_system_packages(checkout):
+    assert checkout.missing_packages() == []
+    assert checkout.missing_packages("browser", "vmalert") == ["chromium", "victoria-metrics"]
+
+
+def dry_run(*words):
+    options = {"env": {"PATH": os.environ["PATH"]}, "capture_output": True, "text": True}
+    return subprocess.run(["make", "--dry-run", *words], cwd=ROOT, check=False, **options)
+
+
+@pytest.mark.parametrize("target", ["test", "fmt", "generate"])
+def test_a_target_that_needs_only_python_names_no_need(target):
+    assert [line for line in dry_run(target).stdout.splitlines() if "scripts/setup" in line] == [
+        "scripts/setup"
+    ]
+
+
+def test_without_go_its_tests_are_left_out_except_in_ci():
+    assert "go test" in dry_run("test", "HAS_GO=yes").stdout
+    assert "Left out: the Go tests" in dry_run("test", "HAS_GO=").stdout
+    in_ci = dry_run("test", "HAS_GO=", "CI=true")
+    assert (in_ci.returncode, "CI requires it" in in_ci.stderr) == (2, True)

@@ -16,7 +16,7 @@ from raft_exporter.demo.cluster import Process, until
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.packaged_files import RULE_FILES
 
-pytestmark = pytest.mark.slow  # they need the package index
+pytestmark = pytest.mark.lab  # they need the package index
 
 ROOT = Path(__file__).parents[1]
 GRAFANA = ROOT / "grafana"

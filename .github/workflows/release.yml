@@ -9,11 +9,22 @@ permissions:
   contents: read
 
 jobs:
-  check:
+  each-change:
     uses: ./.github/workflows/ci.yml
 
+  nightly:
+    needs: each-change
+    uses: ./.github/workflows/tier.yml
+    with: {tier: nightly}
+
+  release:
+    needs: each-change
+    uses: ./.github/workflows/tier.yml
+    with: {tier: release}
+
+  # Builds and tests the files that the last job publishes.
   packages:
-    needs: check
+    needs: each-change
     strategy:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
@@ -23,14 +34,24 @@ jobs:
         with:
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
-      - run: make packages
+      - name: Build the image
+        run: |
+          mkdir -p dist/images
+          name=$(dpkg --print-architecture)
+          docker build --tag "raft-exporter:$name" .
+          docker save --output "dist/images/$name.tar" "raft-exporter:$name"
+          echo "IMAGE_ARCHIVE=$PWD/dist/images/$name.tar" >>"$GITHUB_ENV"
+      - uses: actions/setup-python@5fda3b95a4ea91299a34e894583c3862153e4b97 # v7.0.0
+        with:
+          python-version: "3.11"
+      - run: sudo -E env PATH="$PATH" make test-packages test-image
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: ${{ matrix.runner }}
           path: dist/*
 
   publish:
-    needs: [check, packages]
+    needs: [each-change, nightly, release, packages]
     runs-on: ubuntu-24.04
     environment: release
     permissions:
@@ -38,9 +59,7 @@ jobs:
       packages: write # image and chart on ghcr.io
       id-token: write # trusted publishing on PyPI
     env:
-      CI: "false" # The tests have passed. This job does not need their packages.
       GH_TOKEN: ${{ github.token }}
-      REGISTRY: ghcr.io/${{ github.repository_owner }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -66,6 +85,7 @@ jobs:
           merge-multiple: true
       - name: Build the packages, the chart and the SBOM
         run: |
+          mv dist/images "$RUNNER_TEMP"
           .venv/bin/python -m hatchling build
           helm package --destination dist deploy/helm/raft-exporter
           .venv/bin/pip-audit --strict --require-hashes --disable-pip --requirement requirements.lock \
@@ -73,16 +93,19 @@ jobs:
           cd dist && sha256sum -- * >SHA256SUMS
       - name: Log in to the registry
         run: |
+          echo "REGISTRY=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" >>"$GITHUB_ENV" # an image name has no capital letters
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
       - name: Publish the image
         run: |
-          sudo apt-get update
-          sudo apt-get install --yes --no-install-recommends qemu-user-static
-          docker buildx create --use
+          for name in amd64 arm64; do
+            docker load --input "$RUNNER_TEMP/images/$name.tar"
+            docker tag "raft-exporter:$name" "$REGISTRY/raft-exporter:$VERSION-$name"
+            docker push "$REGISTRY/raft-exporter:$VERSION-$name"
+          done
           tags=(--tag "$REGISTRY/raft-exporter:$VERSION")
           if [[ $VERSION =~ ^[0-9.]+$ ]]; then tags+=(--tag "$REGISTRY/raft-exporter:latest"); fi # not a release candidate
-          docker buildx build --platform linux/amd64,linux/arm64 --provenance true --sbom true --push "${tags[@]}" .
+          docker buildx imagetools create "${tags[@]}" "$REGISTRY/raft-exporter:$VERSION"-{amd64,arm64}
       - name: Publish the chart
         run: helm push "dist/raft-exporter-$VERSION.tgz" "oci://$REGISTRY/charts"
       - name: Publish the packages

@@ -18,8 +18,6 @@ from lab.guide import GUIDE
 from lab.programs import find
 from raft_exporter.views.metrics import METRICS
 
-pytestmark = pytest.mark.slow
-
 FILES = sorted(GUIDE.checkout.glob("rules/*.yml"))
 RULES = """\
 groups:
@@ -81,6 +79,7 @@ def states(cluster: SyntheticCluster, node: str) -> dict[str, str]:
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("node", NODES)
 def test_simulated_sidecars_report_the_expected_states(node: str) -> None:
     assert states(SyntheticCluster(faulty=False), node) == dict.fromkeys(NODES, "online")
@@ -88,17 +87,20 @@ def test_simulated_sidecars_report_the_expected_states(node: str) -> None:
     assert states(SyntheticCluster(faulty=True), node) == dead
 
 
+@pytest.mark.slow
 def test_a_dead_member_raises_its_alert() -> None:
     families = text_string_to_metric_families(SyntheticCluster(faulty=True).text("n1"))
     (alerts,) = (family.samples for family in families if family.name == "raft_cluster_alert")
     assert [each.labels["raft_check"] for each in alerts if each.value >= 2] == ["peer_offline"]
 
 
+@pytest.mark.slow
 def test_a_simulated_sidecar_exports_all_metrics() -> None:
     text = SyntheticCluster(faulty=False).text("n1")
     assert [metric.name for metric in METRICS if f"# TYPE {metric.name} " not in text] == []
 
 
+@pytest.mark.slow
 def test_the_metrics_of_rules_are_found_in_expressions_and_annotations() -> None:
     assert read_by(RULES) == {
         "raft_up",
@@ -108,6 +110,7 @@ def test_the_metrics_of_rules_are_found_in_expressions_and_annotations() -> None
     }
 
 
+@pytest.mark.slow
 def test_every_metric_that_the_shipped_rules_read_is_exported() -> None:
     text = SyntheticCluster(faulty=False).text("n1")
     for path in FILES:
@@ -118,6 +121,7 @@ def test_every_metric_that_the_shipped_rules_read_is_exported() -> None:
             assert series(only(text, frozenset({name}))) or only_while_active
 
 
+@pytest.mark.slow
 def test_an_exposition_is_reduced_to_some_metrics() -> None:
     text = (
         "# HELP raft_up Whether.\n# TYPE raft_up gauge\nraft_up 1.0\n"
@@ -129,6 +133,7 @@ def test_an_exposition_is_reduced_to_some_metrics() -> None:
     assert series(only(text, frozenset({"raft_up_too"}))) == 3
 
 
+@pytest.mark.slow
 def test_prometheus_scrapes_five_sidecars_per_cluster() -> None:
     (job,) = yaml.safe_load(configuration(100, "127.0.0.1:1", 15, [Path("a.yml")]))["scrape_configs"]
     labels = [target["labels"] for target in job["static_configs"]]
@@ -138,11 +143,13 @@ def test_prometheus_scrapes_five_sidecars_per_cluster() -> None:
     assert faulty == {"c49", "c99"}
 
 
+@pytest.mark.slow
 def test_a_cluster_of_five_has_at_most_2000_series() -> None:
     exported, _ = Fleet(frozenset()).exported(50)
     assert exported <= 50 * 2000
 
 
+@pytest.mark.slow
 def test_each_cluster_has_members_of_its_own() -> None:
     text = Fleet(frozenset({"raft_peer_name"})).text("/faulty/n1/c49")
     assert [line for line in text.splitlines() if not line.startswith("#")] == [
@@ -151,6 +158,7 @@ def test_each_cluster_has_members_of_its_own() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_the_number_of_series_is_that_of_all_clusters() -> None:
     served = Fleet(frozenset({"raft_up"}))
     exported, loaded = served.exported(100)
@@ -158,6 +166,7 @@ def test_the_number_of_series_is_that_of_all_clusters() -> None:
     assert exported == 98 * served.exported(1)[0] + 2 * (served.exported(50)[0] - 49 * served.exported(1)[0])
 
 
+@pytest.mark.slow
 def test_each_evaluation_counts_once() -> None:
     evaluations = Evaluations()
     timings = (("t0", 9.0), ("t1", 0.1), ("t1", 0.1), ("t2", 0.9), ("t2", 0.9), ("t2", 0.9), ("t3", 0.2))
@@ -168,6 +177,7 @@ def test_each_evaluation_counts_once() -> None:
     assert evaluations.rules() == {"fast[0] a": 0.1, "slow[0] a": 0.6}
 
 
+@pytest.mark.slow
 def test_slow_groups_get_the_longest_interval() -> None:
     shipped = "groups: [{name: a, interval: 1m, rules: [{record: r, expr: up}]}]"
     for longest, interval in ((30, "30s"), (math.inf, "60s")):
@@ -179,6 +189,7 @@ def test_slow_groups_get_the_longest_interval() -> None:
         assert [group["rules"] for group in groups] == [group["rules"] for group in same]
 
 
+@pytest.mark.slow
 def test_the_output_has_the_ratios_and_the_most_expensive_rules() -> None:
     figures, groups, rules = fleet.lay_out(["new", "old"], [cost(0.02), cost(0.05)]).split("\n\n")
     assert "| CPU for the rules, ms per second | 20 | 50 | 0.4 |" in " ".join(figures.split())
@@ -186,6 +197,7 @@ def test_the_output_has_the_ratios_and_the_most_expensive_rules() -> None:
     assert [line.split()[1] for line in rules.splitlines()[2:]] == [f"r{n}" for n in range(6)]
 
 
+@pytest.mark.lab
 def test_a_real_prometheus_evaluates_the_guides_rules_over_a_fleet() -> None:
     find("prometheus")
     guide, pace = GUIDE._replace(scrape_interval=5), Pace(settle=0, watch=1.5, longest_interval=1)

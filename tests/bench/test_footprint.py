@@ -40,6 +40,7 @@ def test_a_ratio_that_does_not_exist_is_empty() -> None:
     assert [cell.strip() for cell in rows[-1].split("|")] == ["", "disk", "1,234.6", "0.0", "", "other", ""]
 
 
+@pytest.mark.lab
 def test_an_unknown_commit_is_an_error_of_one_line(tmp_path: Path) -> None:
     with pytest.raises(DemoError, match="git") as error:
         baseline_source("no-such-commit", tmp_path)

@@ -11,8 +11,6 @@ from bench.simulation.command import check, run
 from bench.simulation.random_faults import Fault, FaultKind, end_of, random_faults
 from raft_exporter.cluster.states import State
 
-pytestmark = pytest.mark.slow
-
 SEEDS = range(1, 4)
 
 CASES = {
@@ -69,6 +67,7 @@ CASES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES)
 def test_the_sidecars_report_the_truth(case):
     faults = CASES[case]
@@ -144,6 +143,7 @@ KNOWN = {
 """These wrong messages need three faults or more. docs/development/measurements.md lists them."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("incident", LONG_INCIDENTS)
 def test_a_long_incident_breaks_no_other_rule_than_the_known_ones(incident):
     seed, *kinds = LONG_INCIDENTS[incident]
@@ -154,6 +154,7 @@ def test_a_long_incident_breaks_no_other_rule_than_the_known_ones(incident):
     assert not any(each.is_harmful for each in violations)
 
 
+@pytest.mark.slow
 def test_the_wait_for_a_page_goes_on_after_both_ends_of_a_cut_link_were_isolated():
     faults = [
         Fault(FaultKind.CUT_LINK, ("n3", "n1"), (5.45, 137.83)),
@@ -163,6 +164,7 @@ def test_the_wait_for_a_page_goes_on_after_both_ends_of_a_cut_link_were_isolated
     assert check(*run(1040294, faults, end_of(faults))) == []
 
 
+@pytest.mark.slow
 def test_all_sidecars_call_a_member_that_answers_again_recovering():
     frozen = Fault(kind=FaultKind.FREEZE, nodes=("n1",), span=(5.0, 20.0))
     for seed in SEEDS:
@@ -173,6 +175,7 @@ def test_all_sidecars_call_a_member_that_answers_again_recovering():
         assert reported == [[State.OFFLINE, State.RECOVERING, State.ONLINE]] * 4
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("restart", [FaultKind.POWER_OFF, FaultKind.KILL])
 @pytest.mark.parametrize("rejects", [False, True])
 @pytest.mark.parametrize("directions", [("in", "out"), ("in",)])
@@ -186,6 +189,7 @@ def test_a_voter_that_restarts_behind_a_firewall_gets_no_time_to_catch_up(restar
     assert check(*run(1, faults, end_of(faults))) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rejects", [False, True])
 def test_a_voter_that_works_behind_a_firewall_must_not_restart_while_another_one_hangs(rejects):
     ports = Service.RAFT, Service.SIDECAR
@@ -197,6 +201,7 @@ def test_a_voter_that_works_behind_a_firewall_must_not_restart_while_another_one
     assert check(*run(1010008, faults, end_of(faults))) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1120006, 1130626, 1120236])
 def test_a_clock_that_jumps_ahead_neither_frees_a_reservation_nor_keeps_it(seed):
     faults = random_faults(seed)
@@ -204,6 +209,7 @@ def test_a_clock_that_jumps_ahead_neither_frees_a_reservation_nor_keeps_it(seed)
     assert check(*run(seed, faults, end_of(faults))) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1020749, 1020988], ids=["behind a firewall", "cut off"])
 def test_a_sidecar_with_a_slow_clock_keeps_its_reservation_while_its_report_is_late(seed):
     faults = random_faults(seed)

@@ -23,8 +23,6 @@ from raft_exporter.cluster.evidence import Outcome, ProbeResult, Role
 from raft_exporter.cluster.states import Reason, State
 from tests.bench.test_bench import last_line
 
-pytestmark = pytest.mark.slow
-
 OFF: Span = (20.0, 60.0)
 ONLINE, OFFLINE, SUSPECT = State.ONLINE, State.OFFLINE, State.SUSPECT
 
@@ -51,6 +49,7 @@ def first(history: StateHistory, pair: tuple[str, str], state: State, after: flo
     return next((at for at, each, _ in history.states[pair] if each is state and at >= after), math.inf)
 
 
+@pytest.mark.slow
 def test_spans_are_merged_and_sorted():
     spans = Spans([(5, 6), (1, 2), (2, 3), (2.5, 2.7), (9, 9)])
     assert list(spans) == [(1, 3), (5, 6)]
@@ -63,12 +62,14 @@ def test_spans_are_merged_and_sorted():
     assert not Spans()
 
 
+@pytest.mark.slow
 def test_a_simulation_only_depends_on_scenario_and_seed():
     one, again, other = (write("burst-loss", seed, 0) for seed in (3, 3, 4))
     assert one == again
     assert one != other
 
 
+@pytest.mark.slow
 def test_restart_scenarios_only_differ_in_the_sidecars():
     without, restarted = write("kill", 3, 0), write("kill-restart", 3, 0)
     assert any(restarted.sidecar_down.values())
@@ -76,6 +77,7 @@ def test_restart_scenarios_only_differ_in_the_sidecars():
     assert len(restarted.restarts) == 5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("scenario", SCENARIOS)
 def test_all_faults_are_within_the_simulation(scenario):
     script = write(scenario, 1, 0)
@@ -84,6 +86,7 @@ def test_all_faults_are_within_the_simulation(scenario):
     assert script.restarts
 
 
+@pytest.mark.slow
 def test_the_arrival_of_a_packet_does_not_depend_on_other_packets():
     world = World(Script(until=60, loss=0.5, jitter=0.1, seed=7))
     times = [i / 10 for i in range(200)]
@@ -97,12 +100,14 @@ def test_the_arrival_of_a_packet_does_not_depend_on_other_packets():
     assert 70 < lost < 130
 
 
+@pytest.mark.slow
 def test_lost_data_is_retransmitted_with_backoff():
     world = world_of(lambda script: script.cut["n1", "n2"].append((0.0, 1.0)))
     assert world.send("n1", "n2", 0.5, Kind.PROBE, 60).arrives == pytest.approx(1.1, abs=0.01)
     assert math.isinf(world.send("n1", "n2", 0.5, Kind.PROBE, 1.0).arrives)
 
 
+@pytest.mark.slow
 def test_a_dead_process_refuses_connections_and_a_dead_host_does_not_answer():
     assert world_of(killed).connect("n2", "n1", Service.RAFT, 30, 0.5).refused
     unanswered = world_of(powered_off).connect("n2", "n1", Service.RAFT, 30, 0.5)
@@ -110,17 +115,20 @@ def test_a_dead_process_refuses_connections_and_a_dead_host_does_not_answer():
     assert world_of(frozen).connect("n2", "n1", Service.RAFT, 21, 0.5).open
 
 
+@pytest.mark.slow
 def test_a_connection_closes_when_the_process_dies_but_not_when_the_host_does():
     assert world_of(killed).closes("n2", "n1", 5) == pytest.approx(20, abs=0.01)
     assert math.isinf(world_of(powered_off).closes("n2", "n1", 5))
 
 
+@pytest.mark.slow
 def test_a_frozen_process_answers_later_but_its_host_acknowledges_immediately():
     reply = world_of(frozen).request("n2", "n1", Service.RAFT, 21, Kind.PROBE, epoch=0, until=60)
     assert reply.answered == pytest.approx(23.5, abs=0.01)
     assert reply.acknowledged == pytest.approx(21, abs=0.01)
 
 
+@pytest.mark.slow
 def test_a_node_without_a_majority_is_offline_for_the_majority():
     world = world_of(lambda script: script.split(("n1", "n2"), OFF))
     assert list(world.offline("n3", "n1")) == [OFF]
@@ -129,6 +137,7 @@ def test_a_node_without_a_majority_is_offline_for_the_majority():
     assert not world_of(lambda script: script.cut["n1", "n2"].append(OFF)).offline("n3", "n1")
 
 
+@pytest.mark.slow
 def test_a_cluster_elects_a_new_leader():
     raft = Cluster(world_of(killed)).play(90.0)
     assert raft.state("n1", 10).role is Role.LEADER
@@ -157,6 +166,7 @@ def outcomes(world: World, until: float) -> list[tuple[float, ProbeResult]]:
     return [(now, result) for now, result in results if now >= OFF[0]]
 
 
+@pytest.mark.slow
 def test_the_prober_repeats_a_refused_probe_soon():
     results = outcomes(world_of(killed), 21.5)
     assert {result.outcome for _, result in results} == {Outcome.REFUSED}
@@ -164,6 +174,7 @@ def test_the_prober_repeats_a_refused_probe_soon():
     assert results[2][0] - results[0][0] == pytest.approx(0.55, abs=0.06)
 
 
+@pytest.mark.slow
 def test_the_prober_reports_timeouts_while_the_host_acknowledges():
     results = outcomes(world_of(frozen), 23.4)
     failed = [(now, result) for now, result in results if result.outcome is Outcome.TIMEOUT]
@@ -172,6 +183,7 @@ def test_the_prober_reports_timeouts_while_the_host_acknowledges():
     assert [result.waiting for _, result in failed][:3] == pytest.approx([0.5, 1.0, 1.5])
 
 
+@pytest.mark.slow
 def test_the_prober_closes_an_unacknowledged_connection():
     results = outcomes(world_of(powered_off), 27.0)
     ages = [result.host_age for _, result in results]
@@ -183,6 +195,7 @@ def test_the_prober_closes_an_unacknowledged_connection():
 OUTAGE = (10.0, 50.0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("fault", "low", "high"), [(killed, 0.4, 1.1), (powered_off, 5.4, 5.7)])
 def test_the_sidecars_find_a_fault_and_its_end(fault, low, high):
     history = simulate(world_of(fault))
@@ -192,17 +205,20 @@ def test_the_sidecars_find_a_fault_and_its_end(fault, low, high):
         assert math.isinf(first(history, (observer, "n2" if observer != "n2" else "n3"), OFFLINE))
 
 
+@pytest.mark.slow
 def test_no_member_is_offline_without_faults():
     history = simulate(world_of(until=40.0))
     assert all(math.isinf(first(history, pair, OFFLINE)) for pair in PAIRS)
 
 
+@pytest.mark.slow
 def test_a_minority_does_not_report_the_majority_as_offline():
     history = simulate(world_of(lambda script: script.split(("n1", "n2"), OFF)))
     assert math.isinf(first(history, ("n1", "n3"), OFFLINE))
     assert first(history, ("n3", "n1"), OFFLINE) < OFF[1]
 
 
+@pytest.mark.slow
 def test_a_restarted_sidecar_restores_its_state():
     def restarted(script: Script) -> None:
         powered_off(script)
@@ -213,6 +229,7 @@ def test_a_restarted_sidecar_restores_its_state():
     assert states[-2:] == ["offline", "offline"]
 
 
+@pytest.mark.slow
 def test_the_sidecars_report_isolated_asymmetric_and_stalled():
     def faults(script: Script) -> None:
         script.split(("n1", "n2"), (20.0, 35.0))
@@ -236,6 +253,7 @@ def tallied(reports: States, offline: list[Span], reporting: list[Span] | None =
     return tally.measures()
 
 
+@pytest.mark.slow
 def test_detection_and_recovery_are_measured():
     found = tallied([(0, ONLINE), (12, OFFLINE), (53, ONLINE)], [OUTAGE])
     assert (found.outages, found.detected, found.td_p50, found.td_p99) == (1, 1.0, 2.0, 2.0)
@@ -245,17 +263,20 @@ def test_detection_and_recovery_are_measured():
     assert found.pair_hours == pytest.approx((100 - 40 - 3) / 3600, abs=1e-4)
 
 
+@pytest.mark.slow
 def test_detection_is_the_last_change_to_offline_within_an_outage():
     reports: States = [(0, ONLINE), (12, OFFLINE), (20, SUSPECT), (30, OFFLINE), (60, ONLINE)]
     assert tallied(reports, [OUTAGE]).td_p50 == 20.0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("reports", [[], [(0, ONLINE)], [(0, ONLINE), (12, OFFLINE), (40, ONLINE)]])
 def test_a_missed_outage_counts_as_infinitely_late(reports):
     found = tallied(reports, [OUTAGE])
     assert (found.detected, found.td_p50, found.td_p99, found.recoveries) == (0.0, None, None, 0)
 
 
+@pytest.mark.slow
 def test_reporting_an_online_member_as_offline_is_a_mistake():
     found = tallied([(0, ONLINE), (60, OFFLINE), (64, SUSPECT)], [OUTAGE])
     assert (found.mistakes, found.mistake_duration) == (1, 4.0)
@@ -263,11 +284,13 @@ def test_reporting_an_online_member_as_offline_is_a_mistake():
     assert found.mistakes_per_pair_hour == pytest.approx(3600 / (60 - GRACE), abs=0.01)
 
 
+@pytest.mark.slow
 def test_a_mistake_ends_when_the_member_really_goes_offline():
     found = tallied([(0, ONLINE), (7, OFFLINE), (51, ONLINE)], [OUTAGE])
     assert (found.mistakes, found.mistake_duration, found.td_p50) == (1, 3.0, 0.0)
 
 
+@pytest.mark.slow
 def test_a_late_recovery_within_the_grace_period_is_no_mistake():
     reports: States = [(0, ONLINE), (50 + GRACE / 2, OFFLINE), (55, ONLINE)]
     assert tallied(reports, [OUTAGE]).mistakes == 0
@@ -275,6 +298,7 @@ def test_a_late_recovery_within_the_grace_period_is_no_mistake():
     assert tallied(reports, [OUTAGE]).mistakes == 1
 
 
+@pytest.mark.slow
 def test_reports_do_not_count_while_the_observer_does_not_run():
     reports: States = [(0, ONLINE), (60, OFFLINE), (64, ONLINE)]
     found = tallied(reports, [], [(0, 59), (65, 100)])
@@ -283,11 +307,13 @@ def test_reports_do_not_count_while_the_observer_does_not_run():
     assert (found.mistakes, found.mistake_duration, found.flips) == (1, 1.0, 2)
 
 
+@pytest.mark.slow
 def test_a_missing_recovery_counts_as_infinitely_late():
     found = tallied([(0, ONLINE), (12, OFFLINE), (53, SUSPECT)], [OUTAGE])
     assert (found.recoveries, found.recovery_p50) == (1, None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("count", "low", "high"),
     [(0, 0.0, 3.6889), (1, 0.0253, 5.5716), (5, 1.6235, 11.6683), (100, 81.3640, 121.6268)],
@@ -297,6 +323,7 @@ def test_the_confidence_interval_of_a_rate_is_exact(count, low, high):
     assert poisson_interval(count, 0.0) == Interval(None, None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("n", "low", "high"), [(5, None, None), (6, 1, 6), (10, 2, 9), (40, 14, 27)])
 def test_the_confidence_interval_of_a_median_is_between_ranks(n, low, high):
     assert median_interval([float(i) for i in range(1, n + 1)]) == Interval(low, high)
@@ -312,6 +339,7 @@ def one_packet_detector(world: World) -> StateHistory:
     return history
 
 
+@pytest.mark.slow
 def test_the_measures_find_the_mistakes_of_a_bad_detector():
     world = World(Script(until=40.0, seed=1, loss=0.3))
     bad, real = Tally(), Tally()
@@ -322,6 +350,7 @@ def test_the_measures_find_the_mistakes_of_a_bad_detector():
     assert (real.measures().mistakes, real.measures().query_accuracy) == (0, 1.0)
 
 
+@pytest.mark.slow
 def test_the_command_prints_a_table_and_the_same_json_as_another_process():
     result = last_line("quality", "--seed", "2", "--scenario", "kill", "--minutes", "1")
     measured = quality.run("kill", 2, 1)

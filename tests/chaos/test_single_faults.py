@@ -15,7 +15,7 @@ from tests.chaos import verdict
 from tests.chaos.reader import Reader
 from tests.chaos.timeline import Timeline
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 PATIENCE = 40.0
 """Seconds to wait for an expected report on a busy machine. A false "offline" fails at any time."""

@@ -89,6 +89,7 @@ def test_an_unreadable_matcher_is_reported(matcher):
     assert found.startswith("can't check the routes")
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize(
     "first",
     [

@@ -74,6 +74,7 @@ def test_four_failures_in_fifteen_minutes_are_flapping(story):
     assert not story.flapping("n3")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("pause", "flapping"), [(360.0, True), (700.0, False)])
 def test_a_slow_crash_loop_is_flapping_without_a_break_from_its_fifth_failure(story, pause, flapping):
     before_each_crash = []
@@ -87,7 +88,6 @@ def test_a_slow_crash_loop_is_flapping_without_a_break_from_its_fifth_failure(st
     assert not story.flapping("n3")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("pause", "flapping"), [(280.0, True), (300.0, False)])
 def test_rare_failures_are_not_flapping(story, pause, flapping):
     for _ in range(4):
@@ -138,6 +138,7 @@ NOISE = st.sampled_from(
 )
 
 
+@pytest.mark.slow
 @settings(max_examples=60)
 @given(GAPS, NOISE)
 def test_a_member_that_answers_within_two_h_stays_online(gaps, noise):

@@ -45,6 +45,7 @@ def laid_out(service: Service, place: Path) -> Path:
     return place
 
 
+@pytest.mark.lab
 def test_the_file_matches_the_compose_specification():
     schema = need("the schema of the compose specification", compose_schema)
     validator = jsonschema.Draft202012Validator(schema)
@@ -88,6 +89,7 @@ def test_the_configuration_of_a_sidecar_is_valid(service):
     }
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize(
     ("name", "check", "output"),
     [

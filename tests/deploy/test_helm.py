@@ -18,8 +18,6 @@ from tests.cli.commands import printed
 from tests.deploy.published import operator_schema
 from tests.deploy.restricted import violations
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[2]
 CHART = ROOT / "deploy" / "helm" / "raft-exporter"
 DASHBOARDS = ROOT / "grafana" / "dashboards"
@@ -118,6 +116,7 @@ def test_the_chart_has_the_version_of_the_package():
     assert (about["version"], about["appVersion"]) == (__version__, __version__)
 
 
+@pytest.mark.lab
 def test_helm_lint_finds_no_errors(helm):
     report = subprocess.check_output(
         [helm, "lint", "--strict", f"--kube-version={OLDEST}.0", CHART], text=True
@@ -125,6 +124,7 @@ def test_helm_lint_finds_no_errors(helm):
     assert re.findall(r"^\[.*", report, re.MULTILINE) == ["[INFO] Chart.yaml: icon is recommended"]
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize(
     "values",
     [
@@ -146,6 +146,7 @@ def test_invalid_values_are_rejected(helm, values):
         rendered(helm, values)
 
 
+@pytest.mark.lab
 def test_the_resources_match_the_schemas(resources):
     for resource in resources:
         if resource["apiVersion"].startswith("monitoring.coreos.com/"):
@@ -156,6 +157,7 @@ def test_the_resources_match_the_schemas(resources):
     assert sorted(each["kind"] for each in resources) == [*["ConfigMap"] * 4, "PodMonitor", "PrometheusRule"]
 
 
+@pytest.mark.lab
 def test_the_resources_are_those_of_kustomize(resources):
     folder = ROOT / "deploy" / "kubernetes" / "monitoring"
     for kind, file in (("PodMonitor", "podmonitor.yaml"), ("PrometheusRule", "prometheusrule.yaml")):
@@ -164,6 +166,7 @@ def test_the_resources_are_those_of_kustomize(resources):
     assert found == {path.name: path.read_text() for path in DASHBOARDS.glob("*.json")}
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize("kept", [[], ["cluster", "namespace"]])
 @pytest.mark.parametrize("form", [[], ["--without-inhibition"]])
 def test_the_values_of_a_site_have_the_effect_of_the_options(helm, kept, form):
@@ -189,15 +192,18 @@ def test_the_values_of_a_site_have_the_effect_of_the_options(helm, kept, form):
     assert endpoint["relabelings"][0]["targetLabel"] == "raft_cluster"
 
 
+@pytest.mark.lab
 def test_the_values_of_an_older_release_give_the_default_rules(helm, resources):
     assert rendered(helm, {"site": None}) == resources
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize(("part", "kind"), PARTS.items())
 def test_resources_can_be_disabled(helm, part, kind):
     assert kind not in {each["kind"] for each in rendered(helm, {part: {"enabled": False}})}
 
 
+@pytest.mark.lab
 def test_labels_namespaces_and_configuration_can_be_set(helm):
     content = {"log": {"format": "json"}, "reports": {"url": "http://{host}:19641"}}
     values = {
@@ -220,12 +226,14 @@ def test_labels_namespaces_and_configuration_can_be_set(helm):
     assert yaml.safe_load(of_kind(found, "ConfigMap")["data"]["raft-exporter.yml"]) == content
 
 
+@pytest.mark.lab
 def test_the_default_configuration_needs_no_files(helm):
     found = rendered(helm, {"config": {"enabled": True}, "dashboards": {"enabled": False}})
     text = of_kind(found, "ConfigMap")["data"]["raft-exporter.yml"]
     assert config.parse(text, "the chart") == config.Config()
 
 
+@pytest.mark.lab
 def test_the_suggested_configuration_has_the_paths_of_the_secret(helm, service):
     lines = re.findall(r"^  #   (.*)$", (CHART / "values.yaml").read_text(), re.MULTILINE)
     suggested = config.parse("\n".join(lines), "values.yaml")
@@ -236,6 +244,7 @@ def test_the_suggested_configuration_has_the_paths_of_the_secret(helm, service):
     assert [suggested.web.token_file, suggested.reports.token_file] == [f"{folder}/{key}" for key in keys]
 
 
+@pytest.mark.lab
 def test_the_template_creates_the_sidecar_of_the_example(helm, service):
     pod = sidecar_pod(helm, service, config="orders", secret="orders", store="data", restartTime="5m")
     kubernetes_validate.validate(pod, OLDEST, strict=True)
@@ -256,6 +265,7 @@ def test_the_template_creates_the_sidecar_of_the_example(helm, service):
     assert {mount["name"] for mount in in_chart["volumeMounts"]} <= volumes
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize(("parameters", "value"), [({}, "5m"), ({"restartTime": "20m"}, "20m")])
 def test_the_sidecar_has_a_restart_time_and_no_hook(helm, service, parameters, value):
     _, sidecar = sidecar_pod(helm, service, config="orders", **parameters)["spec"]["containers"]
@@ -272,6 +282,7 @@ def with_fake_exporter(command, folder, script, variables=()):
     return subprocess.check_output(command, env=environment, text=True, timeout=60)
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize(
     ("parameters", "text", "variable"),
     [
@@ -294,6 +305,7 @@ def test_the_default_restart_time_does_not_override_the_config_map(helm, service
     assert with_fake_exporter(command, file.parent, script, sidecar["env"]) == f"{variable}\n"
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize(
     ("version", "has_hook"),
     [
@@ -308,6 +320,7 @@ def test_an_image_that_may_lack_the_restart_time_gets_the_hook(helm, service, ve
     assert ("lifecycle" in pod["spec"]["containers"][1]) is has_hook
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize("has_restart_time", [False, True])
 def test_the_hook_starts_a_maintenance_only_without_a_restart_time(helm, service, tmp_path, has_restart_time):
     _, sidecar = sidecar_pod(helm, service, config="orders", image="raft-exporter")["spec"]["containers"]
@@ -318,6 +331,7 @@ def test_the_hook_starts_a_maintenance_only_without_a_restart_time(helm, service
     assert ran == ("" if has_restart_time else "maintenance start --wait 20s --for 10m --author kubernetes\n")
 
 
+@pytest.mark.lab
 def test_a_sidecar_with_args_needs_no_configuration(helm, service):
     pod = sidecar_pod(
         helm, service, args=["--node", "http://127.0.0.1:8500"], resources={"limits": {"memory": "1Gi"}}
@@ -329,6 +343,7 @@ def test_a_sidecar_with_args_needs_no_configuration(helm, service):
     assert [mount["mountPath"] for mount in sidecar["volumeMounts"]] == ["/run/raft-exporter"]
 
 
+@pytest.mark.lab
 def test_the_sidecar_can_be_an_init_container(helm, service):
     native = sidecar_pod(helm, service, native=True, config="orders")
     kubernetes_validate.validate(native, OLDEST, strict=True)
@@ -336,6 +351,7 @@ def test_the_sidecar_can_be_an_init_container(helm, service):
     assert native["spec"]["initContainers"] == [sidecar | {"restartPolicy": "Always"}]
 
 
+@pytest.mark.lab
 def test_a_sidecar_without_a_configuration_is_an_error(helm, service):
     with pytest.raises(HelmError, match="config or args is required"):
         sidecar_pod(helm, service)

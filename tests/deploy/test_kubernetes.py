@@ -17,8 +17,6 @@ from raft_exporter.cli import main
 from tests.deploy.published import operator_schema
 from tests.deploy.restricted import violations
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[2]
 FOLDER = ROOT / "deploy" / "kubernetes"
 OLDEST = "1.29"
@@ -73,6 +71,7 @@ def printed(*command: str) -> str:
     return result.stdout
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize("version", [OLDEST, kubernetes_validate.latest_version()])
 def test_kubernetes_resources_match_the_schemas(resources, version):
     kinds = []
@@ -83,6 +82,7 @@ def test_kubernetes_resources_match_the_schemas(resources, version):
     assert set(kinds) == {"ConfigMap", "NetworkPolicy", "PodDisruptionBudget", "Service", "StatefulSet"}
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize("kind", ["PodMonitor", "PrometheusRule"])
 def test_operator_resources_match_the_schemas(one, kind):
     validator = jsonschema.Draft7Validator(operator_schema(kind))
@@ -92,11 +92,13 @@ def test_operator_resources_match_the_schemas(one, kind):
     assert not validator.is_valid(broken)
 
 
+@pytest.mark.lab
 def test_the_images_have_the_current_version(pod):
     for container in pod["spec"]["containers"]:
         assert container["image"].endswith(f"/{container['name']}:{__version__}")
 
 
+@pytest.mark.lab
 def test_the_pods_meet_the_restricted_standard(pod):
     assert list(violations(pod["spec"])) == []
 
@@ -117,6 +119,7 @@ def test_each_violation_of_the_restricted_standard_is_detected():
     )
 
 
+@pytest.mark.lab
 def test_the_configuration_is_valid_and_its_files_exist(one, pod, sidecar):
     mounts = {mount["mountPath"]: mount["name"] for mount in sidecar["volumeMounts"]}
     volumes = {volume["name"]: volume for volume in pod["spec"]["volumes"]}
@@ -130,6 +133,7 @@ def test_the_configuration_is_valid_and_its_files_exist(one, pod, sidecar):
     assert "emptyDir" in volumes[mounts[str(settings.store.path).rsplit("/", 1)[0]]]
 
 
+@pytest.mark.lab
 def test_node_and_sidecar_share_the_volume_of_the_observer_socket(pod, sidecar):
     node, _ = pod["spec"]["containers"]
     assert f"-observer={config.DEFAULT_OBSERVER_SOCKET}" in node["args"]
@@ -138,6 +142,7 @@ def test_node_and_sidecar_share_the_volume_of_the_observer_socket(pod, sidecar):
     assert mount in sidecar["volumeMounts"]
 
 
+@pytest.mark.lab
 def test_each_pod_is_a_peer_with_an_address_that_stays_the_same(one, pod):
     spec = one("StatefulSet")["spec"]
     node, _ = pod["spec"]["containers"]
@@ -154,6 +159,7 @@ def test_each_pod_is_a_peer_with_an_address_that_stays_the_same(one, pod):
     assert one("Service", spec["serviceName"])["spec"]["clusterIP"] == "None"
 
 
+@pytest.mark.lab
 def test_selectors_match_the_pods_and_their_ports(resources, pod):
     labels = pod["metadata"]["labels"]
     spec = pod["spec"]
@@ -182,6 +188,7 @@ def test_the_rules_are_up_to_date():
     assert found == printed("rules", "--format", "kubernetes"), "run make generate"
 
 
+@pytest.mark.lab
 def test_the_dashboards_are_up_to_date():
     def by_name(resources: list[Resource]) -> dict[str, Resource]:
         return {each["metadata"]["name"]: each for each in resources if each["kind"] == "ConfigMap"}
@@ -190,6 +197,7 @@ def test_the_dashboards_are_up_to_date():
     assert by_name(built(FOLDER / "monitoring")) == by_name(written)
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize(
     ("folder", "job", "options"),
     [

@@ -24,8 +24,6 @@ from raft_exporter.demo.cluster import TOKEN, until
 from tests.cli.commands import printed
 from tests.integration.scrape import PATIENCE, until_healthy
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[2]
 STAND_INS = """
 helm() { shift; command helm template $(printf '%s\\n' "$@" | grep -vxe --install -e --reuse-values); }
@@ -88,6 +86,7 @@ def by_kind(text):
     return {each["kind"]: each for each in yaml.load_all(text, yaml.CSafeLoader) if each}
 
 
+@pytest.mark.lab
 def test_the_chart_gets_the_job_and_the_rules_of_the_guide(sh):
     resources = by_kind(sh(block("kubernetes", "upgrade --install"), "helm"))
     monitor, rules = resources["PodMonitor"], resources["PrometheusRule"]
@@ -103,10 +102,12 @@ def test_the_rules_for_a_new_user_record_nothing(sh, tmp_path):
     assert ("kind: PrometheusRule" in output, "record:" in output) == (True, False)
 
 
+@pytest.mark.lab
 def test_the_secret_has_a_token(sh):
     assert by_kind(sh(block("kubernetes", "--from-literal"), "kubectl"))["Secret"]["data"]["token"]
 
 
+@pytest.mark.lab
 def test_the_role_for_the_pods_has_the_policy(sh, home):
     find("vault")
     server = home.run(Cluster("vault", VARIANTS["getting-started"], home.path)).leader()
@@ -120,6 +121,7 @@ def test_the_role_for_the_pods_has_the_policy(sh, home):
     assert (role["token_policies"], role["bound_service_account_names"]) == (["raft-exporter"], ["vault"])
 
 
+@pytest.mark.lab
 def test_each_silence_mutes_a_lost_quorum_of_its_cluster(sh, home):
     url = home.run(Alerting(home.path, {})).alertmanager_url
     amtool = f'amtool() {{ command amtool --alertmanager.url={url} "$@"; }}\n'

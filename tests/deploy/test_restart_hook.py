@@ -58,6 +58,7 @@ def hook(tmp_path):
     return run
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize("refusals", [0, 3])
 def test_the_pod_stops_when_a_restart_of_its_node_is_safe(hook, refusals):
     sidecar = Busy(cluster(member("n1"), member("n2")))
@@ -66,6 +67,7 @@ def test_the_pod_stops_when_a_restart_of_its_node_is_safe(hook, refusals):
         assert hook(sidecar.url) == refusals
 
 
+@pytest.mark.lab
 def test_the_pod_stops_after_a_minute_if_no_sidecar_answers(hook):
     assert hook("http://127.0.0.1:1") == 60
 

@@ -11,7 +11,7 @@ from tests.deploy.engine import Container, Engine, program_of
 from tests.deploy.stack import services
 
 RUN = [service for name, service in services().items() if name != "grafana"]
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 SIDECARS = ("sidecar1", "sidecar2", "sidecar3")
 MEMBERS = {"n1", "n2", "n3"}

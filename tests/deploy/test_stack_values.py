@@ -34,11 +34,13 @@ def test_the_values_are_up_to_date():
     assert values() == TEXT, "run make generate"
 
 
+@pytest.mark.lab
 def test_the_configuration_is_valid_and_has_our_inhibit_rules_after_the_four_of_the_stack(file):
     assert "SUCCESS" in amtool("check-config", file)
     assert yaml.safe_load(file.read_text())["inhibit_rules"][4:] == SETTINGS["inhibit_rules"]
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize(
     ("name", "severity", "receiver"),
     [

@@ -45,6 +45,7 @@ def settings(path: Path) -> dict[str, list[str]]:
     return found
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize("drop_ins", [[], DROP_INS], ids=["alone", "with the drop-ins"])
 def test_systemd_accepts_the_unit(analyze, drop_ins):
     assert DROP_INS
@@ -54,6 +55,7 @@ def test_systemd_accepts_the_unit(analyze, drop_ins):
     assert analyze(broken, "verify", "--man=no").stderr
 
 
+@pytest.mark.lab
 def test_the_exposure_of_the_unit_is_low(analyze):
     text = UNIT.read_text()
     flags = ("--offline=true", f"--threshold={EXPOSURE}")
@@ -85,6 +87,7 @@ def test_the_comment_of_the_drop_in_names_all_credentials():
     assert set(re.findall(r"/run/credentials/raft-exporter\.service/([\w.]+)", path.read_text())) == loaded
 
 
+@pytest.mark.lab
 def test_sysusers_creates_the_user():
     tool = find("systemd-sysusers")
     path = FOLDER / "sysusers.d" / "raft-exporter.conf"

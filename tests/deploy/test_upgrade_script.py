@@ -11,7 +11,7 @@ import pytest
 from raft_exporter.demo.cluster import TOKEN, until
 from tests.integration.scrape import until_healthy, until_state
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 PAGE = Path(__file__).parents[2] / "docs" / "kubernetes.md"
 PODS = ["vault-0", "vault-1", "vault-2"]

@@ -14,7 +14,7 @@ from lab.raftnodes.cluster import Settings
 from tests.e2e.accelerated_sidecar import SPEED
 from tests.e2e.runner import AT_RISK, Scenario, run_scenarios
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 QUORUM_LOST = ReceivedAlert("pager", "RaftQuorumLost")
 

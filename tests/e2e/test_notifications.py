@@ -14,7 +14,7 @@ from tests.e2e.accelerated_sidecar import SPEED
 from tests.e2e.runner import TIMEOUT
 from tests.integration.scrape import until_healthy
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 NAME = "orders"
 LOST = ReceivedAlert("pager", "RaftQuorumLost")

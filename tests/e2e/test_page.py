@@ -19,7 +19,7 @@ from tests.e2e.browser import (
     wait_for_updates,
 )
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 MAX_DELAY = 2.0
 """The maximum delay in seconds from the detection until the page shows it."""

@@ -7,7 +7,7 @@ from lab.raftnodes.namespace_cluster import NamespaceCluster
 from raft_exporter.demo.cluster import until
 from tests.e2e.runner import TIMEOUT
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 
 @pytest.fixture

@@ -5,7 +5,7 @@ import pytest
 from lab.raftnodes.cluster import Settings
 from tests.e2e.runner import AT_RISK, Scenario, run_scenarios
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 
 def prometheus_restarts(run):

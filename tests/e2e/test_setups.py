@@ -20,7 +20,7 @@ from raft_exporter.demo.monitoring import Watch, shipped_rules
 from raft_exporter.demo.receiver import Receiver
 from tests.e2e.runner import TIMEOUT
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 
 def quicker(rules):

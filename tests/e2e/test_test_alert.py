@@ -19,7 +19,7 @@ from tests.e2e.accelerated_sidecar import SPEED
 from tests.e2e.runner import TIMEOUT
 from tests.integration.scrape import until_healthy
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 
 @pytest.fixture(scope="module")

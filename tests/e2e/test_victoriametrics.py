@@ -21,7 +21,7 @@ from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.views.exposition import Exposition
 from tests.cluster.story import N1, N2, N3, Story, answered, leading, probe, refused, status
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 HOST = "127.0.0.1"
 HEALTHY, DEGRADED = "orders", "billing"

@@ -1,4 +1,4 @@
-"""Divides the steps among ``make exam-short`` and the parts of ``make test-full``, and prints those parts."""
+"""Divides the steps among the parts of the tiers."""
 
 import random
 import zlib
@@ -50,13 +50,15 @@ def _short(system, *steps, **shape):
     return Case(system, "getting-started", replace(shapes.usual(system), **shape), steps)
 
 
-SHORT = [
+PAGE = [_short("vault", "majority-killed")]
+NIGHTLY = [
     *(_short(system, "rolling-restart", "leader-disk-hangs") for system in _PACKAGED),
-    _short("vault", "follower-killed", "majority-killed"),
+    _short("vault", "follower-killed"),
     _short("openbao", "standbys-cannot-forward", "majority-killed"),
     _short("nomad", "refresh-beside-dead-voter", voters=5),
     _short("vault", "new-pod"),
 ]
+SHORT = PAGE + NIGHTLY
 
 
 def _first_allowed(system, steps, cell=None):
@@ -120,7 +122,7 @@ def _sharing(system, variant, left):
 
 
 def _cases(system, runs):
-    """Return the cases of a system that CI omits, the longest first."""
+    """Return the cases of a system for the release tier, the longest first."""
     in_short = {(each.variant, step) for each in SHORT if each.system == system for step in each.steps}
     by_variant = defaultdict(list)
     for variant, step in dict.fromkeys(run for run in runs if run not in in_short):
@@ -129,7 +131,4 @@ def _cases(system, runs):
     return sorted(cases, key=lambda case: (not STEPS[case.steps[0]].is_alone, -len(case.steps)))
 
 
-PARTS = {"short": SHORT} | {system: _cases(system, runs) for system, runs in _runs().items()}
-
-if __name__ == "__main__":
-    print(*(name for name in PARTS if name != "short"), sep="\n")  # noqa: T201
+PARTS = {"page": PAGE, "exam": NIGHTLY} | {system: _cases(system, runs) for system, runs in _runs().items()}

@@ -1,4 +1,4 @@
-"""The cases of CI and of the full target prove what the manual claims."""
+"""The cases of all tiers prove what the manual claims."""
 
 import re
 from pathlib import Path
@@ -52,6 +52,6 @@ def test_each_cell_of_the_table_has_a_step_or_the_page_calls_it_untested(system)
     assert promised - proven == named
 
 
-def test_ci_has_the_forwarding_step_on_openbao_and_a_cluster_of_five():
+def test_each_night_has_the_forwarding_step_on_openbao_and_a_cluster_of_five():
     assert any(case.system == "openbao" and "standbys-cannot-forward" in case.steps for case in SHORT)
     assert any(case.shape.voters == 5 for case in SHORT)

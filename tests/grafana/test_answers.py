@@ -14,7 +14,7 @@ from lab.programs import find
 from raft_exporter.health.checks import BY_NAME
 from tests.grafana.queries import load, queries
 
-pytestmark = pytest.mark.slow  # they need promtool
+pytestmark = pytest.mark.lab  # they need promtool
 
 MEMBERS = ("n1", "n2", "n3")
 ALIVE = "5m"

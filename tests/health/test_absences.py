@@ -10,8 +10,6 @@ from raft_exporter.views.problems import problem_texts
 from tests.cluster.story import FIVE, N1, N2, N3, Story, examples, leading, probe, refused, unreachable
 from tests.health.sidecars import Sidecars
 
-pytestmark = pytest.mark.slow
-
 PAGE = {"quorum_at_risk", "peer_offline n3"}
 
 
@@ -130,6 +128,7 @@ def test_a_member_that_is_cut_off_waits_too():
     assert sent(sidecars, 30) == set()
 
 
+@pytest.mark.slow
 def test_two_missing_voters_of_five_page_when_neither_is_in_time():
     sidecars = waiting(size=5)
     sidecars.dead = {"n5"}
@@ -138,6 +137,7 @@ def test_two_missing_voters_of_five_page_when_neither_is_in_time():
     assert sent(sidecars, 4) == {"quorum_at_risk", "peer_offline n4", "peer_offline n5"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_removed", [False, True], ids=["still a voter", "removed"])
 def test_a_restart_in_time_is_silent_beside_a_voter_that_has_its_ticket(is_removed):
     sidecars = waiting(25.0, size=5)
@@ -151,6 +151,7 @@ def test_a_restart_in_time_is_silent_beside_a_voter_that_has_its_ticket(is_remov
     assert "quorum_at_risk" in sent(sidecars, 5)
 
 
+@pytest.mark.slow
 def test_a_voter_that_leaves_beside_a_dead_one_has_the_restart_time_to_be_replaced():
     sidecars = waiting(25.0, size=5)
     sidecars.dead, sidecars.stopped = {"n5"}, {"n5"}
@@ -160,6 +161,7 @@ def test_a_voter_that_leaves_beside_a_dead_one_has_the_restart_time_to_be_replac
     assert "quorum_at_risk" in sent(sidecars, 5)
 
 
+@pytest.mark.slow
 def test_the_page_beside_a_dead_voter_also_waits_while_it_is_unverified():
     sidecars = waiting(25.0, size=5)
     sidecars.dead, sidecars.stopped = {"n5"}, {"n5"}
@@ -179,6 +181,7 @@ def test_the_page_does_not_wait_for_a_voter_whose_return_would_raise_the_quorum(
     assert "quorum_at_risk" in sent(sidecars, 20)
 
 
+@pytest.mark.slow
 def test_a_voter_that_leaves_is_away_until_it_votes_again():
     sidecars = waiting(90.0).run(15)
     members(sidecars, N1, N2)

@@ -9,8 +9,6 @@ from tests.cluster.story import unanswered, unreachable
 from tests.health.test_absences import PAGE, lose_quorum, sent, waiting
 from tests.health.test_new_pod import alerts, new_pod
 
-pytestmark = pytest.mark.slow
-
 RESTART_TIME = 30.0
 
 
@@ -29,6 +27,7 @@ def assert_n3_gets_the_restart_time(sidecars):
     assert sent(sidecars, 12) >= PAGE
 
 
+@pytest.mark.slow
 def test_a_repair_of_one_voter_after_the_other_pages_once():
     sidecars = waiting(RESTART_TIME)
     lose_quorum(sidecars)
@@ -37,6 +36,7 @@ def test_a_repair_of_one_voter_after_the_other_pages_once():
     assert found | sent(sidecars, 20) == {"quorum_lost"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("new", [(), ("n2", "n3")], ids=["same sidecars", "new sidecars"])
 def test_a_voter_that_is_forgotten_still_pages(new):
     sidecars = waiting(RESTART_TIME)
@@ -119,6 +119,7 @@ def test_a_sidecar_that_was_cut_off_gives_a_dead_voter_no_new_time():
     assert "n5" not in sidecars["n4"].health.absences.waiting(sidecars.now)
 
 
+@pytest.mark.slow
 def test_a_stalled_leader_that_is_killed_as_advised_gets_the_restart_time():
     sidecars = waiting(RESTART_TIME)
     sidecars.leader = "n3"

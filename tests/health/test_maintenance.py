@@ -32,8 +32,6 @@ from tests.cluster.story import (
 )
 from tests.health.sidecars import Sidecars
 
-pytestmark = pytest.mark.slow
-
 ALL = {"n1", "n2", "n3"}
 NEW_POD = [unreachable("n3"), probe("n3", new_ip=True)]
 
@@ -63,6 +61,7 @@ def without_reports(**settings):
     return sidecars.run(8)
 
 
+@pytest.mark.slow
 def test_a_maintenance_ends_after_a_reboot_and_the_next_crash_pages():
     sidecars = powered_off()
     sidecars.dead = set()
@@ -118,6 +117,7 @@ def test_a_restart_of_two_seconds_needs_no_refused_probe(sign):
     assert muting(sidecars.run(25)) == set()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("writes", [True, False], ids=["behind", "without a leader"])
 def test_a_maintenance_lasts_until_the_member_follows_and_has_caught_up(writes):
     sidecars = powered_off(writes=writes)

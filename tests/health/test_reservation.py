@@ -24,7 +24,6 @@ def test_one_maintenance_is_reserved_within_seconds_and_blocks_the_other_members
     assert sidecars.advice("n3", "n3").reasons == ("n2 has an override at another sidecar.",)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("pause", [0, 1, 2, 2.5, 5])
 @pytest.mark.parametrize("clocks", list(permutations((0, -8, -3600))))
 def test_of_three_maintenances_exactly_one_begins_whatever_the_clocks_say(pause, clocks):

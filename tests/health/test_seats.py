@@ -65,6 +65,7 @@ def test_a_replaced_voter_that_is_removed_after_days_leaves_no_vacant_seat():
     assert story.table.roster.size == 3
 
 
+@pytest.mark.slow
 def test_sidecars_that_are_newer_than_the_removal_do_not_say_ok_and_take_over_the_ticket():
     sidecars = Sidecars(5).run(12)
     sidecars.dead, sidecars.stopped = {"n5"}, {"n5"}

@@ -18,8 +18,6 @@ from raft_exporter.health.checks.check import Severity
 from tests.cluster.story import FIVE, Story, answered, examples, fetched, names_all, status
 from tests.health.sidecars import Sidecars
 
-pytestmark = pytest.mark.slow
-
 NAMED = tuple(Server(each.id, f"bus.{each.id}") for each in FIVE)
 ONLINE = ("online", "fresh")
 GONE = ("offline", "process_gone")
@@ -115,6 +113,7 @@ def test_a_dead_voter_pages_until_it_is_back(victim, *, with_sidecar, sink, hear
     assert cluster.answers() == {(cluster.leader, True)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("with_sidecar", [False, True])
 def test_of_five_voters_one_dead_is_a_ticket_and_two_are_a_page(with_sidecar):
     cluster = OnABus(5).kill("n1", sidecar=with_sidecar).run(25)
@@ -235,6 +234,7 @@ def test_a_short_restart_ends_a_maintenance():
     assert not cluster.run(30)["n2"].table.overrides
 
 
+@pytest.mark.slow
 def test_a_restart_within_the_restart_time_is_silent():
     cluster = OnABus()
     for story in cluster.stories.values():

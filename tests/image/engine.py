@@ -1,12 +1,12 @@
 """Build and run the image with podman, without an image registry.
 
-The Dockerfile names a python image as its base. The tests use a minimal Debian system with python3 instead,
+The Dockerfile names a python image as its base. The tests use that version of Debian with python3 instead,
 because they can create it locally. apt and pip of this machine download the packages.
 """
 
 from __future__ import annotations
 
-import platform
+import re
 import shutil
 import subprocess
 import sys
@@ -47,11 +47,7 @@ class Engine:
 
     def __call__(self, *arguments: str, check: bool = True) -> subprocess.CompletedProcess[str]:
         """Run a podman command."""
-        result = subprocess.run(
-            [*self._podman, *arguments], capture_output=True, text=True, check=False, timeout=500
-        )
-        assert not check or result.returncode == 0, f"{arguments}: {result.stdout}{result.stderr}"
-        return result
+        return _run([*self._podman, *arguments], check=check)
 
     def build(self, base: Path) -> None:
         """Download the Python packages, and build the image on ``base``."""
@@ -69,11 +65,19 @@ class Engine:
         options = ("--format=docker", "--isolation=chroot", "--pull=never", f"--volume={wheels}:/wheels:ro")
         self("build", *options, f"--build-arg=BASE={_BASE}", f"--tag={IMAGE}", str(ROOT))
 
+    def load(self, archive: str) -> None:
+        """Take the image from a file of ``docker save``."""
+        self("tag", self("pull", "--quiet", f"docker-archive:{archive}").stdout.strip(), IMAGE)
+
+    def command(self, *options: str) -> list[str]:
+        """Return the command line of raft-exporter in a new container of the image."""
+        return [*self._podman, "run", *_CONFINED, *_LOCAL, *_WRITABLE, *options, IMAGE]
+
     def run(
         self, *command: str, options: Sequence[str] = (), check: bool = True
     ) -> subprocess.CompletedProcess[str]:
         """Run a command in a new container of the image."""
-        return self("run", *_CONFINED, *_LOCAL, *_WRITABLE, *options, IMAGE, *command, check=check)
+        return _run([*self.command(*options), *command], check=check)
 
     def close(self) -> None:
         """Remove all containers and images."""
@@ -83,9 +87,15 @@ class Engine:
         shutil.rmtree(self._home)
 
 
+def _run(command: Sequence[str], *, check: bool) -> subprocess.CompletedProcess[str]:
+    result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=500)
+    assert not check or result.returncode == 0, f"{command}: {result.stdout}{result.stderr}"
+    return result
+
+
 def create_base(mmdebstrap: str) -> Path:
     """Return an archive of a minimal Debian system with apt and python3. The archive is cached in build/."""
-    codename = platform.freedesktop_os_release()["VERSION_CODENAME"]
+    (codename,) = re.findall(r"ARG BASE=.*-(\w+)", (ROOT / "Dockerfile").read_text())
     base = ROOT / "build" / f"base-{codename}-apt.tar"
     if not base.exists():
         base.parent.mkdir(exist_ok=True)

@@ -1,29 +1,41 @@
-"""The image, built by its Dockerfile and run as docs/installation.md describes."""
+"""The image, built by its Dockerfile and run as docs/installation.md describes.
+
+The variable IMAGE_ARCHIVE names a file of ``docker save`` to test instead.
+"""
 
 import json
+import os
 import re
 from pathlib import Path
 
 import pytest
 import requests
 
+from lab.alert_log import ReceivedAlert
+from lab.monitoring import Alerting
 from lab.programs import find
+from lab.servers.cluster import Cluster
+from lab.servers.variants import VARIANTS
+from lab.waiting import require
 from raft_exporter import __version__
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.ports import free_ports
+from tests.cli.commands import printed
 from tests.image.engine import IMAGE, Engine, create_base
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.part("image")
 
 
 @pytest.fixture(scope="module")
 def engine(tmp_path_factory):
     podman = find("podman")
     find("runc")
-    mmdebstrap = find("mmdebstrap")
     engine = Engine(podman, tmp_path_factory.mktemp("podman"))
     try:
-        engine.build(create_base(mmdebstrap))
+        if archive := os.environ.get("IMAGE_ARCHIVE"):
+            engine.load(archive)
+        else:
+            engine.build(create_base(find("mmdebstrap")))
         yield engine
     finally:
         engine.close()
@@ -108,3 +120,16 @@ def test_the_container_serves_is_healthy_stops_on_sigterm_and_starts_again(engin
     result = engine.run("healthcheck", "--url", url, options=("--rm",), check=False)
     refused = f"raft-exporter: the sidecar at {url} is not healthy: Connection refused\n"
     assert (result.returncode, result.stderr.endswith(refused)) == (1, True)
+
+
+def test_the_image_pages_when_a_secured_vault_loses_its_quorum(engine, home):
+    owned = ["sh", "-c", 'chown -R 65532 "$0"; exec "$@"', str(home.path)]
+    exporter = [*owned, *engine.command("--rm", f"--volume={home.path}:{home.path}")]
+    cluster = home.run(Cluster("vault", VARIANTS["getting-started"], home.path, exporter=exporter))
+    assert engine.run("rules", options=["--rm"]).stdout == printed("rules")
+    alerting = home.run(Alerting(home.path, {"prod": cluster.targets}))
+    require("the rules see all voters", lambda: alerting.sees_whole("prod"))
+    for server in cluster.followers():
+        server.kill()
+    received = require("a page", lambda: alerting.alert_log("prod").status_changes())
+    assert received == {ReceivedAlert("pager", "RaftQuorumLost"): ("firing",)}

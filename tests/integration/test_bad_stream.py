@@ -337,6 +337,7 @@ def _writing(stream, first, chunk, rounds):
     assert not errors, errors
 
 
+@pytest.mark.slow
 def test_many_short_connections_leak_no_descriptors(target):
     before = descriptors(target.pid)
     for number in range(200):

@@ -78,6 +78,7 @@ def check_killed_follower(demo):
     assert any(re.match(f"hashicorp/raft on.*heartbeat to {victim} failed", line) for line in lines)
 
 
+@pytest.mark.slow
 def test_a_path_that_is_too_long_for_sockets_is_an_error(tmp_path):
     home = tmp_path / ("long" * 20)
     home.mkdir()

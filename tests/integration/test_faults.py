@@ -5,7 +5,7 @@ import pytest
 from lab.raftnodes.answers import observations_of
 from tests.integration.scrape import scrape, until_healthy, until_probed, until_reason, until_state
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 
 def test_a_frozen_follower_is_first_stalled_then_offline_and_online_when_it_resumes(cluster):

@@ -12,7 +12,7 @@ from tests.integration.kernel import connections, connections_of
 from tests.integration.observer_lines import hello, observation
 from tests.integration.scrape import PATIENCE, scrape, try_scrape, until_healthy, until_probed, until_state
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 
 def all_failure_transitions(cluster, survivors):

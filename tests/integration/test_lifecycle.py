@@ -106,6 +106,7 @@ def sidecars(tmp_path_factory):
         yield started
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize("name", START_CASES)
 def test_a_sidecar_starts_and_stops_with(name, sidecars, request):
     if "unshare" in START_CASES[name].before:
@@ -132,6 +133,7 @@ def test_a_start_error_is_one_line(tmp_path, flag, value, message, monkeypatch):
     assert (tmp_path / "file").read_text() == "unrelated"
 
 
+@pytest.mark.lab
 def test_without_a_network_members_are_unknown_and_the_sidecar_serves_when_it_is_up(home, unshare):
     find("ip")
     flags = "--raft", "10.0.0.1:7000", "--peer", "n2=10.0.0.2:7000"
@@ -239,6 +241,7 @@ def test_a_sidecar_stops_with_connected_clients_and_reads_the_answers_to_its_pro
         assert not re.search(r"level=error|Traceback", sidecar.log.read_text()), sidecar.log.read_text()
 
 
+@pytest.mark.slow
 def test_a_sidecar_stops_while_its_database_is_locked(home):
     database = home.path / "db"
     with closing(sqlite3.connect(database)) as locked:

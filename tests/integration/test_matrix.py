@@ -25,7 +25,7 @@ from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import ClientError, DemoError
 from tests.integration.scrape import PATIENCE, until_state
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 COMMANDS = ("health", "status", "doctor", "recovery-plan", "report")
 ESCAPED = re.compile(r"\\([\\`*~\[\]<&|_])")

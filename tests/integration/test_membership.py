@@ -8,7 +8,7 @@ from raft_exporter.views.metrics import METRICS
 from tests.integration.kernel import connections_of
 from tests.integration.scrape import PATIENCE, scrape, until_healthy, until_quorum, until_state
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 PEER_METRICS = {metric.name for metric in METRICS if metric.name.startswith("raft_peer_")} - {
     "raft_peer_abandoned",

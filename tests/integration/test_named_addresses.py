@@ -9,7 +9,7 @@ from lab.home import QUICK, Home
 from raft_exporter.demo.cluster import until
 from tests.integration.scrape import PATIENCE, problems, until_each, until_healthy, until_reason
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 
 @pytest.fixture(scope="module")

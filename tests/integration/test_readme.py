@@ -116,6 +116,7 @@ def dry_run(command):
     return result.stdout
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize("command", commands(MAKE))
 def test_make_has_the_target(command):
     target = shlex.split(command)[1]

@@ -12,7 +12,7 @@ from lab.raftnodes.answers import member_states
 from raft_exporter.demo.cluster import until
 from tests.integration.scrape import PATIENCE, member, scrape, until_healthy, until_state
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 KILLS = 5
 SEED = 1

@@ -15,7 +15,7 @@ from raft_exporter.demo.cluster import until
 from raft_exporter.demo.writer import Writer
 from tests.integration.scrape import PATIENCE, until_healthy, until_state
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 
 def advice_of(client, members):

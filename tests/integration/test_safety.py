@@ -23,7 +23,7 @@ from tests import waiting
 from tests.integration.scrape import PATIENCE, scrape, until_healthy
 from tests.integration.standalone_sidecar import StandaloneSidecar
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 PROBES = 2_000
 DEBUG = replace(QUICK, node_log_level="DEBUG")

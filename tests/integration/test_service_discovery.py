@@ -12,7 +12,7 @@ from raft_exporter.demo.cluster import SidecarProcess, until
 from raft_exporter.demo.monitoring import Watch
 from tests.integration.scrape import PATIENCE, Scrape
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 RELABELLING = [
     {"target_label": "cluster", "replacement": "test"},

@@ -8,7 +8,7 @@ from raft_exporter.demo.cluster import DemoNode
 from tests.integration.scrape import until_probed, until_reason, until_state
 from tests.integration.standalone_sidecar import StandaloneSidecar
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 PEER = f"n1={Network.address(1)}:7000"
 

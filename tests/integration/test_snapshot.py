@@ -7,7 +7,7 @@ from lab.home import QUICK
 from raft_exporter.demo.cluster import until
 from tests.integration.scrape import PATIENCE, member, until_each, until_healthy, until_probed, until_reason
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 ENTRIES = 8
 

@@ -12,7 +12,7 @@ from raft_exporter.demo.cluster import SidecarProcess, until
 from raft_exporter.demo.ports import free_ports
 from tests.integration.scrape import PATIENCE, problems, scrape, until_each, until_probed, until_state
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 EXAMPLE = Path(__file__).parents[2] / "deploy" / "examples" / "go-metrics" / "raft-exporter.yml"
 

@@ -13,7 +13,7 @@ from raft_exporter.health.verdict.write_history import impact
 from raft_exporter.views.api_responses import WritePeriods
 from tests.integration.scrape import PATIENCE, problems, until_each, until_healthy, until_probed, until_state
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 DOWN = {"offline", "stalled"}
 

@@ -42,6 +42,7 @@ def loop_device_exists(image):
     return False
 
 
+@pytest.mark.lab
 def test_a_full_disk_stores_nothing_until_its_space_is_free(disk):
     file = disk.path / "file"
     with disk.full(), pytest.raises(OSError, match="No space left"):
@@ -49,6 +50,7 @@ def test_a_full_disk_stores_nothing_until_its_space_is_free(disk):
     assert file.write_bytes(b"x" * 4096) == 4096
 
 
+@pytest.mark.lab
 def test_a_write_to_a_frozen_disk_hangs_until_it_thaws(disk):
     with disk.hanging():
         writer = subprocess.Popen(["touch", str(disk.path / "file")])
@@ -56,6 +58,7 @@ def test_a_write_to_a_frozen_disk_hangs_until_it_thaws(disk):
     assert writer.wait(timeout=10) == 0
 
 
+@pytest.mark.lab
 def test_a_frozen_disk_is_unmounted_although_the_process_of_the_tests_was_killed(tmp_path):
     require_disks()
     path = tmp_path / "disk-127.0.0.1"

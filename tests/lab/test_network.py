@@ -8,7 +8,7 @@ import pytest
 from lab.network import Network, inside
 from lab.programs import find
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 PORT = 7000
 
 

@@ -58,19 +58,23 @@ def program_with(metrics, sink):
     return text.replace(f"{SINK}}}", f"{sink}}}")
 
 
+@pytest.mark.lab
 def test_the_readme_has_the_whole_example():
     assert block("go") == EXAMPLE
 
 
+@pytest.mark.lab
 def test_the_module_has_the_licence_of_the_project():
     assert (ROOT / "observer/LICENSE").read_bytes() == (ROOT / "LICENSE").read_bytes()
 
 
+@pytest.mark.lab
 def test_each_reason_has_a_constant():
     source = (ROOT / "observer/view.go").read_text()
     assert set(re.findall(r'^\tReason\w+ += "(\w+)"$', source, re.MULTILINE)) == set(Reason)
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize("tags", ["", TAG])
 def test_the_observer_does_not_import_compat(tags):
     imported = run(ROOT / "observer", "go", "list", "-deps", f"-tags={tags}", ".").split()

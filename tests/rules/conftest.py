@@ -15,7 +15,9 @@ def find_promtool(version):
     return find("promtool" if version == "installed" else str(BUILD / "promtool"))
 
 
-@pytest.fixture(scope="session", params=["installed", pytest.param("Prometheus 3", marks=pytest.mark.slow)])
+@pytest.fixture(
+    scope="session", params=["installed", pytest.param("Prometheus 3", marks=pytest.mark.part("lab"))]
+)
 def promtool(request):
     """Return each version of promtool."""
     return find_promtool(request.param)

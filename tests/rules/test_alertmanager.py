@@ -48,16 +48,19 @@ def inhibited_by(name):
     return {other for other in ALERTS if inhibits(labels_of(name), labels_of(other))}
 
 
+@pytest.mark.lab
 def test_configuration_is_valid(amtool):
     assert "SUCCESS" in run(amtool, "check-config", str(CONFIG))
 
 
+@pytest.mark.lab
 @every_alert
 def test_severity_selects_the_receiver(amtool, name):
     labels = labels_of(name)
     assert receiver(amtool, **labels) == RECEIVERS[labels["severity"]]
 
 
+@pytest.mark.lab
 def test_alerts_of_other_systems_are_not_routed(amtool):
     assert receiver(amtool, alertname="NodeDown", severity="critical", cluster="orders") == "none"
 

@@ -7,7 +7,7 @@ from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from tests.rules.scenario import WITHOUT_DETAILS, Scenario, other, sidecar_down
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 ON = {60: 1, 360: 0, 660: None}
 """A problem from 60 to 360 s."""

@@ -6,7 +6,7 @@ from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from tests.rules.scenario import OLDER, Scenario
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 ON = {0: 0, 60: 1}
 

@@ -6,7 +6,7 @@ from raft_exporter.health.alerts.witness import Witness
 from tests.cli.commands import printed
 from tests.rules.scenario import Scenario, sidecar_down
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 HOUR, NEVER = 3600, 10**6
 PAGES = 'group by (cluster) (ALERTS{alertstate="firing", severity="critical"})'

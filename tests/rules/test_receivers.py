@@ -104,6 +104,7 @@ def alertmanager(receiver, handler, tmp_path):
             yield sent
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize(
     ("receiver", "handler", "links"),
     [
@@ -129,6 +130,7 @@ def test_a_message_has_the_texts_and_links_of_each_alert(receiver, handler, link
         assert "Runbook" not in body
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize(
     ("receiver", "handler", "rest", "shown"),
     [
@@ -149,6 +151,7 @@ def test_only_a_resolved_message_has_the_resolution(receiver, handler, rest, sho
     assert "does not confirm" not in body
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize(("name", "colour"), [("RaftQuorumAtRisk", "warning"), ("RaftQuorumLost", "danger")])
 def test_a_risk_has_another_colour_than_an_outage(name, colour, tmp_path):
     page = offline("n2") | {"labels": {"alertname": name, "severity": "critical"}}
@@ -156,6 +159,7 @@ def test_a_risk_has_another_colour_than_an_outage(name, colour, tmp_path):
         assert sent([page], "[critical] a/vault: n2 is offline.").endswith(f"({colour})")
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize("receiver", ["pagerduty", "opsgenie"])
 def test_the_title_of_an_incident_is_the_summary(receiver, tmp_path):
     with alertmanager(receiver, Pager, tmp_path) as sent:
@@ -164,6 +168,7 @@ def test_the_title_of_an_incident_is_the_summary(receiver, tmp_path):
     assert body.splitlines() == ["Start n2.", f"Runbook: {RUNBOOK}", f"Dashboard: {DASHBOARD}", *links]
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize(("receiver", "shown"), [("pagerduty", "<b>{}</b>"), ("opsgenie", "b{}/b")])
 def test_only_a_pager_that_renders_no_html_gets_angle_brackets(receiver, shown, tmp_path):
     first, second = shown.format("n2"), shown.format("n3")

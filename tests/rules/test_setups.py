@@ -7,7 +7,7 @@ from tests.cli.commands import printed
 from tests.rules.conftest import SITES, find_promtool
 from tests.rules.scenario import WITHOUT_DETAILS, Scenario, other, sidecar_down
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 ON = {120: 1}
 OURS = {label for metric in METRICS for label in metric.labels if not label.startswith("raft_")}
@@ -27,7 +27,7 @@ def scenario(request):
 
 @pytest.fixture(params=["installed", pytest.param("Prometheus 3", marks=pytest.mark.part("other"))])
 def promtool(request):
-    """Return promtool. CI has the second version in all other files."""
+    """Return promtool. The nightly tier has the second version in all other files."""
     return find_promtool(request.param)
 
 

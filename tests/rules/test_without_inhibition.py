@@ -19,8 +19,6 @@ from raft_exporter.health.problems.inhibition import is_covered
 from tests.cli.commands import printed
 from tests.rules.scenario import Scenario
 
-pytestmark = pytest.mark.slow
-
 OPTION, ON = "--without-inhibition", {120: 1}
 
 
@@ -62,6 +60,7 @@ def test_the_file_of_the_chart_is_up_to_date():
     assert file.read_text() == exceptions(), "run make generate"
 
 
+@pytest.mark.lab
 def test_the_routes_are_valid():
     subprocess.run([find("amtool"), "check-config", MINIMAL_ROUTES], check=True, timeout=30)
 

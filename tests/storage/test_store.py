@@ -179,6 +179,7 @@ asyncio.run(main())' "$1/db"
 """
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize("killed", [False, True])
 @pytest.mark.parametrize("disk", ["full", "read-only"])
 def test_overrides_are_read_from_a_disk_that_cannot_be_written(tmp_path, disk, killed):

@@ -136,6 +136,7 @@ def test_the_documented_configuration_for_rqlite_uses_the_files_of_the_secret():
 
 
 @pytest.mark.parametrize(("system", "name"), VALUES)
+@pytest.mark.part("charts")
 def test_each_server_pod_has_the_label_a_sidecar_and_its_volumes(system, name, tmp_path):
     is_secure = name == "values-tls"
     own = {"global": {"tls": {"enabled": is_secure}}}
@@ -150,6 +151,7 @@ def test_each_server_pod_has_the_label_a_sidecar_and_its_volumes(system, name, t
 
 
 @pytest.mark.parametrize("system", ["vault", "openbao"])
+@pytest.mark.part("charts")
 def test_the_documented_policy_adds_one_port_to_those_of_the_chart(system):
     def ports(own):
         own["server"]["networkPolicy"]["enabled"] = True
@@ -159,6 +161,7 @@ def test_the_documented_policy_adds_one_port_to_those_of_the_chart(system):
     assert ports(yaml.safe_load(POLICY)) == ports({"server": {"networkPolicy": {}}}) | {19641}
 
 
+@pytest.mark.part("charts")
 def test_the_patches_and_the_policy_fit_the_chart_of_rqlite():
     resources = rendered("rqlite", EXAMPLES / "rqlite/values.yaml", {"replicaCount": 3})
     servers = resources["StatefulSet"]

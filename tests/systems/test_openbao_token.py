@@ -20,7 +20,7 @@ from raft_exporter.sources.node_api import vault_token
 from raft_exporter.sources.node_sources import NodeSources
 from tests.waiting import until
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 
 @pytest.fixture(scope="module")

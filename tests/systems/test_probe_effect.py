@@ -19,7 +19,7 @@ from raft_exporter.sources.probe.timing import Timing
 from tests import waiting
 from tests.sources.fakes import in_background
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 OFTEN = Timing(interval=0.05, timeout=5, retry=0.05)
 SNAPSHOTS = {"server": {"raft_snapshot_threshold": 1, "raft_snapshot_interval": "1s"}}

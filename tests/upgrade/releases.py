@@ -15,7 +15,10 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
+import pytest
+
 from lab.commits import extract
+from lab.releases import LAST_RELEASE, RELEASES
 from tests.upgrade import surface
 from tests.upgrade.fake_cluster import LONG, fake_cluster
 from tests.upgrade.observer_stream import record_observer
@@ -27,6 +30,10 @@ RECORDED: Final = Path(__file__).with_name("released")
 
 ANSWERS: Final = ("checkup", "cluster", "events", "health", "overrides")
 """The recorded answers of the API."""
+
+NIGHTLY: Final = pytest.mark.part("lab")
+"""Each change runs only beside the last release."""
+OLDER: Final = [name for name in RELEASES if name != LAST_RELEASE]
 
 
 async def record_sidecar(package: Path, home: Path, to: Path) -> None:

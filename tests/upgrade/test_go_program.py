@@ -14,11 +14,12 @@ def go():
     find("go")
 
 
+@pytest.mark.lab
 def test_the_program_works_with_this_version(tags):
     assert heartbeats(SERVICE, tags) > 0
 
 
-@pytest.mark.slow
+@pytest.mark.part("other")
 @pytest.mark.parametrize("release", RELEASES)
 def test_the_program_works_with_each_release(tags, release, released, tmp_path):
     assert heartbeats(service_with(released(release), tmp_path), tags) > 0

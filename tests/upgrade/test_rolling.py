@@ -4,15 +4,16 @@ from contextlib import asynccontextmanager
 
 import pytest
 
-from lab.releases import RELEASES
+from lab.releases import LAST_RELEASE
 from tests.upgrade.fake_cluster import LONG, MEMBERS, ONLINE, fake_cluster
 from tests.upgrade.raft_ports import PortState
+from tests.upgrade.releases import NIGHTLY, OLDER
 from tests.upgrade.sidecars import ROOT, H
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 
-@pytest.fixture(scope="module", params=RELEASES)
+@pytest.fixture(scope="module", params=[*(pytest.param(name, marks=NIGHTLY) for name in OLDER), LAST_RELEASE])
 def old(request, released):
     return released(request.param)
 
@@ -31,6 +32,7 @@ async def mixed(cluster, old):
         yield n1, n2
 
 
+@NIGHTLY
 @pytest.mark.parametrize("old", ["0.1.0-2"], indirect=True)
 async def test_both_versions_understand_the_reports_and_overrides_of_each_other(cluster, old):
     async with mixed(cluster, old) as (n1, n2):
@@ -156,6 +158,7 @@ async def test_after_a_downgrade_the_overrides_are_kept(cluster, old):
     assert (kept, len(moved)) == ((False, 1) if old.name == "0.1.0-1" else (True, 0))
 
 
+@NIGHTLY
 @pytest.mark.parametrize("old", ["0.1.0-2"], indirect=True)
 async def test_a_secret_on_only_one_sidecar_blocks_only_the_reports(cluster, old):
     async with mixed(cluster, old) as (n1, n2):

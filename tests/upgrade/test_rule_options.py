@@ -10,7 +10,7 @@ from lab.releases import RELEASES
 from tests.cli.commands import printed
 from tests.upgrade.releases import RECORDED
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 ADDED = {"team": "storage", "namespace": "monitoring", "cluster": "prod", "job": "sidecars"}
 WITH_OPTION = [name for name in RELEASES if "--alert-label" in (RECORDED / name / "surface.txt").read_text()]

@@ -8,14 +8,13 @@ import pytest
 import requests
 
 from lab.raftnodes.cluster import Settings
-from lab.releases import RELEASES
+from lab.releases import LAST_RELEASE
 from raft_exporter.demo.cluster import until
 from raft_exporter.runtime.errors import DemoError
 from tests.integration.scrape import PATIENCE
+from tests.upgrade.releases import NIGHTLY, OLDER
 from tests.upgrade.side_by_side import WATCHED, Tee, Version, missing_series
 from tests.upgrade.sidecars import ROOT
-
-pytestmark = pytest.mark.slow
 
 SETTLE = 20.0
 """Seconds for which the versions can differ, because they detect a fault at different times."""
@@ -73,9 +72,16 @@ def all_online(cluster):
     return [f"{at} raft_peer_state{{peer={peer},state=online}} 1" for at in WATCHED for peer in cluster.nodes]
 
 
-def started(released, home, *, reports):
+@pytest.fixture(
+    params=[pytest.param([LAST_RELEASE], id="last"), pytest.param(OLDER, id="older", marks=NIGHTLY)]
+)
+def sources(request, released):
+    return [released(name) for name in request.param]
+
+
+def started(sources, home, *, reports):
     """Return the releases, the present version and the cluster, when all members are online."""
-    releases = {name: Version(released(name), home.path / name, reports=reports) for name in RELEASES}
+    releases = {each.name: Version(each, home.path / each.name, reports=reports) for each in sources}
     present = Version(ROOT, home.path / "present", reports=reports)
     versions = [*releases.values(), present]
     for version in versions:
@@ -102,8 +108,8 @@ def raise_and_clear_a_check(versions, cluster):
         until("n3 has caught up", lambda v=version: v.run("health", "--url", v.url)[0] == 0, PATIENCE)
 
 
-def test_a_program_for_a_release_works_with_this_version(released, home):
-    releases, present, cluster = started(released, home, reports=True)
+def test_a_program_for_a_release_works_with_this_version(sources, home):
+    releases, present, cluster = started(sources, home, reports=True)
     versions = [*releases.values(), present]
     raise_and_clear_a_check(versions, cluster)
     differences = compare("healthy", releases, present)
@@ -129,8 +135,8 @@ REFUSED_BY_MISTAKE = {
 """The exit codes of 0.2.0 that a later release did not keep without reports."""
 
 
-def test_without_reports_the_commands_keep_their_exit_codes(released, home):
-    releases, present, cluster = started(released, home, reports=False)
+def test_without_reports_the_commands_keep_their_exit_codes(sources, home):
+    releases, present, cluster = started(sources, home, reports=False)
 
     def all_exit_with(command, code):
         def ask(version):

@@ -63,6 +63,7 @@ def test_released_names_exist(release, kind, current):
     check(recorded(release, kind) - REPLACED - ALWAYS_EMPTY, current)
 
 
+@pytest.mark.lab
 @every_release
 def test_exported_names_of_the_go_package_exist(release):
     find("go")

@@ -142,6 +142,7 @@ async def test_a_sidecar_on_another_port_returns_the_host_of_a_request_over_tcp(
     assert own["targets"] == [THERE[0] if local else f"127.0.0.1:{sidecar.port}"]
 
 
+@pytest.mark.lab
 @pytest.mark.parametrize(
     "name", ["docs/security.md", "deploy/examples/prometheus.yml"], ids=["with TLS and a password", "without"]
 )

@@ -12,8 +12,6 @@ from raft_exporter.views.problem_labels import LENGTH, SteadyTexts
 from tests.cluster.story import N1, N2, Configuration, Server, Story, names_all, unreachable
 from tests.health.sidecars import Sidecars
 
-pytestmark = pytest.mark.slow
-
 URL = "http://sidecar:19641"
 
 
@@ -28,6 +26,7 @@ def weights(scrape):
     return {labels[:2]: value for labels, value in scrape(metrics.ALERT).items()}
 
 
+@pytest.mark.slow
 def test_the_gauge_has_each_problem_with_its_texts_and_then_is_0():
     sidecars = Sidecars()
     scrape = scraper(sidecars, "n2")
@@ -102,6 +101,7 @@ def test_a_sidecar_that_becomes_alone_calls_no_problem_solved_and_names_the_unre
     assert "(10.0.0." in " ".join(lost)
 
 
+@pytest.mark.slow
 def test_a_node_of_another_cluster_withdraws_its_tickets_but_not_its_pages():
     sidecars = Sidecars()
     scrape = scraper(sidecars, "n3")
@@ -125,6 +125,7 @@ def test_a_sidecar_that_is_alone_keeps_its_own_view_for_the_released_rules():
     assert (scrape(metrics.CLUSTER_FAILURE_TOLERANCE), scrape(metrics.WRITES)) == ({(): -1}, {(): False})
 
 
+@pytest.mark.slow
 def test_a_problem_that_the_others_do_not_confirm_weighs_less_than_any_witness():
     sidecars = Sidecars(5)
     sidecars["n5"].health._enter_verdict = lambda *_: ([], [])  # as if the vote had rejected it

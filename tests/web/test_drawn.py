@@ -24,7 +24,7 @@ from raft_exporter.web.runbook import runbook_routes
 from tests.e2e.browser import CONNECTION_ERRORS, appearance_faults
 from tests.web.fake_sidecar import TOKEN, cluster, member, offline_check, overridden, quorum_view
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 LONG = "raft-server-of-the-third-rack-in-a-place-whose-name-is-too-lo"
 MARKUP = "<img src=x onerror=alert(1)>"

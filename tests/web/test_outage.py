@@ -9,7 +9,7 @@ from raft_exporter.health.verdict.verdict import QUORUM_IS_LOST
 from tests.e2e.browser import CONNECTION_ERRORS, appearance_faults, set_visibility
 from tests.web.fake_sidecar import cluster, member, offline_check
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 _LUMINANCE = """
     (element, property) => {

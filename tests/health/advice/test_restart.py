@@ -55,7 +55,6 @@ def test_a_cluster_of_one_or_two_has_no_quorum_without_a_member(servers):
     assert advice(story_of(*servers), "n1").reasons == ("While n1 restarts, the cluster has no quorum.",)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("servers", "reasons"),
     [
@@ -157,6 +156,7 @@ def test_only_one_member_is_in_maintenance_at_a_time():
     assert not advice(story, "n2").safe
 
 
+@pytest.mark.slow
 def test_the_quorum_does_not_depend_on_a_nonvoter():
     reader = Server(id="n4", address="10.0.0.4:7000", suffrage=Suffrage.NONVOTER)
     story = story_of(N1, N2, N3, reader, instead={"n3": refused("n3")})
@@ -175,6 +175,7 @@ def test_a_cluster_without_a_leader_is_left_alone():
     assert not advice(story, "n2").safe
 
 
+@pytest.mark.slow
 def test_a_member_that_receives_no_entries_can_not_replace_another(story):
     evidence = [leading(last_log_index=20, commit_index=20), probe("n1")]
     story.run(90.0, *evidence, probe("n2", last_log_index=20), probe("n3", last_log_index=15))

@@ -72,7 +72,6 @@ def test_two_clusters_name_no_side_as_the_one_without_the_data():
     assert step.startswith("Keep all data directories")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("reported_gone", "named", "remedy"),
     [

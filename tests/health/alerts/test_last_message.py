@@ -12,8 +12,6 @@ from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import N1, N2, Story, leading, probe, refused, status, unanswered, unreachable
 from tests.health.sidecars import Sidecars
 
-pytestmark = pytest.mark.slow
-
 LOST, AT_RISK = "RaftQuorumLost", "RaftQuorumAtRisk"
 
 
@@ -53,6 +51,7 @@ def resolutions(sidecars, check, peer=""):
     return {story.health.published.series[check, peer].resolution for story in running}
 
 
+@pytest.mark.slow
 def test_a_short_outage_between_two_scrapes_does_not_use_up_the_page_of_a_lasting_one():
     sidecars = Watched()
     without(without(without(sidecars, "n2", "n3", seconds=6), seconds=44), "n2", "n3", seconds=90)
@@ -62,6 +61,7 @@ def test_a_short_outage_between_two_scrapes_does_not_use_up_the_page_of_a_lastin
         assert [(each.name, each.says_ended) for each in heard] == [(LOST, False)]
 
 
+@pytest.mark.slow
 def test_an_outage_that_returns_after_its_resolved_message_pages_again():
     sidecars = Watched()
     without(without(without(sidecars, "n2", "n3", seconds=6), seconds=100), "n2", "n3", seconds=20)
@@ -73,6 +73,7 @@ def test_an_outage_that_returns_after_its_resolved_message_pages_again():
         ]
 
 
+@pytest.mark.slow
 def test_each_sidecar_says_how_long_the_outage_took_and_who_is_still_missing():
     sidecars = without(Watched(), "n2", "n3", seconds=115).restart("n2").run(8)
     text = "Writes work again, after 2 minutes. n3 is still down."
@@ -83,6 +84,7 @@ def test_each_sidecar_says_how_long_the_outage_took_and_who_is_still_missing():
         assert (first.resolution, end.firing, end.resolution, end.description) == ("", False, text, LAST_STEP)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("seconds", "after"), [(30, ""), (80, ", after at least a minute")])
 def test_sidecars_that_have_all_missed_the_start_of_an_outage_claim_no_duration(seconds, after):
     sidecars = without(Sidecars(), "n2", "n3", seconds=5)
@@ -102,6 +104,7 @@ def test_an_outage_that_only_an_isolated_sidecar_has_seen_ends_with_its_text():
     assert end.resolution == "Writes work again, after less than a minute. All voters work."
 
 
+@pytest.mark.slow
 def test_a_page_that_follows_an_outage_does_not_say_that_writes_fail():
     sidecars = Watched()
     sidecars.dead, sidecars.leader = {"n3"}, ""
@@ -111,6 +114,7 @@ def test_a_page_that_follows_an_outage_does_not_say_that_writes_fail():
     assert risk.description.startswith("Start n3")
 
 
+@pytest.mark.slow
 def test_an_outage_is_held_from_the_end_of_the_election():
     sidecars = Sidecars()
     sidecars.blocked = {(node, "n1"): unanswered for node in sidecars.stories}
@@ -140,6 +144,7 @@ def test_a_voter_that_has_left_is_not_forgotten_at_the_end_of_another_problem():
     )
 
 
+@pytest.mark.slow
 def test_a_problem_that_ends_with_its_sidecar_is_not_called_resolved():
     sidecars = Sidecars()
     sidecars["n3"].sidecar = SidecarStatus(reload_failed=True)
@@ -147,6 +152,7 @@ def test_a_problem_that_ends_with_its_sidecar_is_not_called_resolved():
     assert resolutions(sidecars.run(10), "reload_failed", "n3") == {""}
 
 
+@pytest.mark.slow
 def test_the_last_sample_of_a_dead_sidecar_sends_nothing_after_the_repair():
     sidecars = Watched()
     sidecars.block("n3", unreachable, reports=True)
@@ -157,6 +163,7 @@ def test_the_last_sample_of_a_dead_sidecar_sends_nothing_after_the_repair():
     assert sidecars["n3"].health.repairs.recent(sidecars.now) is Repair.TOLERANCE
 
 
+@pytest.mark.slow
 def test_only_a_spare_voter_ends_the_old_samples_of_a_risk_and_a_new_page_does_not_revive_them():
     sidecars = without(Sidecars(), "n2", "n3", seconds=6)
     repairs = sidecars["n1"].health.repairs
@@ -177,6 +184,7 @@ def test_a_suspicion_that_was_overruled_does_not_shorten_the_page_of_the_others(
     assert page.resolution == "Writes work. All voters work."
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("apart", "tickets"), [(50, []), (200, ["RaftPeerOffline n3"])])
 def test_a_new_sidecar_knows_that_the_page_of_the_others_still_covers_a_ticket(apart, tickets):
     sidecars = without(Watched(5), "n2", "n3", seconds=40).restart("n2")
@@ -230,6 +238,7 @@ def test_a_hung_node_that_names_the_former_leader_causes_no_second_page():
     assert sidecars.sent(Setup(0, direct=True))[:1] == ["RaftNoLeader"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("seconds", "pages_again"), [(15, False), (120, True)])
 def test_the_election_after_a_hung_leader_pages_only_if_it_goes_on(seconds, pages_again):
     sidecars = Watched()

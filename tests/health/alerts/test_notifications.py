@@ -7,6 +7,7 @@ import re
 import textwrap
 from pathlib import Path
 
+import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import StatusLost
@@ -103,6 +104,7 @@ def written():
     )
 
 
+@pytest.mark.slow
 def test_the_notifications_are_those_that_were_read():
     assert written() == FILE.read_text()
 

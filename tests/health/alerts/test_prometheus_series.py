@@ -12,8 +12,6 @@ from raft_exporter.health.problems.problem import Phase
 from tests.cluster.story import N2, N3, Configuration, Story, greeted, unanswered, unreachable
 from tests.health.sidecars import Sidecars
 
-pytestmark = pytest.mark.slow
-
 AT_RISK = {"quorum_at_risk", "peer_offline n3"}
 
 
@@ -33,6 +31,7 @@ def page(sidecars):
     return sidecars["n1"].health.published.series["quorum_at_risk", ""].problem
 
 
+@pytest.mark.slow
 def test_a_page_stays_for_a_minute_without_orders_and_its_inhibited_ticket_ends_30_s_before():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
@@ -53,6 +52,7 @@ def test_a_ticket_stays_only_if_alertmanager_has_sent_it(seconds, held):
     assert firing(sidecars.run(3)) == held
 
 
+@pytest.mark.slow
 def test_a_ticket_that_a_page_may_have_overtaken_ends_before_that_page():
     sidecars = Sidecars(5)
     sidecars.dead = {"n3"}
@@ -70,6 +70,7 @@ def test_a_ticket_comes_first_from_the_sidecar_that_knows_its_details():
     assert firing(sidecars.run(3), ["n2"]) == {"reload_failed n1"}
 
 
+@pytest.mark.slow
 def test_a_page_comes_from_each_sidecar_at_once_and_so_does_a_ticket_while_it_inhibits_another_one():
     sidecars = Sidecars(5)
     sidecars.run(6)["n2"].sidecar = SidecarStatus(test_alert=True, free_disk=0)
@@ -100,6 +101,7 @@ def test_the_page_about_the_next_voter_has_another_label():
     assert (page(sidecars.run(18)).missing_ids, page(sidecars).title[-11:]) == (("n3",), "n3 is down.")
 
 
+@pytest.mark.slow
 def test_a_new_sidecar_gives_an_unverified_page_the_same_label():
     sidecars = Sidecars()
     sidecars.blocked = {(node, "n3"): unanswered for node in sidecars.stories}
@@ -109,6 +111,7 @@ def test_a_new_sidecar_gives_an_unverified_page_the_same_label():
     assert (unverified.phase, unverified.missing_ids) == (Phase.UNVERIFIED, ("n3",))
 
 
+@pytest.mark.slow
 def test_a_page_that_begins_long_after_the_start_of_its_sidecar_is_held():
     sidecars = Sidecars()
     sidecars.not_following = {"n3"}
@@ -135,6 +138,7 @@ def test_a_ticket_keeps_the_name_of_its_member_and_its_title_follows():
     assert (ticket.name, ticket.title) == ("n3", "n3.global is down.")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("store", [True, False], ids=["store", "no store"])
 def test_the_end_of_an_outage_that_a_new_sidecar_sees_does_not_outlast_the_page_of_the_others(store):
     sidecars = Sidecars()
@@ -172,6 +176,7 @@ def test_a_page_that_the_outage_still_inhibits_ends_as_soon_as_its_voter_returns
     assert "quorum_at_risk" in sidecars["n1"].agreed()
 
 
+@pytest.mark.slow
 def test_an_override_ends_the_ticket_before_its_page_and_they_return_only_if_they_last():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
@@ -191,6 +196,7 @@ def test_a_test_alert_is_not_held():
     assert firing(sidecars.run(4)) == set()
 
 
+@pytest.mark.slow
 def test_a_lost_quorum_is_one_alert_from_its_start_until_after_its_end():
     sidecars, seen = Sidecars(), set()
     sidecars.dead, sidecars.leader = {"n1", "n2"}, ""
@@ -203,6 +209,7 @@ def test_a_lost_quorum_is_one_alert_from_its_start_until_after_its_end():
     assert (seen, firing(sidecars)) == ({"quorum_lost"}, set())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("later", "stays"), [(18, set()), (60, {"peer_offline n3"})])
 def test_a_part_that_has_notified_is_not_resolved_by_its_whole(later, stays):
     sidecars = Sidecars()

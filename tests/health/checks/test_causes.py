@@ -41,8 +41,6 @@ from tests.cluster.story import (
     unreachable,
 )
 
-pytestmark = pytest.mark.slow
-
 TWO = (probe("n1"), probe("n2"))
 ALL = (*TWO, probe("n3"))
 CLOSES = probe("n3", Outcome.BAD_ANSWER)

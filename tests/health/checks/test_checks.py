@@ -59,8 +59,6 @@ from tests.cluster.story import (
     unreachable,
 )
 
-pytestmark = pytest.mark.slow
-
 IDLE = leading(commit_index=10)
 """The status of a leader whose entries are all committed."""
 ANSWERS = probe("n1"), probe("n2"), probe("n3")
@@ -187,6 +185,7 @@ def test_a_node_that_was_removed_is_a_problem(story):
     assert names_all(story.summaries()[1], "n1", "not a member")
 
 
+@pytest.mark.slow
 def test_a_node_that_is_down_is_no_missing_leader_and_no_source_that_is_down(story):
     story.table.inputs.up = {"observer": False}
     story.take(StatusLost())
@@ -277,6 +276,7 @@ def test_a_term_above_that_of_the_leader_is_a_problem(story):
     assert names_all(story.summaries()[0], "n3", "term is 7", "is 3")
 
 
+@pytest.mark.slow
 def test_more_leader_changes_than_voters_are_a_problem(story):
     raised = []
     for term in range(4, 9):
@@ -288,6 +288,7 @@ def test_more_leader_changes_than_voters_are_a_problem(story):
     assert story.names() == set()
 
 
+@pytest.mark.slow
 @examples(
     "check, sidecar, facts",
     {
@@ -308,6 +309,7 @@ def test_fewer_voters_than_configured_are_a_problem(story):
     assert names_all(story.summaries()[0], "3 voters", "5")
 
 
+@pytest.mark.slow
 def test_an_error_of_the_store_is_a_problem_for_ten_minutes(story):
     story.sidecar = SidecarStatus(store_errors=1)
     assert checks(story.run(620.0, IDLE, *ANSWERS, every=1.0)) == ["store_failing n1"]
@@ -330,6 +332,7 @@ def test_a_problem_names_the_node():
     assert names_all(story.summaries()[0], "db-1", "configuration")
 
 
+@pytest.mark.slow
 def test_slow_commits_are_a_problem_until_they_end(story):
     raised = []
     for seconds in (*[0.01] * 30, *[0.5] * 12):
@@ -343,6 +346,7 @@ def test_slow_commits_are_a_problem_until_they_end(story):
     assert story.names() == set(), "expected that a node without commits is not slow"
 
 
+@pytest.mark.slow
 def test_a_node_that_takes_snapshots_has_no_growing_log(story):
     others = [probe(peer, last_log_index=300_000) for peer in ("n1", "n2", "n3")]
     for snapshot in (10, 150_000):
@@ -361,6 +365,7 @@ def test_a_node_with_a_new_address_that_the_others_do_not_reach_is_a_problem(sto
     assert raised == [(45.5, "no_leader"), (55.25, "address_changed n1")][: 1 + len(expected)]
 
 
+@pytest.mark.slow
 def test_without_the_indexes_of_the_log_it_has_no_problem(story):
     story.table.roster.configured = 3
     unknown = leading(last_log_index=None, commit_index=None)
@@ -417,6 +422,7 @@ API = status(Role.FOLLOWER, contact=None, term=None, last_log_index=None, commit
 """The status of Vault, which reports neither contacts nor indexes to everyone."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("telemetry_ends", [True, False])
 def test_a_source_that_ends_is_no_missing_leader(telemetry_ends):
     """An API that refuses the token names no leader, and telemetry with the same token ends."""
@@ -779,6 +785,7 @@ def test_a_leader_that_is_frozen_or_killed_is_not_only_unresponsive(story):
     assert "leader_unresponsive n1" not in checks(raised)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("repaired", "tickets"), [(40.0, []), (100.0, ["peer_offline"])], ids=["brief", "long"]
 )

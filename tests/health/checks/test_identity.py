@@ -33,8 +33,6 @@ from tests.cluster.story import (
 )
 from tests.health.checks.test_causes import ALL, TWO, advice, causes, healthy, leading
 
-pytestmark = pytest.mark.slow
-
 ALONE = Configuration((replace(N3, id="x"),))
 
 
@@ -216,6 +214,7 @@ def test_a_server_that_has_lost_its_data_was_not_recovered(changed):
     assert causes(story)["two_clusters n3"] is None
 
 
+@pytest.mark.slow
 def test_the_recovered_server_names_itself_and_does_not_speak_for_the_cluster():
     story = Story()
     story.run(20.0, status(Role.CANDIDATE, ""), probe("n1"), refused("n2"), refused("n3"))

@@ -39,7 +39,6 @@ def without_quorum(probes=HOSTS_DOWN, until=120.0):
     return story
 
 
-@pytest.mark.slow
 @examples(
     "sizes, configured, bootstrap_expect, found",
     {
@@ -82,6 +81,7 @@ def test_a_recovered_cluster_is_at_risk_until_servers_are_added(probes, outage):
     assert (abandoned(story), story.names()) == (set(), set())
 
 
+@pytest.mark.slow
 def test_a_sidecar_that_was_stopped_during_the_recovery_knows_the_lost_members():
     story = Story.without_node()
     story.table.restore(without_quorum().table.remember(120.0), 60.0, 0.0)

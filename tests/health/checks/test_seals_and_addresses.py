@@ -10,8 +10,6 @@ from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import N1, N2, N3, Server, Story, probe, refused, status, unreachable
 from tests.health.sidecars import Sidecars
 
-pytestmark = pytest.mark.slow
-
 HOUR, DAY = 3600, 86_400
 UUID = "1165ae2a-0000-4222-8333-444444444444"
 ALL = (probe("n1"), probe("n2"), probe("n3"))
@@ -38,6 +36,7 @@ def test_the_first_step_for_a_sealed_server_fits_its_seal(auto_unseal, restarts,
     assert ("restart it" in step, "Unseal n3" in step) == (restarts, unseals)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [3, 5])
 def test_no_sidecar_allows_a_restart_while_the_seal_of_the_leader_fails(size):
     sidecars = Sidecars(size)
@@ -89,6 +88,7 @@ def crashing(rounds):
     return sidecars
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("rounds", "is_named"), [(1, False), (4, True)])
 @pytest.mark.parametrize(("dead", "check"), [({"n2", "n3"}, "quorum_lost"), (set(), "no_leader")])
 def test_a_page_says_that_the_servers_keep_crashing(dead, check, rounds, is_named):
@@ -98,6 +98,7 @@ def test_a_page_says_that_the_servers_keep_crashing(dead, check, rounds, is_name
     assert (cause is not None and cause.name == "crashes") is is_named
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "step"), [("sealed", "Unseal"), ("host", "network"), ("firewall", "network")]
 )

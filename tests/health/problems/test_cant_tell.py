@@ -13,8 +13,6 @@ from tests.cluster.story import greeted, names_all, unanswered
 from tests.health.alerts.test_prometheus_series import firing
 from tests.health.sidecars import Sidecars
 
-pytestmark = pytest.mark.slow
-
 ALL = ("n1", "n2", "n3")
 DAY = 86_400.0
 
@@ -210,6 +208,7 @@ def test_each_check_with_a_source_has_a_case():
     assert {case.problem.split()[0] for case in CASES.values()} == with_source - EXCEPTIONS
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_a_problem_stays_without_its_source_until_that_shows_a_repair(case):
     sidecars, check = fired(case), BY_NAME[case.problem.split()[0]]
@@ -224,6 +223,7 @@ def test_a_problem_stays_without_its_source_until_that_shows_a_repair(case):
     assert (sidecars.answers(), sidecars.released()) == ({("n1", True)}, set(ALL))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name", ["term_too_high", "disk_full_soon", "apply_stalled", "replication_stalled", "follower_lagging"]
 )
@@ -244,6 +244,7 @@ def test_a_busy_leader_ends_an_unverified_problem_by_its_progress():
     assert sidecars.answers() == {("n1", True)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["disk_full", "replication_stalled", "leader_deposed"])
 def test_a_problem_stays_while_all_sidecars_restart_in_turn_without_the_source(name):
     case = CASES[name]
@@ -264,6 +265,7 @@ def test_a_full_disk_that_cannot_be_measured_pages_and_names_the_reason():
     assert names_all(f"{problem.text} {problem.step}", "unverified", "lost the source", "doctor on n3")
 
 
+@pytest.mark.slow
 def test_an_unverified_problem_of_one_of_five_voters_lowers_the_failure_tolerance():
     case = CASES["replication_stalled"]
     sidecars = fired(case, size=5)
@@ -345,6 +347,7 @@ def test_a_sidecar_whose_evaluation_fails_keeps_no_problem_firing_at_the_others(
     assert not sidecars.advice("n2", "n3").safe
 
 
+@pytest.mark.slow
 def test_two_state_machines_stay_unverified_over_a_restart_and_do_not_keep_each_other_open():
     fault, loss, repair = (both(*pair) for pair in zip(unapplied("n2"), unapplied("n3"), strict=True))
     sidecars = fired(Case("peer_stalled n3", 75, fault, loss, repair))

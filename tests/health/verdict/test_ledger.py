@@ -20,8 +20,6 @@ from tests.cluster.story import N1, N2, Story, greeted, probe, unanswered, unrea
 from tests.health.alerts.test_prometheus_series import firing
 from tests.health.sidecars import Sidecars
 
-pytestmark = pytest.mark.slow
-
 UNRESPONSIVE = "leader_unresponsive n1"
 with_or_without_store = pytest.mark.parametrize("store", [True, False], ids=["store", "no store"])
 
@@ -223,6 +221,7 @@ def test_the_wait_for_a_page_goes_on_while_a_voter_that_does_not_follow_loses_po
     assert "quorum_at_risk" in firing(sidecars.run(10))
 
 
+@pytest.mark.slow
 @with_or_without_store
 def test_the_wait_for_a_page_goes_on_while_the_other_sidecars_restart(store):
     sidecars = Sidecars()
@@ -233,6 +232,7 @@ def test_the_wait_for_a_page_goes_on_while_the_other_sidecars_restart(store):
     assert "quorum_at_risk" in firing(sidecars.run(20))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_outage", [True, False], ids=["outage", "earlier absence"])
 def test_a_voter_gets_its_whole_time_to_find_the_leader_after_a_long_time_without_one(is_outage):
     sidecars = Sidecars()

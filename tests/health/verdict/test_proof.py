@@ -40,8 +40,6 @@ from tests.cluster.story import (
 from tests.health.alerts.test_prometheus_series import firing
 from tests.health.sidecars import Sidecars
 
-pytestmark = pytest.mark.slow
-
 AT_RISK = ("n1", True, "quorum_at_risk", "peer_unreachable n3")
 
 
@@ -61,6 +59,7 @@ def exported(story):
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("size", "expected"), [(3, AT_RISK), (5, ("n1", True, "peer_unreachable n3"))])
 def test_a_voter_that_runs_but_does_not_follow_is_missing(size, expected):
     sidecars = Sidecars(size)
@@ -110,6 +109,7 @@ def test_a_voter_whose_own_sidecar_sees_the_leader_is_not_missing():
     assert sidecars.run(80).statuses() == {"ok"}
 
 
+@pytest.mark.slow
 @examples(
     "size, dead, ways, pages",
     {
@@ -355,6 +355,7 @@ def test_a_running_voter_that_leaves_two_others_is_missing_until_it_rejoins(befo
     assert "critical" not in sidecars.run(5).statuses()
 
 
+@pytest.mark.slow
 def test_a_voter_that_leaves_in_a_maintenance_pages_when_that_ends():
     sidecars, smaller = Sidecars(), Configuration((N1, N2), 9)
     sidecars.maintain("n3", at="n1")

@@ -70,7 +70,6 @@ def test_a_new_leader_does_not_count_from_its_last_contact_with_the_old_one(stor
     assert number(story, "raft_node_leader_silence_seconds") == 5, "its main loop hangs"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "then",
     [(vault("n2"),), (vault("n3"),), (vault("n1"),), (StatusLost(),), (vault(""),)],
@@ -130,7 +129,6 @@ def test_a_follower_has_no_older_term_than_its_leader(story):
     assert number(story, "raft_node_term") == 4
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", [*OF_STATUS, "thread_saturation", "version_info"])
 def test_a_dead_node_has_no_numbers(story, name):
     story.run(10.0, leading(), probe("n1"), ServerOpinion(version="1.2"), Timed(Timer.MAIN_THREAD, 1, 0.5))

@@ -25,8 +25,6 @@ from raft_exporter.sources.sidecars.earlier_reports import converted
 from tests.cluster.story import examples, probe, refused, status, unreachable
 from tests.health.sidecars import Sidecars
 
-pytestmark = pytest.mark.slow
-
 ALL = ("n1", "n2", "n3")
 AT_RISK = ("n1", True, "quorum_at_risk", "peer_offline n3")
 CANT_TELL = (None, None)
@@ -58,6 +56,7 @@ def test_the_sidecar_beside_a_dead_node_knows_the_leader_and_the_writes():
     assert sidecars.released() == {"n3"}
 
 
+@pytest.mark.slow
 @busy_or_idle
 @pytest.mark.parametrize(
     "rewrite", [lambda each: each, as_released], ids=["same version", "released sidecars"]
@@ -365,6 +364,7 @@ def test_an_override_at_one_sidecar_excuses_only_its_own_member(muted, pages):
     assert {"quorum_at_risk" in each for each in sidecars.run(20).answers()} == {pages}
 
 
+@pytest.mark.slow
 def test_an_override_of_another_member_does_not_hide_a_voter_in_a_snapshot_loop():
     sidecars = Sidecars(writes=True)
     sidecars["n2"].override("n2", IGNORE)

@@ -8,8 +8,6 @@ from raft_exporter.health.verdict.write_meter import Measurement
 from tests.cluster.story import examples, probe
 from tests.health.sidecars import Sidecars
 
-pytestmark = pytest.mark.slow
-
 
 class Observed(Sidecars):
     """Go services with TLS. Their clients write all the time, unless ``writes`` is false."""

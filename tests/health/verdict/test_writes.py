@@ -29,7 +29,6 @@ def recorded(fault, **settings):
     return impact([period for history in histories.values() for period in history.periods], 5.0, 80.0)
 
 
-@pytest.mark.slow
 @examples(
     "fault, is_proven",
     {
@@ -54,12 +53,14 @@ def test_a_cluster_that_commits_has_no_interruption(fault):
     assert recorded(fault, writes=True) == ([], [])
 
 
+@pytest.mark.slow
 def test_the_time_before_the_first_unserved_request_is_not_proven():
     found = recorded({"evidence": {"n1": [RequestServed(served=False, waiting=2.0)], "n2": [], "n3": []}})
     last_served_at = 30.5 - 2 - 5
     assert last_served_at - 1 <= found.unknown[0][0] <= last_served_at
 
 
+@pytest.mark.slow
 @examples(
     "dead, behind",
     {"both followers": (set(), {"n2", "n3"}), "the last follower": ({"n3"}, {"n2"})},

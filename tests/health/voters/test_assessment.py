@@ -46,8 +46,6 @@ from tests.cluster.story import (
 from tests.cluster.world import PEERS, scenes
 from tests.health.sidecars import Sidecars
 
-pytestmark = pytest.mark.slow
-
 ANSWERS = probe("n1"), probe("n2"), probe("n3")
 LOST = "quorum_lost", ""
 
@@ -95,6 +93,7 @@ def check_conclusions(story):
             assert not names & {"quorum_at_risk", "quorum_lost", "no_leader"}
 
 
+@pytest.mark.slow
 @settings(max_examples=60)
 @given(
     st.sampled_from([(N1, N2, N3), (N1, N2, N3, N4)]),
@@ -222,6 +221,7 @@ def test_a_voter_that_keeps_crashing_is_no_reserve():
     assert advice(story, "n3").safe
 
 
+@pytest.mark.slow
 def test_rolling_restarts_are_no_crashes():
     """New certificates take three of them."""
     story = healthy(own=status())

@@ -32,8 +32,6 @@ from tests.cluster.story import (
     unreachable,
 )
 
-pytestmark = pytest.mark.slow
-
 
 def closed(peer, **more):
     """A probe that the port closes without an answer."""
@@ -195,6 +193,7 @@ INSTALLS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("evidence", INSTALLS.values(), ids=INSTALLS)
 def test_a_voter_that_installs_a_snapshot_is_missing_and_has_time_for_it(evidence):
     story = Story()
@@ -233,6 +232,7 @@ def test_a_majority_may_install_a_snapshot_for_a_short_time():
     assert story.run(30.0, leading(), closed("n1"), *installs) == [(25.25, "quorum_lost")]
 
 
+@pytest.mark.slow
 def test_a_member_without_a_known_log_has_caught_up_after_some_time():
     story, alive = Story(), (closed("n3"), report("n3", row("n3", heartbeat=0.1)))
     busy(story, 20.0, level)
@@ -243,6 +243,7 @@ def test_a_member_without_a_known_log_has_caught_up_after_some_time():
     assert (story.verdict().status, story.verdict().quorum.failure_tolerance) == ("ok", None)
 
 
+@pytest.mark.slow
 def test_a_member_that_returns_without_its_sidecar_is_unknown_and_not_behind():
     story = Story()
     busy(story, 20.0, level)

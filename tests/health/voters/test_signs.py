@@ -41,8 +41,6 @@ from tests.cluster.story import (
 )
 from tests.health.sidecars import Sidecars
 
-pytestmark = pytest.mark.slow
-
 DAY, GIB = 86_400.0, 2**30
 VAULT = profile_of("vault")
 GOOD = Certificate(0.0, 365 * DAY, "old CA", frozenset({"server.dc1.consul", "localhost"}))
@@ -74,6 +72,7 @@ def test_all_sidecars_name_the_cause_that_only_one_observes(sign, fault):
     assert agreed(sidecars.run(50))["quorum_at_risk"] == sign
 
 
+@pytest.mark.slow
 @examples(
     "renewed, profile, cause",
     {
@@ -148,6 +147,7 @@ def test_the_page_for_a_server_that_has_exited_names_its_full_disk():
     assert agreed(sidecars.run(20))["quorum_at_risk"] == "full_disk"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effect", ["dead", "without_entries"])
 def test_a_full_disk_of_one_of_five_voters_is_one_ticket(effect):
     sidecars = Sidecars(5, writes=True)
@@ -284,6 +284,7 @@ def test_the_record_of_a_page_keeps_its_cause_until_the_member_has_caught_up():
     assert page.problem.title.endswith("n3 is probably installing a snapshot.")
 
 
+@pytest.mark.slow
 @examples(
     "ahead, log, cause",
     {
@@ -297,6 +298,7 @@ def test_a_snapshot_loop_needs_a_completed_transfer(ahead, log, cause):
     assert returns(after_a_crash(), 100, ahead=ahead, log=log) == ["refused", cause]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("ahead", "is_safe"), [(500, True), (99_000, False)])
 def test_a_member_without_a_sign_of_a_snapshot_may_restart_after_its_time_to_catch_up(ahead, is_safe):
     sidecars = Sidecars()

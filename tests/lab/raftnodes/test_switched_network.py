@@ -10,7 +10,7 @@ import pytest
 from lab.network import NamespaceThread
 from lab.raftnodes.switched_network import SwitchedNetwork
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.lab
 
 
 @pytest.fixture

@@ -45,6 +45,7 @@ def leads(node):
     return stats.get("state") == "Leader" and bool(stats.get("leader_id"))
 
 
+@pytest.mark.lab
 async def test_the_stats_of_a_real_node_are_read(leader):
     async with client(f"{leader.url}/stats") as api:
         (status,) = await json_adapter(FIELDS).ask(api)

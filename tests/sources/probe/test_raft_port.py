@@ -65,6 +65,7 @@ async def test_the_prefix_is_sent_once_before_the_first_request(system, encrypte
     assert all(0 < result.round_trip < 5 for result in results)
 
 
+@pytest.mark.lab
 async def test_a_real_node_answers_on_every_kind_of_port(tmp_path, tls):
     find("raftnode")
     cluster = Cluster(tmp_path, size=1)

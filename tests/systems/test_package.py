@@ -1,0 +1,39 @@
+"""The .deb of ``make packages`` does the main job, on three hosts with a real systemd."""
+
+import pytest
+
+from lab.machines import booted
+from lab.waiting import require
+from raft_exporter import __version__
+from tests.systems.test_getting_started import (
+    DOCTOR,
+    clusters_on,
+    delivered,
+    monitoring,
+    scrape_job,
+    send_test_alert,
+    set_up,
+)
+
+
+@pytest.mark.part("packages")
+def test_the_package_pages_when_a_secured_vault_loses_its_quorum(namespaces, tmp_path):
+    with booted(3, tmp_path, "vault") as machines, clusters_on(machines, tmp_path, "vault"):
+        first, *others = machines
+        job = scrape_job(set_up(*machines))
+        assert "ELF" in first.run('head -c 4 "$(command -v raft-exporter)"'), "expected the real package"
+        assert first.run("raft-exporter --version").split()[-1] == __version__
+        for page in ("", "page/runbook.html"):
+            assert "<html" in first.run(f"curl --fail --silent http://127.0.0.1:19641/{page}")
+        assert "raft-cluster.json" in first.run("raft-exporter dashboards --to grafana; find grafana")
+        with monitoring(first, job) as receiver:
+            require("doctor finds nothing to fix", lambda: first.sh(DOCTOR).returncode == 0)
+            send_test_alert(first, first)
+            for machine in others:
+                machine.run("systemctl kill --signal KILL vault")
+            require("a page", lambda: len(delivered(receiver)) > 1)
+        assert delivered(receiver) == {
+            ("pager", name, "prod") for name in ("RaftTestAlert", "RaftQuorumLost")
+        }
+        assert first.sh("raft-exporter health").returncode == 2
+        assert "Traceback" not in first.run("journalctl --unit raft-exporter")
