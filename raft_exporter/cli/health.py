@@ -42,9 +42,11 @@ def health(sidecars: SidecarChoice, *, json: bool) -> None:
     else:
         word = headline(found.status, found.checks, found.confirming)
         show(OK if word == MUTED else word)  # scripts read this line, and know no such word
-        if found.effect != Effect.HEALTHY or sys.stdout.isatty():  # they can also compare all output with ok
+        # They can also compare all output with ok.
+        is_bare = found.effect == Effect.HEALTHY and not sys.stdout.isatty()
+        if not is_bare:
             Terminal().show(EffectLine(found.effect))
-        Terminal().show(*problems(found), *other_systems(sidecars, client, "health"))
+        Terminal().show(*problems(found), *other_systems(sidecars, client, "health", only_problems=is_bare))
     sys.exit(_EXIT_CODES[found.status])
 
 

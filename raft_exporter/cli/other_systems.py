@@ -22,11 +22,22 @@ def health_of(client: SidecarClient) -> HealthView:
         return HealthView(UNKNOWN, (), str(error))
 
 
-def other_systems(sidecars: SidecarChoice, asked: SidecarClient, command: str) -> Iterator[Paragraph]:
-    """Yield which system has answered, and the first problem of each other one, with the command for it."""
+def other_systems(
+    sidecars: SidecarChoice, asked: SidecarClient, command: str, *, only_problems: bool = False
+) -> Iterator[Paragraph]:
+    """Yield which system has answered, and the first problem of each other one, with the command for it.
+
+    With ``only_problems``, yield nothing if all others are ok.
+    """
     if asked.system not in sidecars.candidates:
         return
-    yield Paragraph(f"This answer is about {asked.system}.")
+    problems = list(_problems_of_others(sidecars, asked, command))
+    if problems or not only_problems:
+        yield Paragraph(f"This answer is about {asked.system}.")
+    yield from problems
+
+
+def _problems_of_others(sidecars: SidecarChoice, asked: SidecarClient, command: str) -> Iterator[Paragraph]:
     others = {system: health_of(each) for system, each in sidecars.candidates.items() if each is not asked}
     for system, found in others.items():
         word = headline(found.status, found.checks, found.confirming)

@@ -120,7 +120,8 @@ class SidecarChoice:
     def _matching(self, name: str) -> dict[str, SidecarClient]:
         """Return the candidates that have a member with this name, or that can't list their members.
 
-        A single exact match selects its system, unless that is the first match: the name can be a host name.
+        The first one gets the overrides: a single exact match, or else the one with the lowest port. Only
+        Nomad's name with its region excludes the others, because any other name can be that of the host.
         """
         if not name:
             return {}
@@ -129,8 +130,12 @@ class SidecarChoice:
         exact = [
             system for system in fitting if any(name in {each.id, each.name} for each in members[system])
         ]
-        is_clear = len(exact) == 1 and exact[0] != fitting[0] and all(members.values())
-        return {system: self.candidates[system] for system in (exact if is_clear else fitting)}
+        if len(exact) == 1 and all(members.values()):
+            fitting = exact if "." in name and self._is_nomad(exact[0]) else [*exact, *fitting]
+        return {system: self.candidates[system] for system in fitting}
+
+    def _is_nomad(self, system: str) -> bool:
+        return (_system_of(self.candidates[system]) or system) == "nomad"
 
 
 def _members_of(client: SidecarClient) -> Sequence[MemberView]:

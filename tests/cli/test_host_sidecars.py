@@ -4,6 +4,7 @@ import importlib
 import json
 import signal
 from contextlib import ExitStack
+from itertools import permutations
 from types import SimpleNamespace
 
 import pytest
@@ -172,6 +173,32 @@ def test_a_restart_needs_the_yes_of_each_system_that_a_name_can_mean(named, comm
         refusing.reasons = ()
 
 
+@pytest.mark.parametrize("domain", ["", ".example.org"])
+@pytest.mark.parametrize(
+    "systems", list(permutations(("consul", "nomad", "vault", "openbao"), 2)), ids="-".join
+)
+def test_a_host_name_asks_both_systems_and_only_nomads_own_name_selects_one(start, systems, domain):
+    sidecars = {each: start(f"raft-exporter@{each}", port) for port, each in enumerate(systems, 19641)}
+    for system, sidecar in sidecars.items():
+        end = domain + ".global" * (system == "nomad")
+        sidecar.view = cluster(*(member(f"n{number}{end}") for number in (1, 2, 3)))
+    host = f"n2{domain}"
+    for system, refusing in sidecars.items():
+        refusing.reasons = ("n3 is offline.",)
+        for command in ("safe-to-restart", "maintenance start --wait 0s"):
+            assert f"({system}) can't be restarted" in run(*command.split(), host).stdout
+        if "nomad" in systems:
+            assert run("safe-to-restart", f"{host}.global").exit_code == (system == "nomad")
+        refusing.reasons = ()
+    assert run("maintenance", "start", host).exit_code == 0
+    exact = next(each for each in systems if each != "nomad")
+    assert [system for system, sidecar in sidecars.items() if sidecar.muted()] == [exact]
+
+
+def test_a_pipe_gets_only_ok_if_all_systems_are_ok(both):
+    assert run("health").stdout == "ok\n"
+
+
 def test_each_name_of_a_list_asks_its_own_systems(named):
     named[1].reasons = ("n3.global is offline.",)
     assert printed("safe-to-restart", "--next", "n1", "n4") == "n4\n"
@@ -205,7 +232,7 @@ def test_a_maintenance_names_the_server_that_it_does_not_mute(named):
 @pytest.mark.parametrize("command", ["health", "doctor", "recovery-plan"])
 def test_a_bare_command_adds_each_other_system_that_is_not_ok(named, command):
     nomad, well = named[1], run(command).stdout
-    assert ("This answer is about consul." in well, "nomad" in well) == (True, False)
+    assert ("This answer is about consul." in well, "nomad" in well) == (command != "health", False)
     health = replace(nomad.view.health, status="warning", checks=(offline_check("n3.global"),))
     nomad.view = replace(nomad.view, health=health)
     result = run(command)

@@ -1,0 +1,37 @@
+"""Follows the tickets through the routes and inhibit rules of an Alertmanager, without sending one."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from raft_exporter.cli.alert_path.routing import AlertLabels, InhibitRule, Routing
+
+_OURS: Final = {"alertname", "check", "cluster", "peer"}
+"""An alert with the same value in one of these labels is related to the ticket."""
+
+
+def lost_tickets(routing: Routing, tickets: Sequence[AlertLabels]) -> Iterator[str]:
+    """Yield a warning for each way in which one of these tickets can get lost."""
+    if unsent := [each for each in tickets if not routing.routes_of(each)]:
+        yield (
+            f"tickets can get lost: Alertmanager sends no notification for {_named(unsent)}. "
+            'Add a route for severity="warning", to a receiver with an integration'
+        )
+    for number, rule in enumerate(routing.inhibit_rules, 1):
+        if hidden := [each for each in tickets if _lets_unrelated_alert_hide(rule, each)]:
+            yield (
+                f"tickets can get lost: with Alertmanager's inhibit rule {number}, an unrelated alert hides "
+                f'{_named(hidden)}. Add alertname!~"Raft.*" to its target_matchers'
+            )
+
+
+def _lets_unrelated_alert_hide(rule: InhibitRule, ticket: AlertLabels) -> bool:
+    """A label in ``equal`` that both alerts lack counts as equal."""
+    is_related = rule.has_raft_source or any(ticket.get(name) for name in _OURS.intersection(rule.equal))
+    return not is_related and rule.targets(ticket)
+
+
+def _named(tickets: Sequence[AlertLabels]) -> str:
+    first, *others = (each["alertname"] for each in tickets)
+    return f"{first} and {len(others)} more" if others else first

@@ -1,0 +1,29 @@
+"""Separates the statsd lines of other systems, which can share a host and a port with the node."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from functools import cache
+from typing import Final
+
+_SYSTEM_OF_PREFIX: Final[Mapping[bytes, str]] = {
+    b"consul": "consul",
+    b"nomad": "nomad",
+    b"vault": "vault",
+    b"openbao": "vault",
+    b"dkron": "dkron",
+}
+"""The default prefixes. Any other one can be the user's own."""
+
+
+def without_other_systems(data: bytes, system: str) -> tuple[bytes, list[str]]:
+    """Return a packet without the Raft lines of other systems, and the prefix of each removed line."""
+    parts = _foreign_line(system).split(b"\n" + data)
+    return b"".join(parts[::2]), [prefix.decode() for prefix in parts[1::2]]
+
+
+@cache
+def _foreign_line(system: str) -> re.Pattern[bytes]:
+    others = b"|".join(prefix for prefix, owner in _SYSTEM_OF_PREFIX.items() if owner != system)
+    return re.compile(rb"\n(%b)(?=\.).*?\.raft\..*" % others)
