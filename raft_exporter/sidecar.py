@@ -234,6 +234,7 @@ class Sidecar:
             unix_time=self._wall(),
             server=server if self._node.is_on_this_host else None,
             problems=[*self.health.ledger.fired.values(), *self.health.active],
+            foreign_telemetry=self._node.foreign_telemetry,
             observer_trouble=self._observer.trouble,
         )
         return checkup(self.state, around, self._now())

@@ -54,6 +54,7 @@ openbao:
 
 consul:
   command: consul agent
+  statsd_port: 8127
   container: consul
   remove_peer: run consul operator raft remove-peer -id={id} on another server
   remove_address: run consul operator raft remove-peer -address={id} on another server
@@ -71,6 +72,7 @@ consul:
 
 nomad:
   command: nomad agent
+  statsd_port: 8128
   remove_peer: run nomad operator raft remove-peer -peer-id={id} on another server
   remove_address: find the id of {one} with nomad operator raft list-peers, and pass it to nomad operator raft remove-peer -peer-id
   trailing_logs: Raise server.raft_trailing_logs on the leader, and send the leader SIGHUP.

@@ -16,6 +16,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config import Config
 from raft_exporter.config.profiles import profile_of
+from raft_exporter.config.programs import PROGRAMS
 from raft_exporter.config.schema import ApiKind, NodeConfig, TlsConfig
 from raft_exporter.health.checks import needs
 from raft_exporter.health.inputs.certificates import Certificate
@@ -95,7 +96,7 @@ class NodeSources:
         """Listen for telemetry. StartError if an address is not available."""
         telemetry = config.telemetry
         if telemetry.listen:
-            self._statsd = StatsdSource(self._telemetry, self._state.inputs, self._now)
+            self._statsd = StatsdSource(self._telemetry, self._state.inputs, self._now, self._known_system)
             await self._statsd.start(telemetry.listen, telemetry.relay)
             self._state.inputs.up.setdefault(TELEMETRY, False)
         if telemetry.listen or telemetry.prometheus.url is not None:
@@ -131,6 +132,11 @@ class NodeSources:
     def system(self) -> str | None:
         """The name of the described program, or else :attr:`kind`."""
         return None if self._api is None else self._api.system
+
+    @property
+    def foreign_telemetry(self) -> list[str]:
+        """The other systems that send their telemetry to this sidecar."""
+        return [] if self._statsd is None else self._statsd.other_systems(self._now())
 
     @property
     def auto_unseal(self) -> bool | None:
@@ -229,7 +235,7 @@ class NodeSources:
             return needs.WHILE_API_IS_DOWN | never
         if self._up(API) and all(isinstance(hint, OptionalHint) for hint in self.hints.values()):
             has_telemetry = self._up(TELEMETRY) or not class_of(self.kind).metrics_path
-            return needs.with_access(has_telemetry=has_telemetry) | self._api.advice
+            return needs.with_access(self.profile, has_telemetry=has_telemetry) | self._api.advice
         return self._api.advice
 
     @property
@@ -346,6 +352,10 @@ class NodeSources:
         # The observer reports the same heartbeats. They must not be counted twice.
         if not self._up(OBSERVER):
             self._take(evidence)
+
+    def _known_system(self) -> str | None:
+        """A program that the user has described can be any system."""
+        return self.system if self.system in SYSTEMS or self.system in PROGRAMS else None
 
     def _up(self, source: str) -> bool:
         return bool(self._state.inputs.up.get(source))

@@ -19,11 +19,11 @@ from raft_exporter.config.programs import PROGRAMS
 from raft_exporter.health.checks.check import HealthCheck, Need, Severity
 from raft_exporter.health.checks.leader import LEADER_STALLED
 from raft_exporter.health.checks.needs import (
-    ADD_STATSD,
     ADD_TELEMETRY,
     FIX_API,
     MAIN_LOOPS,
     WORKING_CODE,
+    add_statsd,
     unheard_main_loops,
 )
 from raft_exporter.health.inputs.certificates import CertificateFile
@@ -84,6 +84,8 @@ class DiagnosticsInput(Struct, frozen=True):
     problems: Sequence[Problem] = ()
     observer_trouble: str = ""
     """Why an observer can't connect, with the remedy."""
+    foreign_telemetry: Sequence[str] = ()
+    """The other systems that send their telemetry to this sidecar."""
 
 
 _ADD_OBSERVER = "if it is your own Go service, embed the observer (observer/README.md)"
@@ -115,7 +117,7 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
             *api,
             *(Check(key, False, why, _RESTORE_FILE) for key, why in around.unreadable_files.items()),
             *_certificates(around),
-            _source("telemetry", state, around),
+            _foreign_telemetry(around) or _source("telemetry", state, around),
             *_members(state, around, now),
             *network_checks(state, now),
             *_missing_sources(state, around, now, api_fails=api_fails),
@@ -235,6 +237,18 @@ def _source(source: str, state: ClusterState, around: DiagnosticsInput) -> Check
     return Check(source, None, NOT_USED, "" if is_useless else _how_to_add(source, around))
 
 
+def _foreign_telemetry(around: DiagnosticsInput) -> Check | None:
+    if not around.foreign_telemetry:
+        return None
+    hint = (
+        "give each system its own port, in its statsd_address and in its sidecar's telemetry.listen. If this "
+        "server uses that name as its metrics_prefix, change the prefix"
+    )
+    return Check(
+        "telemetry", False, f"ignores Raft metrics of {' and '.join(around.foreign_telemetry)}", hint
+    )
+
+
 def _how_to_add(source: str, around: DiagnosticsInput) -> str:
     """Return how to add a source, or an empty text if this program does not have it."""
     if source == "observer":
@@ -242,7 +256,7 @@ def _how_to_add(source: str, around: DiagnosticsInput) -> str:
     if around.kind in PROGRAMS:
         return PROGRAMS[around.kind].telemetry
     if around.kind in SYSTEMS:
-        return ADD_STATSD if class_of(around.kind).metrics_path else ""
+        return add_statsd(profile_of(around.kind)) if class_of(around.kind).metrics_path else ""
     return "" if around.kind is None and "node" in around.sources else ADD_TELEMETRY
 
 

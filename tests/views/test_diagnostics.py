@@ -388,3 +388,15 @@ def test_a_probe_that_fails_with_any_sign_has_a_line_with_a_hint(sign):
     assert state.members["n2"].probe_sign is sign
     port = checks(state)["Raft port of n2"]
     assert (port.ok, bool(port.hint)) == (False, True)
+
+
+def test_the_telemetry_of_another_system_fails():
+    state = table("n1")
+    state.inputs.up["telemetry"] = True
+    found = checks(state, kind="consul", foreign_telemetry=["nomad"])["telemetry"]
+    assert (found.ok, "nomad" in found.text, "own port" in found.hint) == (False, True, True)
+
+
+def test_each_system_is_advised_its_own_telemetry_port():
+    hints = {checks(table("n1"), kind=kind)["telemetry"].hint for kind in ("vault", "consul", "nomad")}
+    assert ["statsd_address" in hint for hint in hints] == [True] * 3

@@ -4,7 +4,7 @@ node:
     url: http://127.0.0.1:4646
     token_file: /etc/raft-exporter/nomad.token
 telemetry:
-  listen: ["udp:127.0.0.1:8125"]
+  listen: ["udp:127.0.0.1:8128"]
 reports:
   token_file: /etc/raft-exporter/sidecars.secret # the sidecars' shared secret, the same on every host
 cluster:

@@ -10,6 +10,7 @@ from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.health.checks.check import CheckInput, Finding, Need
+from raft_exporter.health.inputs.profile import Profile
 
 _RECENT: Final = 30.0
 """Seconds. Every source reports more often."""
@@ -21,10 +22,6 @@ _DESCRIBE: Final = (
 ADD_TELEMETRY: Final = (
     "if the program exports go-metrics, add --telemetry udp:127.0.0.1:8125 for its statsd packets, or "
     "--telemetry-url for its Prometheus endpoint"
-)
-ADD_STATSD: Final = (
-    'on each host, set telemetry.listen to ["udp:127.0.0.1:8125"] (or --telemetry), and add statsd_address = '
-    '"127.0.0.1:8125" to the telemetry block of the server'
 )
 FIX_API: Final = "the API of the node must answer first"
 CHECK_OTHERS: Final = "nothing to change on this host: give each member a sidecar, and run doctor there"
@@ -205,7 +202,17 @@ WITH_SEVERAL_GROUPS: Final = WITH_OBSERVER | {
 """The advice by the name of the need, while an observer is connected."""
 
 
-def with_access(*, has_telemetry: bool) -> dict[str, str]:
+def add_statsd(profile: Profile) -> str:
+    """Return how to send the telemetry of a server to its sidecar."""
+    address = f"127.0.0.1:{profile.statsd_port}"
+    return (
+        f'on each host, set telemetry.listen to ["udp:{address}"] (or --telemetry), and add statsd_address = '
+        f'"{address}" to the telemetry block of the server'
+    )
+
+
+def with_access(profile: Profile, *, has_telemetry: bool) -> dict[str, str]:
     """Return the advice by the name of the need, for a sidecar that the API refuses nothing."""
     advice = {need.name: CHECK_OTHERS for need in _OF_API}
-    return advice if has_telemetry else advice | {MAIN_LOOPS.name: ADD_STATSD, COMMIT_TIMES.name: ADD_STATSD}
+    lacking = () if has_telemetry else (MAIN_LOOPS.name, COMMIT_TIMES.name)
+    return advice | dict.fromkeys(lacking, add_statsd(profile))

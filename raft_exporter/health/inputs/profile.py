@@ -41,6 +41,8 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     """How a server with an empty data directory becomes a member."""
     check_forwarding: str = "Then run raft-exporter doctor on a server whose requests fail to see the log."
     """How to find out why a follower can't forward requests to the leader."""
+    statsd_port: int = 8125
+    """The advised port for telemetry. Systems that can share a host need different ones."""
     gossip_port: str = "the gossip port"
     list_gossip: str = "List the gossip members on each server."
     join_gossip: str = "join the gossip of {other_hosts}"

@@ -15,13 +15,16 @@ from raft_exporter.runtime.logs import event
 from raft_exporter.sources.telemetry import main_loop, statsd_parser, timers
 from raft_exporter.sources.telemetry.datagrams import Place, Relay, place_at, relay_to
 from raft_exporter.sources.telemetry.heartbeats import SOURCE, Telemetry
+from raft_exporter.sources.telemetry.prefixes import without_other_systems
 
 _log = logging.getLogger(__name__)
 
-REASONS: Final = ("oversized", *statsd_parser.REASONS, "unreadable", "not_relayed")
+REASONS: Final = ("oversized", *statsd_parser.REASONS, "unreadable", "not_relayed", "other_system")
 """The reasons to reject a packet or a line, or not to relay a packet."""
 _MIN_SILENCE: Final = 3.0
 """The shortest silence in seconds after which telemetry counts as down. An idle node sends every second."""
+_RECENT: Final = 60.0
+"""Seconds for which ``doctor`` reports the lines of another system."""
 _MAX_PACKET: Final = 256 * 1024
 """The maximum size of a packet in bytes. UDP allows 64 KiB, Unix sockets more."""
 _BATCH: Final = 64
@@ -35,11 +38,20 @@ _BUSY: Final = 0.02
 class StatsdSource:
     """Receives packets, passes their content to :class:`Telemetry`, and relays each packet unchanged.
 
-    There is no authentication: every packet counts as one of the node. The log never has content of a packet.
-    ``now`` is the clock of the evidence.
+    There is no authentication: each line counts as one of the node, unless it has another system's prefix.
+    The log never has content of a packet. ``now`` is the clock of the evidence. ``system`` returns that of
+    the node, if it is known.
     """
 
-    def __init__(self, telemetry: Telemetry, inputs: InputCounters, now: Callable[[], float]) -> None:
+    def __init__(
+        self,
+        telemetry: Telemetry,
+        inputs: InputCounters,
+        now: Callable[[], float],
+        system: Callable[[], str | None] = lambda: None,
+    ) -> None:
+        self._system = system
+        self._other_at: dict[str, float] = {}
         self._telemetry = telemetry
         self._inputs = inputs
         self._now = now
@@ -81,6 +93,10 @@ class StatsdSource:
             level = logging.INFO if up else logging.WARNING
             event(_log, level, "receiving Raft telemetry" if up else "Raft telemetry stopped")
 
+    def other_systems(self, now: float) -> list[str]:
+        """Return the other systems whose Raft lines have arrived lately."""
+        return sorted(other for other, at in self._other_at.items() if now - at < _RECENT)
+
     def close(self) -> None:
         """Close all sockets."""
         for pause in self._pauses.values():
@@ -95,6 +111,11 @@ class StatsdSource:
 
     def take(self, data: bytes, at: float) -> None:
         """Evaluate the lines that arrived at ``at``."""
+        if system := self._system():
+            data, others = without_other_systems(data, system)
+            for other in others:
+                self._other_at[other] = at
+                self._reject("other_system")
         packet = statsd_parser.parse(data)
         for reason in packet.faults:
             self._reject(reason)

@@ -19,10 +19,11 @@ class Listener:
         self.reports_role = True
         self.inputs = InputCounters()
         self.now = 0.0
+        self.system = None
         self.telemetry = Telemetry(
             self.taken.append, lambda: self.members, lambda: self.reports_role, self.inputs
         )
-        self.source = StatsdSource(self.telemetry, self.inputs, lambda: self.now)
+        self.source = StatsdSource(self.telemetry, self.inputs, lambda: self.now, lambda: self.system)
 
     @property
     def addresses(self):
