@@ -235,6 +235,7 @@ class Sidecar:
             server=server if self._node.is_on_this_host else None,
             problems=[*self.health.ledger.fired.values(), *self.health.active],
             foreign_telemetry=self._node.foreign_telemetry,
+            restart_time=self.health.sidecar.restart_time,
             observer_trouble=self._observer.trouble,
         )
         return checkup(self.state, around, self._now())

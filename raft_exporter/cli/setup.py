@@ -10,6 +10,7 @@ from pathlib import Path
 
 import click
 
+from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.host_setup.changes import changes_for, delete_old_versions
 from raft_exporter.cli.host_setup.contents import KINDS
 from raft_exporter.cli.host_setup.files import read_secret
@@ -20,6 +21,7 @@ from raft_exporter.cli.host_setup.processes import LocalServer, local_servers
 from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions, SidecarPlan
 from raft_exporter.cli.host_setup.systems import POLICY, SERVER_SYSTEMS
 from raft_exporter.cli.output import show
+from raft_exporter.config.schema import MAX_RESTART_TIME
 from raft_exporter.runtime.errors import SetupError
 from raft_exporter.runtime.units import Unit
 
@@ -31,6 +33,11 @@ _FILE = click.Path(path_type=Path, dir_okay=False)
     "--cluster",
     metavar="NAME",
     help="Name of the cluster, on the first host. With several systems, each gets SYSTEM-NAME.",
+)
+@click.option(
+    "--restart-time",
+    type=Duration(minimum=0, maximum=MAX_RESTART_TIME),
+    help="How long a server may be away without a notification. Default: that of the join file, or 5m.",
 )
 @click.option(
     "--join", type=_FILE, help="On the other hosts: the join file of the first one. - is standard input."
@@ -61,6 +68,7 @@ _FILE = click.Path(path_type=Path, dir_okay=False)
 def setup(
     *,
     cluster: str | None,
+    restart_time: float | None,
     join: Path | None,
     export: Path | None,
     system: str | None,
@@ -84,7 +92,7 @@ def setup(
     if os.geteuid() != 0:
         raise SetupError("setup needs root: use sudo -E, which keeps your variables")
     token = read_secret(token_file) if token_file else None
-    options = SetupOptions(cluster, token, read_join_file(join) if join else {}, replace)
+    options = SetupOptions(cluster, token, read_join_file(join) if join else {}, replace, restart_time)
     servers = local_servers()
     plans = plan_host(servers, _chosen(servers, system, options, is_joining=bool(join)), options)
     replaced = {*replace, *(kind for plan in plans for kind in plan.replaced_kinds)}

@@ -505,6 +505,9 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """The check and the member of each alert that it raises, and that can hide others."""
     outage_age: float | None = None
     """The seconds since the start of the outage that it exports, if it knows that start."""
+    restart_time: float | None = None
+    expected_voters: int | None = None
+    """Its settings in the section ``cluster``. 0: not set. None: its version does not report them."""
 
 
 class Report(Struct, frozen=True, tag=True):

@@ -506,6 +506,9 @@ class AlertmanagerConfig(Struct, frozen=True):
     ] = None
 
 
+MAX_RESTART_TIME: Final = 86400.0
+
+
 class ClusterConfig(Struct, frozen=True):
     """The cluster."""
 
@@ -520,7 +523,9 @@ class ClusterConfig(Struct, frozen=True):
         ),
     ] = None
     restart_time: Annotated[
-        Annotated[float, Notation(durations.DURATION, durations.parse_duration), Meta(ge=0.0, le=86400.0)]
+        Annotated[
+            float, Notation(durations.DURATION, durations.parse_duration), Meta(ge=0.0, le=MAX_RESTART_TIME)
+        ]
         | None,
         Meta(
             description="How long a server may be away without a notification, such as '5m'. Outages notify "

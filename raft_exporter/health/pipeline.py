@@ -342,6 +342,8 @@ class HealthChecks:
             absences=self.absences.report(now),
             covering=self.published.covering(now),
             outage_age=self.published.resolutions.outage_age(now),
+            restart_time=self.sidecar.restart_time,
+            expected_voters=state.roster.configured or 0,
             waiting=tuple(
                 (*key, seconds)
                 for key, problem in findings.firing.items()

@@ -14,6 +14,7 @@ from raft_exporter.cluster.member import Member, age
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import REASONS, State
 from raft_exporter.cluster.thresholds import Thresholds
+from raft_exporter.config.durations import format_duration
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.config.programs import PROGRAMS
 from raft_exporter.health.checks.check import HealthCheck, Need, Severity
@@ -84,6 +85,7 @@ class DiagnosticsInput(Struct, frozen=True):
     problems: Sequence[Problem] = ()
     observer_trouble: str = ""
     """Why an observer can't connect, with the remedy."""
+    restart_time: float = 0.0
     foreign_telemetry: Sequence[str] = ()
     """The other systems that send their telemetry to this sidecar."""
 
@@ -119,6 +121,7 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
             *_certificates(around),
             _foreign_telemetry(around) or _source("telemetry", state, around),
             *_members(state, around, now),
+            *_different_settings(state, around, now),
             *network_checks(state, now),
             *_missing_sources(state, around, now, api_fails=api_fails),
             *_sidecar(around),
@@ -309,6 +312,21 @@ def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Itera
                 text,
                 "synchronize the clocks: the expiry of overrides depends on them",
             )
+
+
+def _different_settings(state: ClusterState, around: DiagnosticsInput, now: float) -> Iterator[Check]:
+    """They do not fail, because settings differ while a change is rolled out."""
+    voters = state.roster.configured or 0
+    for peer, received in sorted(state.reports.credible(state.thresholds, now).items()):
+        name, other = state.name_of(peer), received.assessment
+        if other.restart_time is not None and other.restart_time != around.restart_time:
+            text = f"{format_duration(other.restart_time)}, but {format_duration(around.restart_time)} here"
+            hint = "the shortest one applies: set the same cluster.restart_time on all hosts, and reload"
+            yield Check(f"restart time of {name}", None, text, hint)
+        if other.expected_voters not in {None, voters}:
+            text = f"{other.expected_voters or 'not set'}, but {voters or 'not set'} here"
+            hint = "set the same cluster.expected_voters on all hosts, and reload"
+            yield Check(f"expected voters of {name}", None, text, hint)
 
 
 def _how_to_find_sidecar(member: Member) -> str:

@@ -237,3 +237,17 @@ def test_files_that_were_written_by_hand_stay_when_a_second_system_is_added(tmp_
             "vault",
             "nomad",
         ]  # each is the only voter
+
+
+def test_a_new_host_gets_the_restart_time_and_the_size(tmp_path):
+    with booted(2, tmp_path, "vault") as machines, clusters_on(machines, tmp_path, "vault"):
+        first, second = machines
+        first.run(f"{INSTALL}{YES} --restart-time 20m")
+        first.run(f"sed -i '/^cluster:/a\\  expected_voters: 2' /{CONFIG}")
+        assert "does not become 1m" in first.sh(f"{YES} --restart-time 1m --export /{JOIN_FILE}").stderr
+        shutil.copy(first.root / JOIN_FILE, second.root / JOIN_FILE)
+        second.run(INSTALL + JOIN)
+        settings = yaml.safe_load((second.root / CONFIG).read_text())["cluster"]
+        assert settings == {"name": "prod", "restart_time": "20m", "expected_voters": 2}
+        second.run(f"sed -i s/20m/5m/ /{CONFIG}; systemctl reload raft-exporter")
+        require("doctor names the difference", lambda: "5m, but 20m here" in first.sh(DOCTOR).stdout)

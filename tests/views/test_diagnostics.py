@@ -23,6 +23,7 @@ from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.checks import needs
 from raft_exporter.health.checks.leader import LEADER_STALLED
 from raft_exporter.health.checks.members import PEER_STALLED, TERM_TOO_HIGH
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.sources.node_api.adapter import OptionalHint
 from raft_exporter.sources.node_api.vault import VaultAdapter
 from raft_exporter.views.api_responses import Check, TroubledServer
@@ -400,3 +401,13 @@ def test_the_telemetry_of_another_system_fails():
 def test_each_system_is_advised_its_own_telemetry_port():
     hints = {checks(table("n1"), kind=kind)["telemetry"].hint for kind in ("vault", "consul", "nomad")}
     assert ["statsd_address" in hint for hint in hints] == [True] * 3
+
+
+def test_settings_that_differ_between_sidecars_are_named_without_failing():
+    sidecars = Sidecars()
+    sidecars["n2"].sidecar, sidecars["n2"].table.roster.configured = SidecarStatus(restart_time=1200.0), 5
+    found = checks(sidecars.run(5)["n1"].table).values()
+    assert [(each.name, each.ok, each.text) for each in found if "set the same" in each.hint] == [
+        ("restart time of n2", None, "20m, but 0s here"),
+        ("expected voters of n2", None, "5, but not set here"),
+    ]

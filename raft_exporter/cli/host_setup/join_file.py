@@ -10,6 +10,8 @@ import msgspec
 from msgspec import Meta, Struct
 
 from raft_exporter.cli.host_setup.files import FILE_NAMES, OWN_SECRETS, read_text
+from raft_exporter.cluster.roster import MAX_VOTERS
+from raft_exporter.config.schema import MAX_RESTART_TIME
 from raft_exporter.runtime.errors import SetupError
 
 DEFAULT_JOIN_FILE: Final = Path("raft-exporter.join")
@@ -24,6 +26,9 @@ class SharedSettings:
     identity: list[str]
     members: list[str]
     files: dict[str, str] = field(repr=False)
+    restart_time: Annotated[float, Meta(ge=0, le=MAX_RESTART_TIME)] | None = None
+    """Seconds. Versions before 0.7.0 write neither this nor the following field."""
+    expected_voters: Annotated[int, Meta(ge=1, le=MAX_VOTERS)] | None = None
 
 
 class _JoinFile(Struct):

@@ -28,11 +28,12 @@ from raft_exporter.cli.host_setup.join_file import SharedSettings
 from raft_exporter.cli.host_setup.listener import find_listener, with_tls
 from raft_exporter.cli.host_setup.other_hosts import refuse_second_secret
 from raft_exporter.cli.host_setup.processes import LocalServer
-from raft_exporter.cli.host_setup.sidecar_config import configuration_text
+from raft_exporter.cli.host_setup.sidecar_config import RESTART_TIME, configuration_text
 from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions, SidecarPlan, own_paths
 from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS, ServerSystem
 from raft_exporter.cli.host_sidecars import USUAL_PORTS, port_of
 from raft_exporter.config import Config
+from raft_exporter.config.durations import format_duration
 from raft_exporter.runtime.errors import SetupError, TlsFilesError
 from raft_exporter.runtime.units import PLAIN, Unit, units
 
@@ -120,7 +121,9 @@ def _existing(system: ServerSystem, unit: Unit, config: Config, options: SetupOp
     if api.url.startswith("https:"):
         connection = with_tls(system, connection, files.wanted, verify=api.tls.verify)
     cluster = config.cluster.name or options.cluster or system.name
-    plan = SidecarPlan(system, unit, cluster, port_of(config), connection, files, warnings=warnings)
+    plan = SidecarPlan(
+        system, unit, cluster, port_of(config), connection, files, config.cluster, warnings=warnings
+    )
     if options.token and NODE_TOKEN not in paths:
         raise SetupError(f"the sidecar would not read --token-file: {how_to_name_token(plan)}")
     check_access(plan, options)
@@ -180,6 +183,11 @@ def _without_effect(plan: SidecarPlan, config: Config, options: SetupOptions) ->
     cluster = joined.cluster if joined else options.cluster
     if cluster and config.cluster.name not in {cluster, f"{plan.system.name}-{cluster}"}:
         yield f"the cluster does not get the name {cluster}: to change it, set cluster.name in {file}"
+    restart_time = options.restart_time_of(plan.system.name)
+    if restart_time is not None and restart_time != (config.cluster.restart_time or 0.0):
+        yield f"the restart time does not become {format_duration(restart_time)}: set it in {file}"
+    if joined and joined.expected_voters not in {None, config.cluster.expected_voters}:
+        yield f"the join file expects {joined.expected_voters} voters: set cluster.expected_voters in {file}"
     if joined and joined.port != plan.port:
         yield f"the other hosts use port {joined.port}: set it in web.listen and reports.url of {file}"
     if joined and (unused := ", ".join(sorted(joined.files.keys() - plan.files.paths.keys()))):
@@ -213,6 +221,7 @@ def _new(server: LocalServer, unit: Unit, taken: Collection[int], options: Setup
     plan = SidecarPlan(system, unit, cluster, _port(joined, taken), listener.api, files)
     check_access(plan, options)
     api = plan.administrator.api if plan.administrator else plan.with_token
+    restart_time = options.restart_time_of(system.name)
     plan.config_text = configuration_text(
         cluster=cluster,
         url=plan.api.url,
@@ -222,8 +231,10 @@ def _new(server: LocalServer, unit: Unit, taken: Collection[int], options: Setup
         database=unit.database,
         files=[*files.wanted, *([NODE_TOKEN] if plan.administrator else [])],
         folder=unit.instance,
+        restart_time=RESTART_TIME if restart_time is None else restart_time,
+        expected_voters=joined.expected_voters if joined else None,
     )
-    configuration.parse(plan.config_text, f"the new {unit.config.name}")
+    plan.settings = configuration.parse(plan.config_text, f"the new {unit.config.name}").cluster
     return plan
 
 

@@ -10,7 +10,10 @@ from typing import Final
 
 from raft_exporter.cli.host_setup.files import CA, CERT, KEY, NODE_TOKEN, SECRET, WEB_TOKEN
 from raft_exporter.cli.host_sidecars import USUAL_PORTS
+from raft_exporter.config.durations import format_duration
 
+RESTART_TIME: Final = 300.0
+"""Seconds, unless an option or the join file has another time."""
 _PLAIN: Final = re.compile(r"(/|https?://|[a-z]+[-./])[\w./:-]*\w", re.ASCII)
 """Texts that YAML does not read as a number, a boolean or a structure."""
 
@@ -25,12 +28,15 @@ def configuration_text(
     database: Path,
     files: Collection[str],
     folder: str = "",
+    restart_time: float = RESTART_TIME,
+    expected_voters: int | None = None,
 ) -> str:
     """Return the YAML. ``files`` are the names of the token and TLS files, in ``folder`` beside it."""
 
     def file(name: str) -> str | None:
         return str(PurePath(folder, name)) if name in (*files, SECRET, WEB_TOKEN) else None
 
+    wait = format_duration(restart_time)
     tls = [
         *_key("      server_name", server_name, "a name in the server's certificate"),
         *_key("      ca_file", file(CA)),
@@ -41,7 +47,8 @@ def configuration_text(
         "# Written by raft-exporter setup, which never changes it again. Relative paths start at this file.",
         "cluster:",
         *_key("  name", cluster),
-        "  restart_time: 5m # a server that is back within this time does not notify",
+        f"  restart_time: {wait} # a server that is back within this time does not notify",
+        *([f"  expected_voters: {expected_voters}"] if expected_voters else []),
         "node:",
         *_key("  data_dir", data_dir, "to report a full disk"),
         "  api:",

@@ -14,6 +14,7 @@ from raft_exporter.cli.host_setup.join_file import SharedSettings
 from raft_exporter.cli.host_setup.shell import Administrator
 from raft_exporter.cli.host_setup.systems import ServerSystem
 from raft_exporter.config.addresses import parse_address
+from raft_exporter.config.schema import ClusterConfig
 from raft_exporter.runtime.errors import SetupError
 from raft_exporter.runtime.units import Unit
 
@@ -25,6 +26,12 @@ class SetupOptions(NamedTuple):
     token: Content | None
     joined: Mapping[str, SharedSettings]
     replace: Collection[str] = ()
+    restart_time: float | None = None
+
+    def restart_time_of(self, system: str) -> float | None:
+        """Return the restart time of the option, or else that of the join file. None without both."""
+        joined = self.joined.get(system)
+        return joined.restart_time if joined and self.restart_time is None else self.restart_time
 
 
 @dataclass
@@ -37,6 +44,8 @@ class SidecarPlan:
     port: int
     api: ServerConnection
     files: SidecarFiles
+    settings: ClusterConfig = field(default_factory=ClusterConfig)
+    """The section ``cluster`` of its configuration."""
     config_text: str = ""
     """Empty if the configuration exists."""
     identity: list[str] = field(default_factory=list)
@@ -75,7 +84,15 @@ class SidecarPlan:
                 "copy the configuration and its files to the new host"
             )
         files = {name: wanted[name].text for name in FILE_NAMES if name in wanted}
-        return SharedSettings(self.cluster, self.port, self.identity, sorted(self.members), files)
+        return SharedSettings(
+            self.cluster,
+            self.port,
+            self.identity,
+            sorted(self.members),
+            files,
+            self.settings.restart_time or 0.0,
+            self.settings.expected_voters,
+        )
 
 
 def own_paths(unit: Unit) -> dict[str, Path]:

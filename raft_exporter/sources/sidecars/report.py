@@ -178,7 +178,13 @@ class _Absence(Struct, rename={"peer": "id", "age": "age_seconds", "back_for": "
 
 
 class _Assessment(
-    Struct, rename=ASSESSMENT_KEYS | {"uptime": "uptime_seconds", "outage_age": "outage_age_seconds"}
+    Struct,
+    rename=ASSESSMENT_KEYS
+    | {
+        "uptime": "uptime_seconds",
+        "outage_age": "outage_age_seconds",
+        "restart_time": "restart_time_seconds",
+    },
 ):
     # The fields have the names of those of Assessment.
     leader: _Address = ""
@@ -207,6 +213,9 @@ class _Assessment(
     covering: _Keys = []
     """Sidecars before version 0.6.0 send neither this nor the following field."""
     outage_age: _Age | None = None
+    restart_time: _Age | None = None
+    """Sidecars before version 0.7.0 send neither this nor the following field."""
+    expected_voters: Annotated[int, Meta(ge=0, le=MAX_VOTERS)] | None = None
 
 
 class _Seat(Struct):
@@ -423,6 +432,8 @@ def _encode_assessment(known: Assessment, reporter: str) -> _Assessment:
         ],
         covering=list(known.covering[:MAX_ENTRIES]),
         outage_age=known.outage_age,
+        restart_time=known.restart_time,
+        expected_voters=known.expected_voters,
         waiting=list(known.waiting[:MAX_ENTRIES]),
         at_risk=[peer for peer in known.at_risk[:MAX_ENTRIES] if is_text(peer, _MAX_ID)],
     )

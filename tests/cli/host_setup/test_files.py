@@ -12,6 +12,7 @@ from raft_exporter.cli.host_setup.files import CA, CERT, FILE_NAMES, KEY, Conten
 from raft_exporter.cli.host_setup.join_file import SharedSettings, join_text, read_join_file
 from raft_exporter.cli.host_setup.listener import refuse_certificate_of_server
 from raft_exporter.cli.host_setup.sidecar_config import configuration_text
+from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions
 from raft_exporter.runtime.errors import SetupError
 
 AUTHORITY = trustme.CA()
@@ -128,3 +129,19 @@ def test_other_users_cannot_read_a_written_secret(group, mode, tmp_path):
     path.chmod(0o666)
     write_file(path, "hush", group)
     assert (path.read_text(), path.stat().st_mode & 0o777) == ("hush", mode)
+
+
+@pytest.mark.parametrize(
+    ("more", "option", "expected"),
+    [
+        ({}, None, None),
+        ({"restart_time": 1200}, None, 1200),
+        ({"restart_time": 0}, None, 0),
+        ({"restart_time": 1200}, 0, 0),
+    ],
+    ids=["file of 0.6.0", "from the file", "turned off", "the option wins"],
+)
+def test_a_new_host_gets_the_restart_time(more, option, expected, tmp_path):
+    settings = {"cluster": "prod", "port": 19641, "identity": [], "members": [], "files": SECRETS} | more
+    joined = read_join_file(written(tmp_path, json.dumps({"raft_exporter_join": {"vault": settings}})))
+    assert SetupOptions(None, None, joined, restart_time=option).restart_time_of("vault") == expected

@@ -90,6 +90,8 @@ REPORT = Report(
         at_risk=("n2",),
         covering=(("quorum_lost", ""),),
         outage_age=12.5,
+        restart_time=300.0,
+        expected_voters=3,
     ),
     host_names=(("n1", "vault1"),),
     roster=ReportedRoster(3, (Seat("n4", "n4.global", abandoned=True, failed=True),)),
@@ -194,6 +196,8 @@ BODY = {
         "at_risk": ["n2"],
         "covering": [["quorum_lost", ""]],
         "outage_age_seconds": 12.5,
+        "restart_time_seconds": 300.0,
+        "expected_voters": 3,
     },
     "roster": {
         "size": 3,
