@@ -74,8 +74,8 @@ def test_alert(
     """Test alert delivery end to end.
 
     Sends a critical alert through Prometheus and Alertmanager to your pager, and shows where it gets stuck.
-    Also checks the targets, routes and inhibit rules. Requires the sidecar's Unix socket, or
-    RAFT_EXPORTER_TOKEN.
+    Also checks the targets, routes and inhibit rules, including those for tickets. Requires the sidecar's
+    Unix socket, or RAFT_EXPORTER_TOKEN.
     """
     monitoring, journey = Prometheus(prometheus), _Journey(patience)
     is_early = monitoring.has_earlier_test()
@@ -91,7 +91,10 @@ def test_alert(
         if managers is None:
             raise _stuck("Prometheus has no Alertmanager. Add one to its alerting block")
         _follow_to_alertmanager(journey, monitoring, managers)
-        for misfit in managers.misfits(monitoring.loaded_rules()):
+        rules = monitoring.loaded_rules()
+        if receivers := managers.ticket_receivers(rules):
+            journey.reached(f"a ticket would go to: {receivers}")
+        for misfit in managers.misfits(rules):
             show(f"warning: {misfit}", err=True)
         _follow_to_receiver(journey, managers)
         _check_targets(client, journey, monitoring)

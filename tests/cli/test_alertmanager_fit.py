@@ -8,7 +8,7 @@ import yaml
 from lab.alertmanager_example import SETTINGS
 from lab.monitoring import MINIMAL_ROUTES
 from lab.programs import find
-from raft_exporter.cli.alert_path.fit import LoadedRules, misfits
+from raft_exporter.cli.alert_path.fit import LoadedRules, misfits, ticket_receivers
 from raft_exporter.cli.alert_path.routing import parse_routing
 from tests.rules.rulebook import ALERTS
 
@@ -79,8 +79,40 @@ def test_missing_inhibit_rules_are_named_with_both_remedies():
 def test_any_inhibit_rule_with_the_same_effect_on_the_loaded_alerts_fits(change, count):
     rule = {"source_match": {"severity": "critical"}, "target_match_re": {"severity": "warning|info"}}
     labels = {name: LABELS[name] for name in ("RaftQuorumLost", "RaftPeerOffline")}
-    config = MINIMAL | {"inhibit_rules": [rule | change]}
+    config = MINIMAL | {"inhibit_rules": [rule | {"equal": ["cluster"]} | change]}
     assert len(warnings(config, need_inhibition=True, labels=labels)) == count
+
+
+def test_tickets_without_a_route_are_named():
+    (found,) = warnings(
+        routed(receiver="none", routes=[{"match": {"severity": "critical"}, "receiver": "pager"}])
+    )
+    assert found.startswith("tickets can get lost: Alertmanager sends no notification for Raft")
+
+
+def test_the_example_sends_tickets_to_their_receiver():
+    rules = LoadedRules(LABELS, {"cluster"}, need_inhibition=True)
+    assert ticket_receivers(parse_routing(yaml.safe_dump(SETTINGS)), rules, TEST) == {"ticket"}
+
+
+@pytest.mark.parametrize(
+    ("change", "count"),
+    [
+        ({}, 1),
+        ({"equal": ["instance"]}, 1),
+        ({"equal": ["team"]}, 1),
+        ({"equal": ["alertname", "instance"]}, 0),
+        ({"equal": ["cluster"]}, 0),
+        ({"source_match": {"alertname": "HostDown"}, "equal": ["instance"]}, 1),
+        ({"source_match": {"alertname": "RaftQuorumLost"}}, 0),
+        ({"source_matchers": ['alertname!~"Raft.*"']}, 1),
+        ({"target_matchers": ['alertname!~"Raft.*"']}, 0),
+    ],
+)
+def test_an_inhibit_rule_that_lets_unrelated_alerts_hide_tickets_is_named(change, count):
+    rule = {"source_match": {"severity": "critical"}, "target_match": {"severity": "warning"}}
+    found = warnings(MINIMAL | {"inhibit_rules": [rule | change]})
+    assert ["inhibit rule 1, an unrelated alert hides" in each for each in found] == [True] * count
 
 
 @pytest.mark.parametrize("matcher", [r'team=~"\\pL+"', 'team=~"[[:alpha:]]+"', "team"])

@@ -251,3 +251,28 @@ def test_a_new_host_gets_the_restart_time_and_the_size(tmp_path):
         assert settings == {"name": "prod", "restart_time": "20m", "expected_voters": 2}
         second.run(f"sed -i s/20m/5m/ /{CONFIG}; systemctl reload raft-exporter")
         require("doctor names the difference", lambda: "5m, but 20m here" in first.sh(DOCTOR).stdout)
+
+
+@pytest.mark.parametrize("system", ["vault", "nomad"])
+def test_a_token_that_expires_soon_gets_a_warning(system, tmp_path):
+    with booted(1, tmp_path, system) as (host,), clusters_on([host], tmp_path, system) as (cluster,):
+        (server,) = cluster.servers
+        host.run(INSTALL + YES)
+
+        def is_warned(**settings):
+            if server.has_seal:
+                body = {"policies": ["raft-exporter"]} | settings
+                token = server.call("POST", "/v1/auth/token/create", body)["auth"]["client_token"]
+            else:
+                body = {"Type": "client", "Policies": ["raft-exporter"]} | settings
+                token = server.call("POST", "/v1/acl/token", body)["SecretID"]
+            return "can't extend" in host.run(
+                f"{YES} --dry-run --replace token --token-file /dev/stdin 2>&1", token
+            )
+
+        if server.has_seal:
+            assert is_warned(ttl="30m", renewable=False)
+            assert is_warned(period="30m", explicit_max_ttl="2h")
+            assert not is_warned(period="30m")
+        else:
+            assert (is_warned(ExpirationTTL="30m"), is_warned()) == (True, False)

@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 
 from msgspec import Struct, field
 
-from raft_exporter.cli.alert_path.fit import LoadedRules, misfits
+from raft_exporter.cli.alert_path.fit import LoadedRules, misfits, ticket_receivers
 from raft_exporter.cli.alert_path.routing import parse_routing
 from raft_exporter.cli.alert_path.server import HttpServer, written
 from raft_exporter.health.checks.node import TEST_ALERT
@@ -159,6 +159,11 @@ class Alertmanagers:
             text for peer, alert in self._copies() for text in misfits(peer.routing, rules, alert.labels)
         )
         return list(dict.fromkeys(found))
+
+    def ticket_receivers(self, rules: LoadedRules) -> str:
+        """Return the names of the receivers that would send tickets."""
+        found = (ticket_receivers(peer.routing, rules, alert.labels) for peer, alert in self._copies())
+        return ", ".join(sorted(set().union(*found)))
 
     def failing(self) -> list[str]:
         """Return the integrations of its receivers that have had a failed request."""

@@ -5,9 +5,11 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from typing import Final, NamedTuple
 
 from raft_exporter.cli.alert_path.routing import AlertLabels, Routing, UnreadableMatcherError, parse_routing
+from raft_exporter.cli.alert_path.tickets import lost_tickets
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.runtime.packaged_files import alertmanager_text
@@ -29,16 +31,37 @@ class LoadedRules(NamedTuple):
 
 
 def misfits(routing: Routing, rules: LoadedRules, test: AlertLabels) -> list[str]:
-    """Return what can delay or multiply notifications, with the remedy. ``test`` is the test alert."""
-    alerts = [_example(name, own, test) for name, own in rules.labels.items() if name != TEST_ALERT.alert]
+    """Return what can lose, delay or multiply notifications, with the remedy. ``test``: the test alert."""
+    alerts = _examples(rules, test)
     check_tickets = _missing_inhibitions if rules.need_inhibition else _early_tickets
     try:
-        return [*_shared_groups(routing, alerts, rules.identity), *check_tickets(routing, alerts)]
+        return [
+            *_shared_groups(routing, alerts, rules.identity),
+            *check_tickets(routing, alerts),
+            *lost_tickets(routing, _tickets(alerts)),
+        ]
     except UnreadableMatcherError as error:
         return [
             f"can't check the routes and inhibit rules: unknown syntax in {shown(str(error))}. "
             "Compare them with deploy/alertmanager/alertmanager.yml"
         ]
+
+
+def ticket_receivers(routing: Routing, rules: LoadedRules, test: AlertLabels) -> set[str]:
+    """Return the receivers that would send tickets."""
+    with suppress(UnreadableMatcherError):  # misfits reports it
+        return {
+            route.receiver for each in _tickets(_examples(rules, test)) for route in routing.routes_of(each)
+        }
+    return set()
+
+
+def _tickets(alerts: Sequence[AlertLabels]) -> list[AlertLabels]:
+    return [each for each in alerts if each.get("severity") == Severity.WARNING]
+
+
+def _examples(rules: LoadedRules, test: AlertLabels) -> list[AlertLabels]:
+    return [_example(name, own, test) for name, own in rules.labels.items() if name != TEST_ALERT.alert]
 
 
 def _example(name: str, own: AlertLabels, test: AlertLabels) -> AlertLabels:
@@ -81,7 +104,7 @@ def _missing_inhibitions(routing: Routing, alerts: Sequence[AlertLabels]) -> Ite
 
 def _early_tickets(routing: Routing, alerts: Sequence[AlertLabels]) -> Iterator[str]:
     """Without inhibition, a ticket can fire until the sidecars have confirmed the page of its incident."""
-    tickets = (each for each in alerts if each.get("severity") == Severity.WARNING)
+    tickets = _tickets(alerts)
     waits = {(route.receiver, route.group_wait) for each in tickets for route in routing.routes_of(each)}
     for receiver, wait in sorted(waits):
         if _UNDER_30_SECONDS.fullmatch(wait):

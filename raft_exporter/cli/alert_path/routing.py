@@ -17,6 +17,7 @@ from msgspec.structs import replace
 AlertLabels: TypeAlias = Mapping[str, str]
 
 _MATCHER: Final = re.compile(r'\s*(".+?"|[^\s=!]+)\s*(=~|!~|!=|=)\s*(.*?)\s*', re.DOTALL)
+_RAFT_ALERT: Final = re.compile(r"\s*alertname\s*=\W*Raft")
 _INHERITED: Final = ("receiver", "group_by", "group_wait", "group_interval")
 
 
@@ -60,7 +61,9 @@ class Route(Struct):
 _DEFAULTS: Final = Route(group_wait="30s", group_interval="5m")
 
 
-class _InhibitRule(Struct):
+class InhibitRule(Struct):
+    """While a source fires, the targets with the same labels in ``equal`` send nothing."""
+
     source_matchers: tuple[str, ...] = ()
     source_match: dict[str, str] = field(default_factory=dict)
     source_match_re: dict[str, str] = field(default_factory=dict)
@@ -69,11 +72,21 @@ class _InhibitRule(Struct):
     target_match_re: dict[str, str] = field(default_factory=dict)
     equal: tuple[str, ...] = ()
 
+    @property
+    def has_raft_source(self) -> bool:
+        """Whether it names alerts of raft-exporter as its source."""
+        deprecated = (f"{name}={value}" for name, value in (self.source_match | self.source_match_re).items())
+        return any(map(_RAFT_ALERT.match, (*self.source_matchers, *deprecated)))
+
+    def targets(self, alert: AlertLabels) -> bool:
+        """Return whether it can inhibit an alert."""
+        return _selects(alert, self.target_matchers, self.target_match, self.target_match_re)
+
     def pairs(self, alerts: Sequence[AlertLabels]) -> set[tuple[str, str]]:
+        """Return the names of each two alerts of which the first inhibits the second."""
         as_source = self.source_matchers, self.source_match, self.source_match_re
-        as_target = self.target_matchers, self.target_match, self.target_match_re
         sources = [each for each in alerts if _selects(each, *as_source)]
-        targets = [each for each in alerts if _selects(each, *as_target)]
+        targets = [each for each in alerts if self.targets(each)]
         return {
             (source["alertname"], target["alertname"])
             for source in sources
@@ -89,7 +102,7 @@ class Routing(Struct):
 
     receivers: list[dict[str, Any]]
     route: Route = field(default_factory=Route)
-    inhibit_rules: tuple[_InhibitRule, ...] = ()
+    inhibit_rules: tuple[InhibitRule, ...] = ()
 
     def integrations(self) -> dict[str, Counter[str]]:
         """Return the integrations of each receiver."""

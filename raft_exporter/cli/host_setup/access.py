@@ -100,6 +100,11 @@ def _about_token(plan: SidecarPlan) -> Iterator[str]:
         return
     if system.is_administrator(api):
         raise SetupError(f"the token in {token.origin} has all rights: expected a read-only token")
+    if (left := system.token_end(api) - time.time()) < _MONTH:
+        yield (
+            f"the token in {token.origin} {expiry(left)}, and the sidecars can't extend that. To get a "
+            "lasting one, run setup with --replace token, and without --token-file or --join"
+        )
     if others := ", ".join(system.other_policies(api)):
         yield (
             f"the token in {token.origin} may allow writes, with the policy {others}. Each host gets this "

@@ -6,6 +6,8 @@ import re
 from abc import ABC, abstractmethod
 from collections.abc import Mapping
 from contextlib import suppress
+from datetime import datetime
+from math import inf
 from typing import Any, Final
 
 from raft_exporter.cli.host_setup.connection import ServerConnection, field
@@ -62,6 +64,10 @@ class ServerSystem(ABC):
     def lacking(self, api: ServerConnection) -> list[str]:
         """Return the permissions of :attr:`policy` that a token lacks, although it can read the members."""
         return []
+
+    @abstractmethod
+    def token_end(self, api: ServerConnection) -> float:
+        """Return the Unix time at which a token expires despite renewals. Infinity if none is known."""
 
     @abstractmethod
     def accessor(self, api: ServerConnection) -> str:
@@ -129,6 +135,13 @@ class _Vault(ServerSystem):
     def accessor(self, api: ServerConnection) -> str:
         return str(self._own_token(api).get("accessor") or "")
 
+    def token_end(self, api: ServerConnection) -> float:
+        token = self._own_token(api)
+        if not token.get("renewable"):
+            return _unix_time(token.get("expire_time"))
+        limit = token.get("explicit_max_ttl")
+        return _unix_time(token.get("issue_time")) + limit if limit and isinstance(limit, int) else inf
+
     def _policies(self, api: ServerConnection) -> list[str]:
         """The default policy allows writes only to the token's own data."""
         token = self._own_token(api)
@@ -184,6 +197,9 @@ class _Agent(ServerSystem):
 
     def accessor(self, api: ServerConnection) -> str:
         return str(_own_token(api).get("AccessorID") or "")
+
+    def token_end(self, api: ServerConnection) -> float:
+        return _unix_time(_own_token(api).get("ExpirationTime"))
 
     def members(self, api: ServerConnection) -> dict[str, bool]:
         api.call("GET", "/v1/agent/self")
@@ -257,6 +273,12 @@ class _Nomad(_Agent):
 
 def _own_token(api: ServerConnection) -> dict[str, Any]:
     return _object(api.send("GET", "/v1/acl/token/self").body)
+
+
+def _unix_time(value: object) -> float:
+    with suppress(ValueError):
+        return datetime.fromisoformat(str(value)).timestamp()
+    return inf
 
 
 def _object(value: object) -> dict[str, Any]:
