@@ -1,7 +1,7 @@
 """How long each member that has stopped is away. For ``cluster.restart_time``, its problems do not notify.
 
 Over the network, a stop looks like a crash. A server that is back in time needed no action either way.
-An outage has its own page, so the time begins anew after it.
+The time restarts after an outage that has surely paged.
 """
 
 from __future__ import annotations
@@ -115,7 +115,7 @@ class Absences:
         )
 
     def _update_waits(self, seen: CheckInput) -> None:
-        for peer, clock in self._clocks.items() if self._outage.seen_at == seen.now else ():
+        for peer, clock in self._clocks.items() if self._outage.paged_at == seen.now else ():
             if self._is_in_time(seen, peer, clock.began):
                 clock.began = seen.now
         before, own = self._notify_at, seen.state.node.id or ""
@@ -124,11 +124,11 @@ class Absences:
             self._notify_at[own] = before[own]  # no other sidecar ends the wait of this node's problems
 
     def _is_in_time(self, seen: CheckInput, peer: str, began: float | None) -> bool:
-        """Return whether nothing shows that a member has used up its restart time."""
+        """Return whether nothing shows that a member had used up its restart time before the outage."""
         if peer in self._overdue:
             return False
         if began is not None:
-            return seen.now - began < seen.sidecar.restart_time
+            return self._outage.began_at - began < seen.sidecar.restart_time
         member = seen.state.members.get(peer)  # the database can have its state from before the start
         long_ago = seen.state.started_at - seen.sidecar.restart_time
         return member is not None and member.detected.since > long_ago
@@ -177,7 +177,7 @@ class Absences:
         stopped_at, outage_at = self._stopped_at(seen, peer), self._outage.seen_at
         if outage_at == NEVER or not self._is_in_time(seen, peer, None):
             return stopped_at
-        return outage_at if stopped_at is None else max(stopped_at, outage_at)
+        return outage_at if stopped_at is None else max(stopped_at, self._outage.paged_at)
 
     def _stopped_at(self, seen: CheckInput, peer: str) -> float | None:
         member = seen.state.members.get(peer)

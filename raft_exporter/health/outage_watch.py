@@ -1,8 +1,9 @@
-"""When this sidecar last saw an outage. The restart time of the voters that are away begins after it."""
+"""When this sidecar last saw an outage. The restart time of the absent voters begins after a page."""
 
 from __future__ import annotations
 
 from collections.abc import Collection
+from typing import Final
 
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.checks.check import CheckInput
@@ -10,12 +11,17 @@ from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.problems.problem import Phase, Problem
 
+_SURELY_SCRAPED: Final = 65.0
+"""Seconds for the slowest scrape and an evaluation. A proven outage is exported for that long anyway."""
+
 
 class OutageWatch:
     """It needs no proof: a sidecar that has seen the cluster work reports an older absence, which wins."""
 
     def __init__(self) -> None:
-        self.seen_at = NEVER
+        self.began_at = self.seen_at = self.paged_at = NEVER
+        """When the last outage began, when it was last seen, and when one that has paged was last seen."""
+        self._lasts = False
         self.is_suspected = False
         """Whether only this sidecar sees an outage at present. It may be cut off."""
         self.is_cold_start = False
@@ -30,8 +36,11 @@ class OutageWatch:
         self._has_seen_leader |= bool(seen.leader.exists or seen.known.any_leader)
         # A cluster that has a leader without this server may have had one all the time.
         has_started = self.is_cold_start and self._has_seen_leader and not is_server_down(seen)
-        if is_proven or self.is_suspected or has_started:
-            self.seen_at = seen.now
+        lasted, self._lasts = self._lasts, is_proven or self.is_suspected or has_started
+        if self._lasts:
+            self.began_at, self.seen_at = self.began_at if lasted else seen.now, seen.now
+            if is_proven or has_started or seen.now - self.began_at >= _SURELY_SCRAPED:
+                self.paged_at = seen.now
         was_down = self.is_cold_start or is_server_down(seen) or seen.leader.exists is False
         self.is_cold_start = was_down and not self._has_seen_leader
 

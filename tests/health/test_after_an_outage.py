@@ -52,7 +52,17 @@ def test_the_only_sidecar_that_saw_the_outage_was_isolated(store):
     sidecars = waiting(RESTART_TIME)
     lose_quorum(sidecars)
     sidecars.stopped = {"n2", "n3"}
-    assert_n3_gets_the_restart_time(repair_n2(sidecars.run(45)).restart("n2", store=store))
+    assert_n3_gets_the_restart_time(repair_n2(sidecars.run(85)).restart("n2", store=store))
+
+
+def test_a_short_outage_that_only_a_lone_sidecar_suspects_gives_no_new_time():
+    sidecars = waiting(60.0)
+    sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
+    sidecars.run(15).block("n2", unreachable, reports=True)
+    sidecars.leader = ""
+    sidecars.run(18).blocked, sidecars.deaf = {}, set()
+    assert not PAGE & sent(repair_n2(sidecars), 22)
+    assert sent(sidecars, 10) >= PAGE
 
 
 def cold_start(sidecars, *, store):

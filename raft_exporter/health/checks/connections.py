@@ -76,6 +76,8 @@ _GOSSIP_AFTER: Final = 20.0
 """Seconds for which the gossip of a follower must fail."""
 _RECONNECT: Final = 25.0
 """Seconds that a follower gets to connect to a new leader."""
+_FIRST_TEST: Final = 40.0
+"""Seconds after the start of a server or its sidecar in which a test of the forwarding can still hang."""
 _REJOIN: Final = 35.0
 """Seconds after the return of a member in which gossip finds it again: it tries every 30 s."""
 
@@ -103,11 +105,53 @@ def not_forwarded(seen: CheckInput) -> Iterator[Finding]:
     others = [voter.server.id for voter in seen.state.members.voters if voter.server.id not in failing]
     # The leader can advertise an address that no member has.
     leader = others[0] if len(others) == 1 and seen.leader.exists else seen.known.any_leader
-    if leader in others and len(failing) >= len(others) and _works(seen, leader):
+    most_fail = 2 * len(failing | _down(seen)) >= len(failing) + len(others)
+    if leader in others and most_fail and _works(seen, leader):
         detail = f"Requests to {seen.state.names_of(failing)} fail."
         absent = seen.state.recent_opinion(seen.now).absent_from_gossip
         cause = NOT_FORWARDED if {leader, *failing}.isdisjoint(absent) else NOT_IN_GOSSIP
         yield Finding(peer=leader, raise_after=_RECONNECT, cause=cause, detail=detail)
+
+
+def _down(seen: CheckInput) -> set[str]:
+    """Return the voters that are offline, and so forward nothing.
+
+    The other sidecars must agree: behind a firewall, all voters look offline.
+    """
+    reports = seen.known.credible.values()
+    working = {voter.peer for each in reports for voter in each.assessment.voters if voter.takes_part}
+    offline = {each.server.id for each in seen.state.members.voters if each.detected.state is State.OFFLINE}
+    return offline - working if reports else set()
+
+
+def most_reach_leader(seen: CheckInput, finding: Finding) -> bool:
+    """Return whether enough followers show that the leader of an earlier finding gets their requests."""
+    voters = [member.server.id for member in seen.state.members.voters]
+    if finding.cause is PORT_OF_LEADER:
+        reaching = sum(peer == finding.peer or _connects(seen, peer, finding.peer) for peer in voters)
+        return 2 * reaching >= len(voters)
+    return 2 * sum(peer == finding.peer or _forwards(seen, peer) for peer in voters) > len(voters)
+
+
+def _connects(seen: CheckInput, follower: str, leader: str) -> bool:
+    if follower == seen.state.node.id:
+        member = seen.state.members[leader]
+        return not member.never_connected and member.unconnected_for(seen.state.thresholds, seen.now) is None
+    received = seen.known.credible.get(follower)
+    contact = received.members.get(leader) if received else None
+    return contact is not None and not contact.never_connected and contact.unconnected is None
+
+
+def _forwards(seen: CheckInput, follower: str) -> bool:
+    """Return whether a follower's sidecar has had time for a test, and reports no failure."""
+    if follower == seen.state.node.id:
+        has_tested = seen.status is not None and seen.now - seen.state.started_at >= _FIRST_TEST
+    elif received := seen.known.credible.get(follower):
+        has_tested = bool(received.leader) and (received.assessment.uptime or _FIRST_TEST) >= _FIRST_TEST
+    else:
+        return False
+    was_away = follower in seen.absent or seen.state.members[follower].failed_since(seen.now - _FIRST_TEST)
+    return has_tested and not was_away and (follower, Sign.REQUESTS_FAIL) not in seen.signs
 
 
 def _works(seen: CheckInput, leader: str) -> bool:
@@ -166,7 +210,7 @@ def _one_way(seen: CheckInput, peer: str) -> Finding:
 
 
 def unreachable_leader(seen: CheckInput) -> Iterator[Finding]:
-    """Yield the leader if it works, but the sidecars of most voters can't connect to it any more."""
+    """Yield the leader if it works, but most voters can't connect to it any more, or are down."""
     state, thresholds = seen.state, seen.state.thresholds
     leader = seen.known.any_leader or ""
     if leader not in seen.voters or not seen.voters[leader].takes_part:
@@ -179,17 +223,18 @@ def unreachable_leader(seen: CheckInput) -> Iterator[Finding]:
     if own is None and not any(contact and contact.unconnected is not None for contact in contacts):
         return  # old reports alone prove nothing
     recent = {state.node.id, *reports}
-    failing = [
-        seconds
+    failing = {
+        follower: seconds
         for follower, targets in links.failed_connections(seen.known).items()
         if follower in seen.voters
         and (follower in recent or not seen.voters[follower].absence)
         and (seconds := targets.get(leader)) is not None
-    ]
-    if seen.quorum is not None and len(failing) >= seen.quorum.quorum:
+    }
+    down = _down(seen) if failing.keys() - seen.absent else set()
+    if seen.quorum is not None and len(failing.keys() | down) >= seen.quorum.quorum:
         # A leader that can't send either is replaced within this time.
         wait = max(_UNREACHABLE_AFTER, 4 * thresholds.heartbeat_timeout)
-        since = max(seen.now - min(failing), state.node.leader_since)
+        since = max(seen.now - min(failing.values()), state.node.leader_since)
         yield Finding(peer=leader, since=since, raise_after=wait, cause=PORT_OF_LEADER)
 
 

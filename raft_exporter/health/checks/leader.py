@@ -67,7 +67,7 @@ def _no_leader(seen: CheckInput) -> Iterator[Finding]:
     quorum = seen.quorum
     if quorum is None or quorum.lost:
         return
-    since = seen.leader.missing_since
+    since = seen.trends.elections.changing_since or seen.leader.missing_since
     has_seal = seen.sidecar.profile.has_seal
     if since is None and has_seal and seen.status is not None and seen.status.leader_id == "":
         # The heartbeats of a leader that is not active serve no client.
@@ -79,7 +79,8 @@ def _no_leader(seen: CheckInput) -> Iterator[Finding]:
 
 
 def _leaders_keep_failing(seen: CheckInput) -> bool:
-    return seen.leader.exists is False and seen.trends.elections.keep_failing
+    elections = seen.trends.elections
+    return elections.changing_since is not None or (seen.leader.exists is False and elections.keep_failing)
 
 
 def _why_no_leader(seen: CheckInput) -> Finding:
@@ -92,7 +93,7 @@ def _why_no_leader(seen: CheckInput) -> Finding:
         return finding
     if crashing := [peer for peer in seen.voters if state.members[peer].is_flapping(seen.now)]:
         return Finding(cause=causes.CRASHES, members=crashing)
-    if has_seal:
+    if has_seal and seen.trends.elections.changing_since is None:
         return Finding(cause=NO_ELECTION_OR_AUDIT)
     return Finding(cause=SHORT_LIVED if _leaders_keep_failing(seen) else None)
 
@@ -238,6 +239,8 @@ def _can_tell_service(seen: CheckInput, finding: Finding) -> bool:
         return has_commits(seen, finding)
     if finding.cause in {None, _AUDIT, _API_DOWN}:
         return _serves_or_follows(seen) or seen.now - node.requested_at < _SLOW_ANSWER
+    if finding.cause in {connections.PORT_OF_LEADER, connections.NOT_FORWARDED, connections.NOT_IN_GOSSIP}:
+        return connections.most_reach_leader(seen, finding)
     return connections.can_tell(seen, finding)
 
 

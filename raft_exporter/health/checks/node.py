@@ -194,6 +194,8 @@ DISK_FULL_SOON: Final = HealthCheck(
     subject=Subject.NODE,
     needs=(DISK,),
     can_tell=has_disk,
+    warm_up=900.0,
+    is_warm=lambda seen: seen.trends.can_judge_disk or seen.sidecar.free_disk is None,
 )
 
 

@@ -22,6 +22,8 @@ class DiskHistory:
         self._samples: deque[tuple[float, int]] = deque(maxlen=60)
         self._rate = 0.0
         """The bytes per second by which it shrinks."""
+        self.can_judge = False
+        """Whether it knows that rate, or has seen the lack of space itself."""
 
     def problem(self, free: int | None, now: float) -> str:
         """Return what is wrong, or an empty text. ``free`` is the free space in bytes."""
@@ -31,6 +33,7 @@ class DiskHistory:
             self._samples.append((now, free))
             samples = list(self._samples)
             self._rate = max(_steady_rate(samples), _steady_rate(samples[-_FEWEST_SAMPLES:]))
+        self.can_judge |= free < _LITTLE_DISK or len(self._samples) >= _FEWEST_SAMPLES
         if free < _LITTLE_DISK:
             return f"Only {free // 2**20} MiB are left."
         if free >= self._rate * _DISK_HOURS * 3600:

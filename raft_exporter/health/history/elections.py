@@ -11,6 +11,8 @@ _LASTING: Final = 5.0
 """Seconds for which a leader must stay to end an outage."""
 _OUTAGE: Final = 20.0
 """Seconds without a leader that are more than a failover."""
+_MANY: Final = 6
+"""Short-lived leaders in a row that are more than a rolling restart."""
 
 
 class Elections:
@@ -26,6 +28,22 @@ class Elections:
         """The seconds without a leader since then."""
         self._first_gap = 0.0
         """Of these, the seconds until the next leader was elected. 0 until then."""
+        self._changes = self._short_lived = 0
+        """All leader changes, and those since the last lasting leader."""
+        self._first_change_at = NEVER
+        self.changing_since: float | None = None
+        """Since when leaders keep replacing each other within seconds, even without a pause between them."""
+
+    def count_changes(self, total: int, now: float) -> None:
+        """Take the number of all leader changes that the node has seen."""
+        if total > self._changes:
+            if not self._short_lived:
+                self._first_change_at = now
+            self._short_lived += 1
+            self._led_since = None
+            if self._short_lived >= _MANY and now - self._first_change_at >= _OUTAGE:
+                self.changing_since = self._first_change_at
+        self._changes = total
 
     def update(
         self, leader: Leadership, leader_since: float, now: float, *, may_have_restarted: bool
@@ -40,6 +58,7 @@ class Elections:
             self._led_since = now
         elif now - self._led_since >= _LASTING:
             self._missing, self._first_gap, self._lasted_at = 0.0, 0.0, now
+            self._short_lived, self.changing_since = 0, None
         self._updated_at = now
 
     @property

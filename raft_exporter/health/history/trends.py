@@ -75,6 +75,11 @@ class Trends:
         """The usual seconds of a commit while this node leads. None if it has not led."""
         return self._commits.usual
 
+    @property
+    def can_judge_disk(self) -> bool:
+        """Whether an empty ``disk`` is evidence that the disk does not fill up."""
+        return self._disk.can_judge
+
     def update(self, state: ClusterState, now: float, sidecar: SidecarStatus) -> None:
         """Add the figures at the observed time ``now``."""
         if not state.isolated:  # all changes that an isolated node missed count as one
@@ -99,6 +104,7 @@ class Trends:
     def _update_members(self, state: ClusterState, now: float) -> None:
         node, leader = state.node, leadership(state, now)
         restarted = bool(leader.exists) and may_have_restarted(state, leader.id, now)
+        self.elections.count_changes(node.leader_changes_total, now)
         self.elections.update(leader, node.leader_since, now, may_have_restarted=restarted)
         reports = state.reports.credible(state.thresholds, now)
         named = (received.leader for received in reports.values())

@@ -11,7 +11,7 @@ from raft_exporter.cluster.evidence import UnverifiedProblem
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import BY_NAME
-from raft_exporter.health.checks.check import Key, Subject
+from raft_exporter.health.checks.check import Key, Severity, Subject
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.problems.inhibition import is_form
 from raft_exporter.health.problems.problem import Phase, Problem
@@ -196,7 +196,16 @@ def _is_obsolete(problem: Problem, state: ClusterState, vote: Vote, voters: Mapp
         vote.leader not in {None, problem.leader} or _has_failed(problem.leader, state, voters)
     ):
         return True
-    return check.needs_one_sidecar and _are_gone(problem.sidecars, state, voters)
+    is_gone = check.needs_one_sidecar and _are_gone(problem.sidecars, state, voters)
+    return is_gone and not _may_outlast_reboot(problem, state, vote)
+
+
+def _may_outlast_reboot(problem: Problem, state: ClusterState, vote: Vote) -> bool:
+    """Return whether it is a ticket about an offline host whose restart time is not over."""
+    check = problem.check
+    if check.subject is not Subject.NODE or check.severity is Severity.CRITICAL or check.caused_by_restart:
+        return False
+    return vote.now - state.members[problem.peer].detected.since < vote.restart_time
 
 
 def _has_failed(peer: str, state: ClusterState, voters: Mapping[str, Voter]) -> bool:

@@ -13,7 +13,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import importance
 from raft_exporter.health.checks.check import Restart
-from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
+from raft_exporter.health.checks.leader import NO_LEADER, SHORT_LIVED, WRITES_UNKNOWN
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.problems.findings import Findings
 from raft_exporter.health.problems.problem import Phase, Problem
@@ -100,7 +100,8 @@ def judge(
             key: replace(problem, cant_tell=findings.cant_tell.checks.get(problem.check.name))
             for key, problem in ledger.unverified(state, vote, voters, proven.values()).items()
         }
-    if vote.leader and quorum and _leader_commits(vote, voters, quorum.quorum):
+    will_not_last = _NO_LEADER in proven and proven[_NO_LEADER].cause is SHORT_LIVED
+    if vote.leader and quorum and not will_not_last and _leader_commits(vote, voters, quorum.quorum):
         proven.pop(_NO_LEADER, None)  # a check keeps firing for a moment after its condition has ended
     problems, pending = _by_phase(proven.values())
     is_denied = _NO_LEADER in proven and proven[_NO_LEADER].phase is Phase.FIRING
@@ -233,5 +234,6 @@ def _leader_commits(vote: Vote, voters: Mapping[str, Voter], needed: int) -> boo
         return len(taking_part) >= needed > len(vote.cannot_forward())
     cut_off = vote.cannot_connect(vote.leader) | vote.cannot_forward()
     unheard = taking_part - {vote.leader, *vote.credible}
-    may_not_forward = bool(cut_off) and len(cut_off | unheard) >= needed
+    down = voters.keys() - taking_part if cut_off & taking_part else set()
+    may_not_forward = bool(cut_off) and len(cut_off | unheard | down) >= needed
     return vote.leader in taking_part and len(taking_part) >= needed and not may_not_forward

@@ -42,6 +42,7 @@ class Vote:
 
     def __init__(self, state: ClusterState, own: Report, now: float) -> None:
         self._state, self.now, limits = state, now, state.thresholds
+        self.restart_time = (own.assessment and own.assessment.restart_time) or 0.0
         belongs = not state.was_removed and not state.identities.is_outsider
         others = state.reports.latest() if belongs else {}
         self.recent = {

@@ -1,0 +1,35 @@
+"""Leaders that hand over within seconds, without a time in which the cluster has none."""
+
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.config.profiles import profile_of
+from tests.health.test_absences import sent, waiting
+
+
+def hand_over(sidecars, times, every):
+    found = set()
+    for term in range(4, 4 + times):
+        sidecars.leader = f"n{term % 3 + 1}"
+        sidecars.status = sidecars.answers_with = {node: {"term": term} for node in sidecars.stories}
+        found |= sent(sidecars, every)
+    return found
+
+
+@pytest.mark.parametrize(("system", "every"), [("consul", 1), ("vault", 4)])
+def test_they_page_until_a_leader_lasts(system, every):
+    sidecars = waiting()
+    sidecars.writes = True
+    for story in sidecars.stories.values():
+        story.sidecar = replace(story.sidecar, profile=profile_of(system))
+    hand_over(sidecars, 28 // every, every)
+    assert sidecars.answers() == {(None, False, "no_leader")}
+    series = sidecars["n1"].health.published.series
+    assert [each.problem.cause.name for each in series.values()] == ["short_lived"]
+    assert {verdict.writes for verdict in sidecars.run(8).verdicts()} == {True}
+
+
+@pytest.mark.parametrize(("times", "every"), [(5, 5), (10, 1), (7, 7)])
+def test_a_few_handovers_and_leaders_that_last_do_not_page(times, every):
+    sidecars = waiting()
+    assert "no_leader" not in hand_over(sidecars, times, every) | sent(sidecars, 10)

@@ -1,0 +1,126 @@
+"""A fault that lasts stays open when a sidecar, a source or a history is lost. n1 leads."""
+
+import random
+
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import ServerOpinion
+from raft_exporter.health.problems.problem import Phase
+from tests.cluster.story import refused
+from tests.health.checks.test_forwarding import FAILS
+from tests.health.test_absences import waiting
+
+PAGE, TICKET = ("leader_unresponsive", "n1"), ("disk_full_soon", "n3")
+GIB = 2**30
+
+
+def close_leaders_port(sidecars):
+    sidecars.blocked = {(node, "n1"): refused for node in sidecars.stories if node != "n1"}
+    sidecars.run(15)
+    return PAGE
+
+
+def break_forwarding(sidecars):
+    sidecars.evidence |= {node: [FAILS] for node in sidecars.stories if node != "n1"}
+    sidecars.run(28)
+    return PAGE
+
+
+def fill_disk(sidecars):
+    set_free_disk(sidecars, GIB // 10).run(63)
+    return TICKET
+
+
+def set_free_disk(sidecars, free):
+    sidecars["n3"].sidecar = replace(sidecars["n3"].sidecar, free_disk=free)
+    return sidecars
+
+
+def repair(sidecars):
+    sidecars.blocked, sidecars.evidence = {}, {node: [ServerOpinion()] for node in sidecars.stories}
+    return set_free_disk(sidecars, 100 * GIB)
+
+
+def assert_open(sidecars, key, seconds):
+    for _ in range(seconds):
+        running = [sidecars[node] for node in sidecars.run(1).stories.keys() - sidecars.stopped]
+        series = (story.health.published.series.get(key) for story in running)
+        assert [each.resolution for each in series if each and "work" in each.resolution] == []
+        assert any(key in story.health.ledger.open for story in running)
+        if sidecars.dead and len(sidecars.stories) == 3:
+            assert sidecars.released() <= sidecars.dead
+
+
+def reboot(sidecars, node, key, seconds=15, *, store=True):
+    sidecars.dead = {node}
+    restart_sidecar(sidecars, node, key, seconds, store=store)
+
+
+def restart_sidecar(sidecars, node, key, seconds, *, store):
+    """The new sidecar needs some time for its first test of the forwarding."""
+    sidecars.stopped, evidence = {node}, sidecars.evidence[node]
+    assert_open(sidecars, key, seconds)
+    sidecars.dead, sidecars.evidence[node] = set(), []
+    assert_open(sidecars.restart(node, store=store), key, 12)
+    sidecars.evidence[node] = evidence
+
+
+def lose_api(sidecars, node, key, seconds, **_):
+    sidecars.status[node] = None
+    assert_open(sidecars, key, seconds)
+    sidecars.status[node] = {}
+
+
+FAULTS = close_leaders_port, break_forwarding, fill_disk
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_a_reboot_repairs_nothing(fault):
+    sidecars = waiting(300.0)
+    reboot(sidecars, "n3", fault(sidecars))
+
+
+@pytest.mark.parametrize("fault", FAULTS[:2])
+def test_a_voter_that_is_down_does_not_forward(fault):
+    sidecars = waiting(300.0)
+    fault(sidecars)
+    sidecars.dead = sidecars.stopped = {"n3"}
+    assert sidecars.run(40).answers() == {("n1", False, "leader_unresponsive n1")}
+    assert repair(sidecars).run(8).answers() == {("n1", True)}
+
+
+def test_without_the_followers_sidecars_the_page_is_unverified():
+    sidecars = waiting(300.0)
+    close_leaders_port(sidecars)
+    sidecars.stopped = {"n2", "n3"}
+    assert sidecars.run(20)["n1"].health.ledger.open[PAGE].phase is Phase.UNVERIFIED
+
+
+def test_the_ticket_of_a_host_ends_without_a_claim_after_the_restart_time():
+    sidecars = waiting(30.0)
+    fill_disk(sidecars)
+    sidecars.dead = sidecars.stopped = {"n3"}
+    health = sidecars.run(42)["n1"].health
+    assert (TICKET in health.ledger.open, health.published.series[TICKET].resolution) == (False, "")
+
+
+def test_a_new_sidecar_cannot_tell_that_a_disk_has_stopped_filling():
+    sidecars = waiting(300.0)
+    fill_disk(sidecars)
+    assert_open(set_free_disk(sidecars.restart("n3", store=True), GIB), TICKET, 30)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(9))
+def test_no_loss_of_evidence_ends_a_problem_and_the_repair_does(seed):
+    rng = random.Random(seed)
+    sidecars = waiting(300.0, size=rng.choice((3, 3, 5)))
+    sidecars.writes = rng.random() < 0.5
+    key = FAULTS[seed % len(FAULTS)](sidecars)
+    for loss in rng.sample((reboot, restart_sidecar, lose_api), 2):
+        node = rng.choice(("n2", "n3") if loss is reboot else ("n1", "n2", "n3"))
+        loss(sidecars, node, key, rng.randrange(2, 30), store=rng.random() < 0.5)
+        assert_open(sidecars, key, rng.randrange(3, 15))
+    assert repair(sidecars).run(50).statuses() == {"ok"}
+    assert sidecars.released() == sidecars.stories.keys()
