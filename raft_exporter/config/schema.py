@@ -326,7 +326,7 @@ class ObserverConfig(Struct, frozen=True):
 
 
 class ProbeConfig(Struct, frozen=True):
-    """Probes of the members' Raft ports. A probe is a Raft request that changes nothing."""
+    """Probes of the members' Raft ports. A probe is a Raft request that changes nothing in Raft."""
 
     enabled: Annotated[
         bool,

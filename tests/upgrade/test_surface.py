@@ -70,6 +70,13 @@ def test_exported_names_of_the_go_package_exist(release):
     check(recorded(release, "go"), {*go(ROOT / "observer")})
 
 
+@pytest.mark.lab
+def test_a_view_gains_no_field_because_that_breaks_a_literal_without_field_names():
+    find("go")
+    fields = {name for name in go(ROOT / "observer") if name.startswith("go type View struct:")}
+    assert set() < fields == recorded("0.6.0", "go type View struct:")
+
+
 @every_release
 def test_released_configuration_keys_are_accepted(release):
     config.load(RECORDED / release / "every-key.yml")

@@ -11,11 +11,10 @@ from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.checks.check import Cause, CheckInput
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
 from raft_exporter.health.inputs.signs import MEANINGS
+from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.voters import participation
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence
 
-IF_SAFE: Final = "if raft-exporter safe-to-restart allows it"
-"""A first step restarts a voter that still runs only with this condition."""
 SEE_LOG: Final = "Run raft-exporter doctor on {member} to see the log."
 """The step if the cause is unknown."""
 _SEE_LOGS: Final = "Run raft-exporter doctor on {member} and on the leader to see their logs."
@@ -39,8 +38,8 @@ HOST_SILENT: Final = Cause(
 OLD_ADDRESS: Final = "Give {member} {its} old address back."
 MOVED: Final = Cause(
     "moved",
-    f"{OLD_ADDRESS} If you can't, stop {{it}}, and copy {{its}} data directory to a safe place. Then remove "
-    "{it} from the cluster, and let {it} rejoin with an empty one.",
+    f"{OLD_ADDRESS} If you can't, stop {{it}} {IF_SAFE}. Copy {{its}} data directory to a safe place. Then "
+    "remove {it} from the cluster, and let {it} rejoin with an empty one.",
     "{member} {is} running at a new address.",
 )
 FROZEN: Final = Cause(

@@ -10,13 +10,13 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import Cause, CheckInput, Finding
 from raft_exporter.health.inputs.signs import Fault, signs_of
+from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.voters import links, participation
 
 _LOOPBACK: Final = Cause(
     "loopback",
-    "Make sure that {member} is not the leader, and that all other voters are healthy. Stop it, and copy its "
-    "data directory to a safe place. Then remove it from the cluster, set its real address, and let it "
-    "rejoin with an empty directory.",
+    f"Make sure that {{member}} is not the leader. Stop it {IF_SAFE}. Copy its data directory to a safe "
+    "place. Then remove it from the cluster, set its real address, and let it rejoin with an empty one.",
     "{member} has a loopback address in the Raft configuration, so other hosts can't connect to it.",
 )
 _ONE_WAY: Final = Cause(

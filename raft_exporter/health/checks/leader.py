@@ -25,6 +25,7 @@ from raft_exporter.health.checks.check import (
 from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUESTS, has_commits, has_status
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.signs import MEANINGS
+from raft_exporter.health.inputs.templates import IF_SAFE
 
 _STUCK: Final = 30.0
 """Seconds in which a busy state machine always applies an entry."""
@@ -158,13 +159,13 @@ LEADER_STALLED: Final = HealthCheck(
 _AUDIT: Final = Cause(
     "audit",
     "Check each audit device and the data disk on {member}: a full or hung one blocks all requests, even "
-    f"after a restart. If you can't repair it quickly, stop the server with kill -9 {causes.IF_SAFE}, so "
+    f"after a restart. If you can't repair it quickly, stop the server with kill -9 {IF_SAFE}, so "
     "that another one takes over.",
 )
 _API_DOWN: Final = Cause(
     "api_down",
     "On {member}, check for a hung disk, a firewall rule for the API port, and too many open files. If you "
-    f"can't repair it quickly, restart the server {causes.IF_SAFE}. A hung one needs kill -9.",
+    f"can't repair it quickly, restart the server {IF_SAFE}. A hung one needs kill -9.",
     "The API of the leader {member} is not responding.",
     blocks_writes=False,  # the other servers forward their writes to another port
     urgent=False,
@@ -257,7 +258,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     raise_after=seconds(10),
     summary="The leader {member} is not serving requests.",
     solved="The leader {member} was not serving requests.",
-    step=f"{causes.SEE_LOG} If it does not show what blocks the server, restart it {causes.IF_SAFE}.",
+    step=f"{causes.SEE_LOG} If it does not show what blocks the server, restart it {IF_SAFE}.",
     condition=_leader_unresponsive,
     subject=Subject.MEMBER,
     effect="Writes may be blocked.",
@@ -296,7 +297,7 @@ APPLY_STALLED: Final = HealthCheck(
     raise_after=seconds(_STUCK),
     summary="The leader {member} is not applying entries.",
     solved="The leader {member} was not applying entries.",
-    step=f"{causes.SEE_LOG} Then restart it {causes.IF_SAFE}, so that another member takes over.",
+    step=f"{causes.SEE_LOG} Then restart it {IF_SAFE}, so that another member takes over.",
     condition=_apply_stalled,
     subject=Subject.MEMBER,
     effect="Writes hang.",
@@ -317,7 +318,7 @@ LEADER_DEPOSED: Final = HealthCheck(
     summary="{member} wrongly claims to be active. Writes to one server fail.",
     stated_effect="Writes to one server fail.",
     solved="{member} wrongly claimed to be active.",
-    step=f"Send clients to the other servers. Then restart {{member}} {causes.IF_SAFE}.",
+    step=f"Send clients to the other servers. Then restart {{member}} {IF_SAFE}.",
     condition=lambda seen: [Finding()] if seen.status and seen.status.still_active else [],
     subject=Subject.NODE,
     can_tell=has_status,

@@ -35,6 +35,7 @@ from raft_exporter.health.checks.needs import (
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME, CAUGHT_UP, has_answered
 from raft_exporter.health.history.trends import CHURN
 from raft_exporter.health.inputs.durations import in_words
+from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.voters.following import following
 from raft_exporter.health.voters.participation import may_be_blocked_here
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence, is_rolling_restart
@@ -120,7 +121,7 @@ PEER_OFFLINE: Final = HealthCheck(
 _NOT_APPLYING: Final = Cause(
     "not_applying",
     "Read the log on {member}. If it is restoring a snapshot, wait. Otherwise, check its disk, and restart "
-    f"it {causes.IF_SAFE}.",
+    f"it {IF_SAFE}.",
     "{member} stores log entries, but is not applying them.",
 )
 

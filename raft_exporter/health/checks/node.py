@@ -26,6 +26,7 @@ from raft_exporter.health.checks.needs import DISK, SNAPSHOTS, has_disk, has_sta
 from raft_exporter.health.inputs.durations import expiry
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.health.inputs.signs import Fault, signs_of
+from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.voters.standing import Absence
 
 _UNSAVED: Final = 100_000
@@ -96,9 +97,8 @@ NODE_REMOVED: Final = HealthCheck(
 
 _ID_TWICE: Final = Cause(
     "id_twice",
-    "Compare the node ids of the servers at both addresses. If they match, stop the newer server, and copy "
-    "its data directory to a safe place. Give it its own id and an empty directory. Then let the older one "
-    "rejoin.",
+    f"Compare the node ids at both addresses. If they match, stop the newer server {IF_SAFE}. Copy its data "
+    "directory to a safe place. Give it its own id and an empty directory. Then let the older one rejoin.",
     "Another server may have the same id as {member}.",
 )
 
@@ -224,8 +224,8 @@ def _down_sources(seen: CheckInput) -> list[str]:
 _SOURCES: Final = {"node": "the server's API", "observer": "the observer", "telemetry": "the telemetry"}
 KNOWS_REMOVAL: Final = Cause(
     "removed",
-    "Stop the server, and copy its data directory to a safe place. If it should be a member, empty the "
-    "directory, {rejoin}.",
+    f"Stop the server only {IF_SAFE}: it may still vote. Then copy its data directory to a safe place. "
+    "If it should be a member, empty the directory, {rejoin}.",
     "{member} was removed from the cluster.",
 )
 _API_FAILURES: Final = {

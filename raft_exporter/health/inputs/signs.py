@@ -8,6 +8,7 @@ from typing import Final
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Sign
+from raft_exporter.health.inputs.templates import IF_SAFE
 
 
 class Fault(Enum):
@@ -38,8 +39,8 @@ MEANINGS: Final = {
     Sign.REMOVED: Meaning(
         fault=Fault.MEMBERSHIP,
         summary="{member} {is} running, but {is} marked as removed from the cluster.",
-        step="Stop {one}, and copy its data directory to a safe place. If it is still a peer, {remove_peer}. "
-        "If it should be a member, empty the directory, {rejoin}.",
+        step=f"Stop {{one}} {IF_SAFE}. Copy its data directory to a safe place. "
+        "If it is still a peer, {remove_peer}. If it should be a member, empty the directory, {rejoin}.",
     ),
     Sign.EXPIRED: Meaning(
         fault=Fault.INVALID_CERTIFICATE,

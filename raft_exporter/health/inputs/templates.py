@@ -17,6 +17,8 @@ from raft_exporter.cluster.names import listed
 from raft_exporter.health.inputs.profile import GO_SERVICE, Profile
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 
+IF_SAFE: Final = "if raft-exporter safe-to-restart allows it"
+"""A first step stops a voter that still runs only with this condition."""
 _ONE: Final = {"it": "it", "they": "it", "its": "its", "is": "is", "has": "has", "keeps": "keeps"}
 _SEVERAL: Final = {"it": "them", "they": "they", "its": "their", "is": "are", "has": "have", "keeps": "keep"}
 _ANY_OTHER: Final = "any other voter"

@@ -39,7 +39,7 @@ STEPS = {
     "id_twice": ("the operator has compared the ids", "If they match"),
     "bootstrapped": ("the operator knows which side has the data", "the cluster with your data"),
     "recovered": ("the old servers work without it, and a stop deletes nothing", "and copy {its} data"),
-    "loopback": ("the Raft configuration has the address", "and that all other voters are healthy"),
+    "loopback": ("the Raft configuration has the address", ALLOWED),
     "moved": ("the operator can't restore the address", "If you can't"),
     "removed": ("the server itself reports its removal", "If it should be a member"),
     "replaced": ("the operator knows that the host is gone", "is gone for good. If so"),
@@ -65,6 +65,20 @@ def test_a_risky_step_depends_on_its_evidence_and_deletes_no_data(name, step):
     assert not re.search(r"wipe|delete", WARNINGS.sub("", step))
     if name != "abandoned":  # these are new servers
         assert "empty" not in step or "to a safe place" in step
+
+
+def test_each_step_that_stops_a_member_asks_whether_the_cluster_needs_it():
+    stopping = re.compile(r"\b(restart|kill|stop)\b", re.IGNORECASE)
+    unasked = {
+        name
+        for name, step in risky_steps()
+        if stopping.search(WARNINGS.sub("", step)) and ALLOWED not in step
+    }
+    blocking_leaders, non_members = (
+        {"leader_stalled", "may_lead"},
+        {"node_removed", "bootstrapped", "recovered"},
+    )
+    assert unasked == blocking_leaders | non_members
 
 
 def test_two_clusters_name_no_side_as_the_one_without_the_data():
