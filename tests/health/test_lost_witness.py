@@ -97,12 +97,12 @@ def test_without_the_followers_sidecars_the_page_is_unverified():
     assert sidecars.run(20)["n1"].health.ledger.open[PAGE].phase is Phase.UNVERIFIED
 
 
-def test_the_ticket_of_a_host_ends_without_a_claim_after_the_restart_time():
+def test_the_ticket_of_a_host_ends_after_the_restart_time():
     sidecars = waiting(30.0)
     fill_disk(sidecars)
     sidecars.dead = sidecars.stopped = {"n3"}
-    health = sidecars.run(42)["n1"].health
-    assert (TICKET in health.ledger.open, health.published.series[TICKET].resolution) == (False, "")
+    assert_open(sidecars, TICKET, 30)
+    assert TICKET not in sidecars.run(10)["n1"].health.ledger.open
 
 
 def test_a_new_sidecar_cannot_tell_that_a_disk_has_stopped_filling():

@@ -9,7 +9,7 @@ from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import Cause, CheckInput, Finding
-from raft_exporter.health.inputs.signs import Fault, signs_of
+from raft_exporter.health.inputs.signs import Failure, signs_of
 from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.voters import links, participation
 
@@ -67,7 +67,7 @@ NOT_IN_GOSSIP: Final = Cause(
 )
 CAUSES: Final = (_LOOPBACK, _ONE_WAY, _GOSSIP, _NO_FORWARDING, NOT_IN_GOSSIP)
 _NOT_CONNECTABLE: Final[dict[str, Cause]] = {
-    sign: causes.BY_SIGN[sign] for sign in signs_of(Fault.CONNECTIONS)
+    sign: causes.BY_SIGN[sign] for sign in signs_of(Failure.CONNECTIONS)
 }
 
 _UNREACHABLE_AFTER: Final = 10.0

@@ -25,7 +25,7 @@ from raft_exporter.health.checks.check import (
 from raft_exporter.health.checks.needs import DISK, SNAPSHOTS, has_disk, has_status
 from raft_exporter.health.inputs.durations import expiry
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
-from raft_exporter.health.inputs.signs import Fault, signs_of
+from raft_exporter.health.inputs.signs import Failure, signs_of
 from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.voters.standing import Absence
 
@@ -244,7 +244,7 @@ _API_FAILURES: Final = {
 
 _BAD_CERTIFICATES: Final[dict[Sign | None, Cause]] = {
     sign: replace(causes.BY_SIGN[sign], step=_API_FAILURES["tls"].step)
-    for sign in signs_of(Fault.UNTRUSTED_CERTIFICATE)
+    for sign in signs_of(Failure.UNTRUSTED_CERTIFICATE)
 }
 
 

@@ -11,7 +11,7 @@ from raft_exporter.cluster.evidence import Sign
 from raft_exporter.health.inputs.templates import IF_SAFE
 
 
-class Fault(Enum):
+class Failure(Enum):
     """What fails if a member has a sign."""
 
     MEMBERSHIP = auto()
@@ -26,7 +26,7 @@ class Fault(Enum):
 class Meaning(Struct, frozen=True, kw_only=True):
     """One row. ``summary`` and ``step`` are the templates of the cause, which has the name of the sign."""
 
-    fault: Fault
+    failure: Failure
     summary: str
     step: str
     refuses_clients: bool = False
@@ -37,13 +37,13 @@ class Meaning(Struct, frozen=True, kw_only=True):
 
 MEANINGS: Final = {
     Sign.REMOVED: Meaning(
-        fault=Fault.MEMBERSHIP,
+        failure=Failure.MEMBERSHIP,
         summary="{member} {is} running, but {is} marked as removed from the cluster.",
         step=f"Stop {{one}} {IF_SAFE}. Copy its data directory to a safe place. "
         "If it is still a peer, {remove_peer}. If it should be a member, empty the directory, {rejoin}.",
     ),
     Sign.EXPIRED: Meaning(
-        fault=Fault.INVALID_CERTIFICATE,
+        failure=Failure.INVALID_CERTIFICATE,
         summary="{member} {has} an expired certificate.",
         step="Renew and reload the certificates of all servers. A server that restarts before that can't "
         "reconnect.",
@@ -51,28 +51,28 @@ MEANINGS: Final = {
         at_raft_port=("its certificate has expired", "renew it before any server restarts"),
     ),
     Sign.OTHER_CA: Meaning(
-        fault=Fault.UNTRUSTED_CERTIFICATE,
+        failure=Failure.UNTRUSTED_CERTIFICATE,
         summary="{member} {has} a certificate from another CA.",
         step="Give {member} a certificate from the previous CA, or add the new CA on all servers and "
         "sidecars. Then reload them.",
         at_raft_port=("its certificate is from another CA", "compare it with probe.tls.ca_file"),
     ),
     Sign.CERTIFICATE_LACKS_NAME: Meaning(
-        fault=Fault.UNTRUSTED_CERTIFICATE,
+        failure=Failure.UNTRUSTED_CERTIFICATE,
         summary="{member} {has} a certificate that lacks a name.",
         step="Compare the names in the certificate on {member} with those of a working server. Issue one "
         "with all names, and reload the server.",
         at_raft_port=("its certificate lacks a name", "compare it with probe.tls.server_name"),
     ),
     Sign.NO_NEW_CONNECTIONS: Meaning(
-        fault=Fault.CONNECTIONS,
+        failure=Failure.CONNECTIONS,
         summary="{member} {is} running, but {is} not accepting new connections.",
         step="Look for too many open files in the log on {member}. If so, raise the limit with prlimit "
         "--nofile, and find the client with ss -tn. Otherwise, check the connection limits of the host.",
         refuses_clients=True,
     ),
     Sign.UNRESOLVED: Meaning(
-        fault=Fault.CONNECTIONS,
+        failure=Failure.CONNECTIONS,
         summary="The DNS name of {member} does not resolve.",
         step="Check that {member} {is} running: a pod has a DNS record only while it exists. Then check the "
         "record and the resolver with getent hosts.",
@@ -82,6 +82,6 @@ MEANINGS: Final = {
 """If a member has several signs, the first row wins. A sign that proves no cause by itself has no row."""
 
 
-def signs_of(fault: Fault) -> tuple[Sign, ...]:
-    """Return the signs of one kind of fault."""
-    return tuple(sign for sign, meaning in MEANINGS.items() if meaning.fault is fault)
+def signs_of(failure: Failure) -> tuple[Sign, ...]:
+    """Return the signs of one kind of failure."""
+    return tuple(sign for sign, meaning in MEANINGS.items() if meaning.failure is failure)

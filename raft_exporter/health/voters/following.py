@@ -7,13 +7,13 @@ from typing import Final
 
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.states import State
-from raft_exporter.health.inputs.signs import Fault, signs_of
+from raft_exporter.health.inputs.signs import Failure, signs_of
 from raft_exporter.health.voters.voter_input import VoterInput
 
 _OPINION_AGE: Final = 35.0
 """Seconds after the return of a member in which the leader's autopilot may still describe the time before."""
-_UNTRUSTED: Final = signs_of(Fault.UNTRUSTED_CERTIFICATE)
-_INVALID: Final = signs_of(Fault.INVALID_CERTIFICATE)
+_UNTRUSTED: Final = signs_of(Failure.UNTRUSTED_CERTIFICATE)
+_INVALID: Final = signs_of(Failure.INVALID_CERTIFICATE)
 _MISSED: Final = ("failed", "not_following")
 """The absences in the report of the leader's sidecar that say that the leader does not reach a voter."""
 

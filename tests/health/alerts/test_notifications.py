@@ -121,7 +121,7 @@ def test_no_step_begins_with_a_condition_and_a_copy_precedes_each_loss_of_data()
     for _, alert in of_all_causes():
         assert not alert.step.startswith("If ")
         before, *after = re.split(r"\b(?:empty|move)\b", alert.step)
-        assert "copy" in before or not after, alert.step
+        assert "copy" in before.lower() or not after, alert.step
 
 
 def test_a_page_without_a_known_cause_names_the_step_that_shows_the_log():

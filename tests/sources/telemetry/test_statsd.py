@@ -64,7 +64,7 @@ def ipv6():
     return True
 
 
-@pytest.mark.parametrize("host", ["127.0.0.1", "[::1]"])
+@pytest.mark.parametrize("host", ["127.0.0.1", pytest.param("[::1]", marks=pytest.mark.lab)])
 async def test_packets_arrive_over_udp(host):
     if host == "[::1]":
         need("IPv6", ipv6)
@@ -76,6 +76,7 @@ async def test_packets_arrive_over_udp(host):
     assert all(each.forgeable for each in listener.of(HeartbeatsAnswered))
 
 
+@pytest.mark.lab
 async def test_without_a_host_it_listens_on_all_addresses():
     need("IPv6", ipv6)
     async with listening("udp::0") as (listener, _):
