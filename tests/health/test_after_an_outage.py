@@ -146,3 +146,10 @@ def test_the_ticket_of_the_last_sealed_pod_waits_when_the_others_find_it_after_a
     assert alerts(story) == set()
     story.run(102, StatusLost(sealed=True), every=1)
     assert alerts(story) == {("source_down", "n3", "vault-2")}
+
+
+def test_all_sidecars_start_during_the_first_election():
+    sidecars = waiting(RESTART_TIME)
+    sidecars.dead, sidecars.stopped, sidecars.leader = {"n3"}, {"n3"}, ""
+    sidecars.restart("n1", store=True).restart("n2", store=True)
+    assert_n3_gets_the_restart_time(repair_n2(sidecars.run(1)))

@@ -1,8 +1,9 @@
 """A voter that dies and is removed keeps its ticket, until a voter takes its own seat."""
 
 import pytest
+from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Configuration, Server, Sign
+from raft_exporter.cluster.evidence import Configuration, Server, Sign, Suffrage
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.checks.causes import ACCEPT_SIZE
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
@@ -104,3 +105,11 @@ def test_an_outage_also_names_the_voter_that_has_left_for_a_reboot():
     sidecars.dead = sidecars.stopped = {"n2", "n3"}
     page = sidecars.run(25)["n1"].health.published.series["quorum_lost", ""].problem
     assert ("n3" in page.title, "n2 left the cluster" in page.text) == (True, True)
+
+
+def test_two_voters_leave_and_only_one_returns_without_a_vote():
+    story = Story(*SERVERS[:3])
+    run(story, 20, [1, 2, 3], ())
+    story.take(Configuration((SERVERS[0], replace(SERVERS[1], suffrage=Suffrage.NONVOTER))))
+    story.run(90, leading(), probe("n2"), every=1.0)
+    assert story.health.findings.firing["quorum_at_risk", ""].missing == "n2 and n3 left the cluster."

@@ -82,3 +82,12 @@ def test_a_member_that_a_recovery_has_left_out_is_not_restarting():
     sidecars.run(8).dead = {"n3"}
     sidecars.run(5)["n1"].table.members["n3"].abandoned = True
     assert sidecars.run(1).view("n1").health.effect == "at_risk"
+
+
+@pytest.mark.parametrize(("size", "effect"), [(3, "at_risk"), (5, "needs_attention")])
+def test_an_ignored_dead_voter_is_a_risk_if_no_other_one_may_fail(size, effect):
+    sidecars = Sidecars(size)
+    sidecars.dead = {"n3"}
+    for story in sidecars.stories.values():
+        story.override("n3", "ignore")
+    assert sidecars.run(5).view("n1").health.effect == effect

@@ -248,3 +248,8 @@ def test_the_election_after_a_hung_leader_pages_only_if_it_goes_on(seconds, page
     assert ("no_leader", "") in sidecars.run(seconds)["n2"].health.published.series
     sidecars.leader = "n2"
     assert sidecars.run(70).sent() == ["RaftLeaderStalled n1", *["RaftNoLeader"] * pages_again]
+
+
+def test_the_end_of_an_outage_is_a_repair():
+    sidecars = without(without(Sidecars(), "n2", "n3", seconds=6), "n3", seconds=8)
+    assert sidecars["n1"].health.repairs.recent(sidecars.now) is Repair.WRITES

@@ -40,6 +40,7 @@ from tests.cluster.story import (
     unanswered,
     unreachable,
 )
+from tests.health.sidecars import Sidecars
 
 TWO = (probe("n1"), probe("n2"))
 ALL = (*TWO, probe("n3"))
@@ -357,3 +358,17 @@ def test_a_vault_that_steps_down_is_one_leader_change():
     assert story.table.node.leader_changes_total == 1
     story.take(status(leader="n3", term=None), at=30.0)
     assert story.table.node.leader_changes_total == 2
+
+
+def test_a_report_from_just_before_a_crash_does_not_suggest_a_firewall():
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.deaf = {"n3"}, {("n1", "n3"), ("n2", "n3")}
+    pending = sidecars.run(1.5)["n1"].health.findings.pending
+    assert pending["peer_offline", "n3"].cause.name == "refused"
+
+
+def test_a_failed_connection_takes_the_cause_of_a_sign():
+    sidecars = Sidecars(writes=True)
+    sidecars["n1"].sidecar = SidecarStatus(api_sign=Sign.OTHER_CA)
+    sidecars.blocked["n2", "n1"] = unreachable
+    assert sidecars.run(35)["n2"].health.findings.firing["peer_unreachable", "n1"].cause.name == "other_ca"

@@ -22,7 +22,7 @@ from raft_exporter.health.problems import findings
 from raft_exporter.health.problems.inhibition import is_part
 from raft_exporter.health.voters.standing import Standing
 from raft_exporter.sources.sidecars.earlier_reports import converted
-from tests.cluster.story import examples, probe, refused, status, unreachable
+from tests.cluster.story import Story, examples, probe, refused, status, unreachable
 from tests.health.sidecars import Sidecars
 
 ALL = ("n1", "n2", "n3")
@@ -544,3 +544,11 @@ def test_a_sidecar_that_was_paused_vouches_for_no_voter():
     assert not sidecars.run(1).advice("n2", "n2").safe
     sidecars.evidence["n1"] = []
     assert sidecars.run(4).advice("n2", "n2").safe
+
+
+def test_a_sidecar_without_reports_is_not_alone_once_its_node_has_a_leader():
+    story, probes = Story(), [probe(peer) for peer in ("n1", "n2", "n3")]
+    story.run(15, status(Role.CANDIDATE, "", None), *probes)
+    assert story.verdict().alone
+    story.run(15.25, status(), *probes)
+    assert (story.verdict().alone, story.verdict().leader) == (False, "n2")
