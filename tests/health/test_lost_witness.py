@@ -124,3 +124,10 @@ def test_no_loss_of_evidence_ends_a_problem_and_the_repair_does(seed):
         assert_open(sidecars, key, rng.randrange(3, 15))
     assert repair(sidecars).run(50).statuses() == {"ok"}
     assert sidecars.released() == sidecars.stories.keys()
+
+
+def test_only_the_server_can_end_a_page_about_its_gossip():
+    sidecars = waiting()
+    sidecars.evidence["n2"] = [ServerOpinion(failed_in_gossip=("n1",))]
+    lose_api(sidecars.run(12), "n2", PAGE, 10)
+    assert repair(sidecars).run(5).statuses() == {"ok"}

@@ -124,7 +124,7 @@ def test_the_container_serves_is_healthy_stops_on_sigterm_and_starts_again(engin
 
 def test_the_image_pages_when_a_secured_vault_loses_its_quorum(engine, home):
     owned = ["sh", "-c", 'chown -R 65532 "$0"; exec "$@"', str(home.path)]
-    exporter = [*owned, *engine.command("--rm", f"--volume={home.path}:{home.path}")]
+    exporter = [*owned, *engine.command("--rm", "--no-healthcheck", f"--volume={home.path}:{home.path}")]
     cluster = home.run(Cluster("vault", VARIANTS["getting-started"], home.path, exporter=exporter))
     assert engine.run("rules", options=["--rm"]).stdout == printed("rules")
     alerting = home.run(Alerting(home.path, {"prod": cluster.targets}))
