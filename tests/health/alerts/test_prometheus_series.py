@@ -269,3 +269,13 @@ def test_the_sidecar_of_a_node_that_is_no_member_accuses_no_member(seen, publish
     sidecars.dead = {"n3"}
     gauge.update(sidecars.run(20)["n1"].verdict(), seen, None, sidecars.now, others=set())
     assert len(gauge.series) == published
+
+
+@pytest.mark.parametrize(
+    ("dead", "check", "held"), [({"n3"}, "quorum_at_risk", 60), ({"n2", "n3"}, "quorum_lost", 20)]
+)
+def test_a_page_is_held_from_the_end_of_its_problem(dead, check, held):
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.leader = dead, "n1" if len(dead) == 1 else ""
+    series = sidecars.run(50)["n1"].health.published.series[check, ""]
+    assert series.held_until == sidecars.now + held
