@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_exporter.cluster.evidence import Server, Suffrage
+from raft_exporter.cluster.evidence import Server, ServerOpinion, Suffrage
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.history.log_lag import LogHistory
@@ -23,6 +23,7 @@ from tests.cluster.story import (
     unanswered,
     unreachable,
 )
+from tests.health.sidecars import Sidecars
 
 N6, N7 = (Server(id=f"n{number}", address=f"10.0.0.{number}:7000") for number in (6, 7))
 
@@ -184,3 +185,10 @@ def test_a_member_that_receives_no_entries_can_not_replace_another(story):
 
 def test_a_new_sidecar_does_not_know_how_fast_the_log_grows():
     assert LogHistory().growth == 0
+
+
+def test_no_server_may_restart_while_the_seal_fails():
+    sidecars = Sidecars()
+    assert sidecars.released() == {"n1", "n2", "n3"}
+    sidecars.evidence["n1"] = [ServerOpinion(seal_fails=True)]
+    assert sidecars.run(2).released() == set()
