@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ctypes
 import os
 import ssl
 from collections.abc import Iterator
@@ -17,6 +18,7 @@ from raft_exporter.runtime.errors import ConfigError, system_reason
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.text import shown
 
+_MFD_CLOEXEC: Final = 1
 _VERSIONS: Final = {"TLS12": ssl.TLSVersion.TLSv1_2, "TLS13": ssl.TLSVersion.TLSv1_3}
 _CURVES: Final = {
     "CurveP256": "prime256v1",
@@ -246,7 +248,11 @@ def _words(error: OSError) -> str:
 @contextmanager
 def _as_file(content: bytes) -> Iterator[str]:
     """Write ``content`` to a file in memory, because OpenSSL can only load files. Yield its path."""
-    with os.fdopen(os.memfd_create("tls", os.MFD_CLOEXEC), "wb") as file:
+    # The Python of the packages lacks os.memfd_create, because it is built for an older glibc.
+    descriptor = ctypes.CDLL(None, use_errno=True).memfd_create(b"tls", _MFD_CLOEXEC)
+    if descriptor < 0:
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+    with os.fdopen(descriptor, "wb") as file:
         file.write(content)
         file.flush()
         yield f"/proc/self/fd/{file.fileno()}"

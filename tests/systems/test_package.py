@@ -1,12 +1,14 @@
 """The .deb of ``make packages`` does the main job, on three hosts with a real systemd."""
 
 import pytest
+import trustme
 
 from lab.machines import booted
 from lab.waiting import require
 from raft_exporter import __version__
 from tests.systems.test_getting_started import (
     DOCTOR,
+    INSTALL,
     clusters_on,
     delivered,
     monitoring,
@@ -37,3 +39,16 @@ def test_the_package_pages_when_a_secured_vault_loses_its_quorum(namespaces, tmp
         }
         assert first.sh("raft-exporter health").returncode == 2
         assert "Traceback" not in first.run("journalctl --unit raft-exporter")
+
+
+@pytest.mark.part("packages")
+def test_the_package_serves_https(namespaces, tmp_path):
+    with booted(1, tmp_path) as (host,):
+        authority = trustme.CA()
+        authority.cert_pem.write_to_path(tmp_path / "ca.pem")
+        authority.issue_cert("127.0.0.1").private_key_and_cert_chain_pem.write_to_path(tmp_path / "own.pem")
+        (tmp_path / "web.yml").write_text("tls_server_config: {cert_file: own.pem, key_file: own.pem}")
+        (tmp_path / "sidecar.yml").write_text("web: {config_file: web.yml}")
+        host.run(f"{INSTALL}systemd-run raft-exporter run --config {tmp_path}/sidecar.yml")
+        scrape = f"curl --silent --cacert {tmp_path}/ca.pem https://127.0.0.1:19641/metrics"
+        require("a scrape with TLS", lambda: "raft_exporter_build_info" in host.sh(scrape).stdout)
