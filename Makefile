@@ -55,7 +55,7 @@ HAS_GO = $(shell PATH="$(PATH)" command -v go)
 test: setup ## Run the tests that need only Python, and the Go tests if Go is installed
 	$(if $(HAS_GO),,$(if $(filter true 1,$(CI)),$(error Go is not installed, and CI requires it)))
 	@# While the Go tests wait, one process compiles the Python tests. Otherwise, each worker of pytest does it.
-	$(if $(HAS_GO),$(TEST_PYTHON) -m pytest --collect-only >/dev/null & cd $(RAFTNODE) && go test . $(OBSERVER) && wait)
+	$(TEST_PYTHON) -m pytest --collect-only >/dev/null & $(if $(HAS_GO),cd $(RAFTNODE) && go test . $(OBSERVER) &&) wait
 	$(TEST_PYTHON) $(BY_FILE) --part quick $(ARGS)
 	@$(if $(HAS_GO),,echo "Left out: the Go tests. Go is not installed.")
 

@@ -22,6 +22,7 @@ from lab.network import Network, inside
 from lab.programs import find
 from lab.servers.systems import SYSTEMS
 from lab.servers.variants import EXAMPLE, EXAMPLES
+from raft_exporter.config.profiles import profile_of
 from raft_exporter.demo.cluster import Process, until
 from raft_exporter.demo.receiver import Receiver
 from tests.deploy.test_packages import PACKAGE
@@ -167,6 +168,9 @@ def test_the_telemetry_keys_are_those_of_the_examples_and_go_into_the_existing_b
     """Vault refuses a second block in one file, and replaces the first one with that of a later file."""
     page = (ROOT / "docs" / "installation.md").read_text()
     (keys,), text = blocks("hcl", page), path.read_text()
+    port = profile_of(path.parent.name).statsd_port
+    assert f"{port} for " in page
+    keys = keys.replace("8125", str(port))
     assert hcl2.loads(f"telemetry {{\n{keys}}}\n")["telemetry"] == hcl2.loads(text)["telemetry"]
     assert "second block" in text
     assert "second block" in page

@@ -39,8 +39,8 @@ MEANINGS: Final = {
     Sign.REMOVED: Meaning(
         failure=Failure.MEMBERSHIP,
         summary="{member} {is} running, but {is} marked as removed from the cluster.",
-        step=f"Stop {{one}} {IF_SAFE}. Copy its data directory to a safe place. "
-        "If it is still a peer, {remove_peer}. If it should be a member, empty the directory, {rejoin}.",
+        step=f"Stop {{one}} {IF_SAFE}. Copy its data to a safe place. "
+        "If it is a peer, {remove_peer}. To keep it, empty its directory, {rejoin}.",
     ),
     Sign.EXPIRED: Meaning(
         failure=Failure.INVALID_CERTIFICATE,

@@ -41,7 +41,7 @@ STEPS = {
     "recovered": ("the old servers work without it, and a stop deletes nothing", "and copy {its} data"),
     "loopback": ("the Raft configuration has the address", ALLOWED),
     "moved": ("the operator can't restore the address", "If you can't"),
-    "removed": ("the server itself reports its removal", "If it should be a member"),
+    "removed": ("the server itself reports its removal, and the quorum stays", ALLOWED),
     "replaced": ("the operator knows that the host is gone", "is gone for good. If so"),
     "abandoned": ("a recovery has removed the member", "The cluster was recovered without"),
 }
