@@ -30,7 +30,7 @@ class Elections:
         """Of these, the seconds until the next leader was elected. 0 until then."""
         self._changes = self._short_lived = 0
         """All leader changes, and those since the last lasting leader."""
-        self._first_change_at = NEVER
+        self._first_change_at = self._last_change_at = NEVER
         self.changing_since: float | None = None
         """Since when leaders keep replacing each other within seconds, even without a pause between them."""
 
@@ -40,9 +40,11 @@ class Elections:
             if not self._short_lived:
                 self._first_change_at = now
             self._short_lived += 1
-            self._led_since = None
+            self._led_since, self._last_change_at = None, now
             if self._short_lived >= _MANY and now - self._first_change_at >= _OUTAGE:
                 self.changing_since = self._first_change_at
+        elif now - self._last_change_at >= _OUTAGE:  # a node that is down never sees the lasting leader
+            self._short_lived, self.changing_since = 0, None
         self._changes = total
 
     def update(

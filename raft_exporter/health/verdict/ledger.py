@@ -205,7 +205,8 @@ def _may_outlast_reboot(problem: Problem, state: ClusterState, vote: Vote) -> bo
     check = problem.check
     if check.subject is not Subject.NODE or check.severity is Severity.CRITICAL or check.caused_by_restart:
         return False
-    return vote.now - state.members[problem.peer].detected.since < vote.restart_time
+    member = state.members.get(problem.peer)
+    return member is not None and vote.now - member.detected.since < vote.restart_time
 
 
 def _has_failed(peer: str, state: ClusterState, voters: Mapping[str, Voter]) -> bool:

@@ -33,3 +33,11 @@ def test_they_page_until_a_leader_lasts(system, every):
 def test_a_few_handovers_and_leaders_that_last_do_not_page(times, every):
     sidecars = waiting()
     assert "no_leader" not in hand_over(sidecars, times, every) | sent(sidecars, 10)
+
+
+def test_the_sidecar_of_a_server_that_is_stopped_meanwhile_does_not_keep_the_problem():
+    sidecars = waiting()
+    hand_over(sidecars, 24, 1)
+    assert "no_leader" in sidecars["n3"].names()
+    sidecars.dead = {"n3"}
+    assert "no_leader" not in sidecars.run(23)["n3"].names()
