@@ -93,7 +93,7 @@ test-release: with-git ## Run or continue the release tier (root, hours); PART=i
 .PHONY: test-lab test-other test-alone test-year
 test-other: $(call conda,oldest seaweedfs)
 test-lab test-other test-alone test-year: test-%: $(WHOLE_LAB)
-	$(PYTHON_BIN) $(BY_FILE) --part $* $(ARGS)
+	$(PYTHON_BIN) $(BY_FILE) --part $* tests $(ARGS)
 
 .PHONY: test-exam test-vault test-openbao test-nomad test-consul test-rqlite
 test-exam: $(SECURED)

@@ -136,7 +136,7 @@ def regards_itself_as_removed(exam):
 def removed_server_returns(exam):
     """A dead server is removed, as the autopilot's clean-up does it, and then starts with its data."""
     cluster, server = exam.cluster, exam.follower()
-    words = "marked as removed.*copy its data.*operator raft join"
+    words = "marked as removed.*safe-to-restart.*Copy its data.*operator raft join"
     with outage(exam, f"kill and remove {server.name}, and start it again", words, server) as named:
         server.kill()
         time.sleep(judge.GRACE)
