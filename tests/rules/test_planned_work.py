@@ -12,7 +12,7 @@ from raft_exporter.demo.monitoring import Watch, shipped_rules
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.web.client import Credentials, SidecarClient
 
-pytestmark = pytest.mark.lab
+pytestmark = pytest.mark.part("lab")  # it depends on real elections
 
 PATIENCE = 180.0
 OVERRIDE = {"RaftOverrideActive"}
