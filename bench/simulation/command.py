@@ -7,6 +7,7 @@ import time
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ProcessPoolExecutor
+from functools import partial
 from typing import Final
 
 import click
@@ -29,7 +30,8 @@ from bench.simulation.advice import wrong_advice
 from bench.simulation.needed import ENDED
 from bench.simulation.operators import Answers, ask
 from bench.simulation.pager import wrong_notifications
-from bench.simulation.random_faults import Fault, end_of, random_faults, script_of
+from bench.simulation.random_faults import Fault, end_of, script_of
+from bench.simulation.scenarios import scenario
 from bench.simulation.truth import Truth
 from lab.delivery.setups import deliver
 from lab.raftnodes.fault_kinds import SIDECAR_FAULTS
@@ -83,14 +85,14 @@ def _wrong_states(world: World, history: Answers) -> Iterator[Violation]:
         yield from _at_rest(truth, pair, of)
 
 
-def examine(seed: int) -> Result:
-    """Run the simulation of a seed. If it breaks an invariant, find the fewest faults that do so too."""
-    faults, began = random_faults(seed), time.process_time()
+def examine(seed: int, *, shrink: bool = True) -> Result:
+    """Run the simulation of a seed. With ``shrink``, find the fewest faults that break the same invariant."""
+    faults, began = scenario(seed), time.process_time()
     until = end_of(faults)
     violations = check(*run(seed, faults, until))
     cpu_seconds = time.process_time() - began
     needed = list(range(len(faults)))
-    if violations:
+    if violations and shrink:
         for number in range(len(faults)):
             fewer = [each for each in needed if each != number]
             again = check(*run(seed, [faults[each] for each in fewer], until))
@@ -149,11 +151,11 @@ def _at_rest(truth: Truth, pair: tuple[str, str], states: States) -> Iterator[Vi
 
 def describe(result: Result) -> str:
     """Return the text about a simulation that broke an invariant."""
-    faults = random_faults(result.seed)
+    faults = scenario(result.seed)
     options = " ".join(f"--fault {number}" for number in result.faults)
     return "\n".join(
         [
-            f"seed {result.seed}:",
+            f"seed {result.seed}{', harmful' * any(each.is_harmful for each in result.violations)}:",
             *(f"  {violation.invariant}: {violation.text}" for violation in result.violations),
             *(f"  fault {number}: {faults[number - 1]}" for number in result.faults),
             f"  python -m bench.simulation --replay {result.seed} {options}",
@@ -164,7 +166,7 @@ def describe(result: Result) -> str:
 
 def replay(seed: int, numbers: Sequence[int]) -> None:
     """Run one simulation again, and print all states and answers of its sidecars."""
-    faults = random_faults(seed)
+    faults = scenario(seed)
     until = end_of(faults)
     chosen = [fault for number, fault in enumerate(faults, 1) if not numbers or number in numbers]
     world, history = run(seed, chosen, until)
@@ -200,7 +202,10 @@ def replay(seed: int, numbers: Sequence[int]) -> None:
 @click.option("--jobs", default=1, show_default=True, type=int, help="Number of processes.")
 @click.option("--replay", "again", type=int, help="Run only this seed, and print all states.")
 @click.option("--fault", "numbers", multiple=True, type=int, help="Only this fault of --replay. Repeatable.")
-def main(seed: int, runs: int, jobs: int, again: int | None, numbers: tuple[int, ...]) -> None:
+@click.option("--shrink/--no-shrink", default=True, help="Find the fewest faults of each violation.")
+def main(
+    *, seed: int, runs: int, jobs: int, shrink: bool, again: int | None, numbers: tuple[int, ...]
+) -> None:
     """Run simulations and print what breaks an invariant."""
     if again is not None:
         replay(again, numbers)
@@ -208,9 +213,9 @@ def main(seed: int, runs: int, jobs: int, again: int | None, numbers: tuple[int,
     broken: Counter[Invariant] = Counter()
     seconds = cpu_seconds = 0.0
     harmful = 0
-    seeds = range(seed, seed + runs)
+    seeds, examine_one = range(seed, seed + runs), partial(examine, shrink=shrink)
     with ProcessPoolExecutor(jobs) as pool:
-        for result in pool.map(examine, seeds, chunksize=4) if jobs > 1 else map(examine, seeds):
+        for result in (pool.map if jobs > 1 else map)(examine_one, seeds):
             seconds += result.seconds
             cpu_seconds += result.cpu_seconds
             broken.update({violation.invariant for violation in result.violations})

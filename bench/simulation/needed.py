@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import combinations
 from math import inf
 from typing import Final
 
@@ -33,7 +34,7 @@ def history_of(world: World, committing: Sequence[str]) -> History:
     """Return the writes and the faults of a simulation."""
     return History(
         writes=_writes(world, committing),
-        steps=[Step("simulation", 0.0, world.until, routine=bool(world.script.restart_time))],
+        steps=[Step("simulation", 0.0, world.until, routine=_is_routine(world.script))],
         absences=list(_faults(world.script)),
     )
 
@@ -55,6 +56,15 @@ def endless_alerts(history: History, raised: Sequence[RaisedAlert]) -> Iterator[
             yield Violation(Invariant.ENDLESS, f"{alert.labels.alertname}, from {alert.began:.0f} s")
 
 
+def _is_routine(script: Script) -> bool:
+    """Return whether there is a restart time, and all faults are restarts of one host at a time."""
+    restarts = script.process_down, script.host_down, script.sidecar_down
+    faults = list(_faults(script))
+    are_restarts = all(any((each.began, each.ended) in of[each.name] for of in restarts) for each in faults)
+    overlap = any(a.name != b.name and a.overlaps(b.began, b.ended) for a, b in combinations(faults, 2))
+    return bool(script.restart_time) and are_restarts and not overlap
+
+
 def _title(alert: Alert) -> str:
     return f"{alert.name} {alert.peer}".strip()
 
@@ -71,7 +81,7 @@ def _alert(first: Heard, heard: Sequence[Heard]) -> Alert:
 def _writes(world: World, committing: Sequence[str]) -> list[Write]:
     """Return a write for each step of the simulated Raft."""
     times = ((step * STEP, leader) for step, leader in enumerate(committing))
-    return [Write("", at, at, acknowledged=bool(leader) and world.serves(leader, at)) for at, leader in times]
+    return [Write("", at, at, acknowledged=world.takes_writes(leader, at)) for at, leader in times]
 
 
 def _faults(script: Script) -> Iterator[Span]:
@@ -79,6 +89,7 @@ def _faults(script: Script) -> Iterator[Span]:
     of_nodes = (
         *(script.process_down, script.process_frozen, script.main_loop_hung, script.requests_fail),
         *(script.host_down, script.host_paused, script.sidecar_down, script.sidecar_frozen),
+        script.low_disk,
     )
     for node in script.nodes:
         spans = [span for faults in of_nodes for span in faults[node]]

@@ -9,6 +9,7 @@ from msgspec import to_builtins
 from msgspec.structs import replace
 
 from bench.shared.simulator.sidecars import Sidecar, Simulation, StateHistory
+from bench.shared.simulator.spans import Spans
 from bench.shared.simulator.world import World
 from lab.delivery.exports import SCRAPE_INTERVAL, Exports, Post, Reader, Scrape
 from lab.judges import claims
@@ -34,6 +35,8 @@ from raft_exporter.views.recovery import advice, plan_of
 
 INTERVAL: Final = 0.5
 """Seconds between two questions, as in ``safe-to-restart --wait``."""
+_LOW_DISK: Final = 100 << 20
+_FREE_DISK: Final = 100 << 30
 
 
 class Answer(NamedTuple):
@@ -137,6 +140,7 @@ class _Sidecar(Sidecar):
         self._reader = Reader(self.state, self._health)
         script = self.world.script
         self._settings = SidecarStatus(uses_reports=script.uses_reports, restart_time=script.restart_time)
+        self._low_disk = Spans(script.low_disk[node])
         self._now, self._planned = now, simulation.planned
         events = EventRecorder(EventLog(1), self._wall, lambda _: None)
         self.overrides: OverrideService = OverrideService(self.state, events, self._wall, lambda: self._now)
@@ -222,7 +226,8 @@ class _Sidecar(Sidecar):
         self._now = now
         self._start_maintenance(now)
         if self.state.detect(observed) or self._health.is_due(self.state, observed):
-            self._health.update(self.state, observed, self._settings)
+            free_disk = _LOW_DISK if now in self._low_disk else _FREE_DISK
+            self._health.update(self.state, observed, replace(self._settings, free_disk=free_disk))
         self.overrides.update(
             members_known=self.state.knows_members, finished=self._health.maintenance.finished
         )

@@ -3,17 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from math import inf
 from typing import Final, NamedTuple
 
 from bench.shared.simulator.invariants import Invariant, Violation
 from bench.shared.simulator.raft import STEP
-from bench.shared.simulator.spans import Spans
+from bench.shared.simulator.spans import Span, Spans
 from bench.shared.simulator.world import World
 from bench.simulation.needed import endless_alerts, history_of, needless_notifications
 from bench.simulation.operators import Answers
+from bench.simulation.repairs import false_repairs
 from lab.delivery.rules import RaisedAlert
 from lab.delivery.setups import FASTEST, SETUPS, Setup, deliver
-from lab.judges.belief import Effect, Heard, too_hopeful, untrue
+from lab.judges.belief import NOTICED, Effect, Heard, too_hopeful, untrue
 
 WRITES_FAIL: Final = 30.0
 AT_RISK: Final = 60.0
@@ -36,16 +38,17 @@ class Effects(NamedTuple):
 def wrong_notifications(world: World, history: Answers) -> Iterator[Violation]:
     """Yield what is wrong in any set-up. Each kind of violation is named for the first one that has it."""
     effects, seen = effects_of(world, history.committing), history_of(world, history.committing)
-    due = page_is_due(world, effects)
-    yield from _false_oks(history, due)
+    yield from _false_oks(history, page_is_due(world, effects))
     known: set[tuple[Invariant, bool]] = set()
     for setup in SETUPS:
         raised, heard = deliver(history.exports, setup, world.script.seed)
+        due = page_is_due(world, effects, _paged(effects.blocked, heard, setup))
         if setup == FASTEST:
             yield from (*_missing_pages(raised, due), *endless_alerts(seen, raised))
         found = [
             *_wrong_beliefs(heard, setup, effects, due),
             *_untrue_messages(world, heard, setup, effects),
+            *false_repairs(world, heard, effects.blocked, setup.delay),
             *needless_notifications(seen, heard, setup),
         ]
         found = [each for each in found if (each.invariant, each.is_harmful) not in known]
@@ -93,25 +96,31 @@ def effects_of(world: World, committing: Sequence[str]) -> Effects:
     blocked, at_risk, strained = [], [], []
     for step, leader in enumerate(committing):
         span = step * STEP, (step + 1) * STEP
-        if not leader or not world.serves(leader, span[0]):
+        if not world.takes_writes(leader, span[0]):
             blocked.append(span)
         elif not all(world.has_quorum(span[0], without=node) for node in world.script.nodes):
             at_risk.append(span)
-        elif _followers(world, leader, span[0]) < world.script.majority:
+        elif len(world.followers(leader, span[0])) < world.script.majority:
             strained.append(span)
     return Effects(Spans(blocked), Spans(at_risk), Spans(strained))
 
 
-def _followers(world: World, leader: str, at: float) -> int:
-    others = (node for node in world.script.nodes if node != leader)
-    return sum(world.works(node, at) and world.reaches(leader, node, at) for node in others)
+def _paged(outages: Spans, heard: Sequence[Heard], setup: Setup) -> list[Span]:
+    """Return the outages of which the person has known at some time."""
+    unknown = Spans(too_hopeful(heard, Effect.BLOCKED, [(0.0, inf)]))
+    return [(start, end) for start, end in outages if unknown.over(start) < end + setup.delay + NOTICED]
 
 
-def page_is_due(world: World, effects: Effects) -> Spans:
-    """Return when a page must fire."""
+def page_is_due(world: World, effects: Effects, paged: Sequence[Span] = ()) -> Spans:
+    """Return when a page must fire. The restart time begins again after an outage that has ``paged``."""
     unplanned = effects.at_risk.joined(effects.blocked).without(Spans(world.script.maintenances.values()))
     serious = [(start + WRITES_FAIL, end) for start, end in effects.blocked]
-    serious += [(start + _tolerated(world, start), end) for start, end in unplanned]
+    for start, end in unplanned:
+        since = start
+        for began, ended in paged:
+            if since <= began < since + world.script.restart_time:
+                since = ended
+        serious.append((since + _tolerated(world, since), end))
     return Spans((start + FOLLOWS_WITHIN, end) for start, end in serious)
 
 

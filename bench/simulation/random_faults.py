@@ -56,6 +56,7 @@ class FaultKind(StrEnum):
     REQUESTS_FAIL = "serves no requests"
     RESTART_TIME = "the sidecars have a restart time"
     SLOW_LINKS = "packets take 100 to 800 ms"
+    LOW_DISK = "disk nearly full"
 
 
 _FAILURES: Final = list(FaultKind)[: list(FaultKind).index(FaultKind.FIREWALL)]
@@ -71,13 +72,13 @@ _PORTS: Final = ((Service.RAFT,), (Service.RAFT,), (Service.SIDECAR,), (Service.
 
 _LONG_INCIDENTS: Final = 0.2
 """The share of the simulations with a fault that lasts long enough for a page, and for its end."""
-_LONG_INCIDENT: Final = (110.0, 140.0)
+LONG_INCIDENT: Final = (110.0, 140.0)
 """The shortest and the longest duration of that fault in seconds."""
 _LASTING: Final = (
     *(FaultKind.KILL, FaultKind.FREEZE, FaultKind.HANG, FaultKind.POWER_OFF, FaultKind.ISOLATE),
     *(FaultKind.CUT_LINK, FaultKind.FIREWALL, FaultKind.FIREWALL, FaultKind.REQUESTS_FAIL),
 )
-_INTERRUPTIONS: Final = (FaultKind.KILL_SIDECAR, FaultKind.FREEZE_SIDECAR, FaultKind.POWER_OFF)
+INTERRUPTIONS: Final = (FaultKind.KILL_SIDECAR, FaultKind.FREEZE_SIDECAR, FaultKind.POWER_OFF)
 
 _ROUTINE: Final = 0.1
 """The share of the simulations with unannounced restarts."""
@@ -148,13 +149,13 @@ def random_faults(seed: int) -> list[Fault]:
 def _long_incident(rng: random.Random) -> Iterator[Fault]:
     """Yield faults that use up the failure tolerance or more. Meanwhile, sidecars fail and hosts reboot."""
     nodes = rng.choice((NODES[:3], NODES[:3], NODES))
-    end = round(_START + rng.uniform(*_LONG_INCIDENT), 2)
+    end = round(_START + rng.uniform(*LONG_INCIDENT), 2)
     for victim in rng.sample(nodes, len(nodes) // 2 + rng.choice((0, 0, 1))):
         yield _lasting_fault(rng, nodes, victim, (round(_START + rng.uniform(0, 5), 2), end))
     for _ in range(rng.choice((1, 2, 3))):
         start = round(rng.uniform(_START, end - _REBOOT), 2)
         span = start, min(round(start + rng.uniform(_REBOOT, _LONGEST), 2), end)
-        yield Fault(rng.choice(_INTERRUPTIONS), (rng.choice(nodes),), span)
+        yield Fault(rng.choice(INTERRUPTIONS), (rng.choice(nodes),), span)
     if rng.random() < 0.5:
         yield Fault(FaultKind.KILL_SIDECAR, (rng.choice(nodes),), (round(rng.uniform(40, 60), 2), end))
     yield from (Fault(kind, ()) for kind in (FaultKind.NO_STORE, FaultKind.WRITES) if rng.random() < 0.5)
@@ -165,7 +166,7 @@ def _long_incident(rng: random.Random) -> Iterator[Fault]:
 def _routine_work(rng: random.Random) -> Iterator[Fault]:
     """Yield a restart of three servers, hosts or sidecars in turn. The last one can take too long."""
     nodes, start = rng.choice((NODES[:3], NODES[:3], NODES)), 5 * _START
-    times = [_AWAY, _AWAY, rng.choice((_AWAY, _LONG_INCIDENT))]
+    times = [_AWAY, _AWAY, rng.choice((_AWAY, LONG_INCIDENT))]
     for node, away in zip(rng.sample(nodes, len(times)), times, strict=True):
         kind = rng.choice((FaultKind.KILL, FaultKind.POWER_OFF, FaultKind.POWER_OFF, FaultKind.KILL_SIDECAR))
         end = round(start + rng.uniform(*away), 2)
@@ -182,10 +183,10 @@ def _unsteady(rng: random.Random) -> Iterator[Fault]:
     nodes, start = NODES[:3], 3 * _START
     yield from (Fault(kind, ()) for kind in (FaultKind.THREE_VOTERS, FaultKind.WRITES))
     if rng.random() < 0.3:
-        yield Fault(FaultKind.SLOW_LINKS, nodes, (start, round(start + rng.uniform(*_LONG_INCIDENT), 2)))
+        yield Fault(FaultKind.SLOW_LINKS, nodes, (start, round(start + rng.uniform(*LONG_INCIDENT), 2)))
         return
     kind = rng.choice((FaultKind.KILL, FaultKind.KILL, FaultKind.FREEZE, FaultKind.POWER_OFF))
-    for seconds in (*[_BURST] * rng.choice((1, 2)), _LONG_INCIDENT):
+    for seconds in (*[_BURST] * rng.choice((1, 2)), LONG_INCIDENT):
         end = round(start + rng.uniform(*seconds), 2)
         yield from (Fault(kind, (node,), (start, end)) for node in rng.sample(nodes, 2))
         start = round(end + rng.uniform(*_CALM), 2)
@@ -287,6 +288,8 @@ def _add_circumstance(script: Script, fault: Fault) -> None:
             script.restart_time = RESTART_TIME
         case FaultKind.SLOW_LINKS:
             script.slow_links.append(fault.span)
+        case FaultKind.LOW_DISK:
+            script.low_disk[fault.nodes[0]].append(fault.span)
         case FaultKind.REQUESTS_FAIL:
             script.requests_fail[fault.nodes[0]].append(fault.span)
         case _:

@@ -17,7 +17,8 @@ from raft_exporter.health.checks.check import NO_WRITES
 
 NOTICED: Final = 10.0
 """Seconds until the sidecars trust a change."""
-_ENDING: Final = 45.0
+_KEPT_FIRING: Final = 15.0
+_ENDING: Final = _KEPT_FIRING + 30.0
 """Seconds from the last text of an alert to its resolved message: ``keep_firing_for``, ``group_interval``."""
 _HANDOVER: Final = 30.0
 """Seconds for which a resolved message that names a problem stands in for the page about it."""
@@ -118,18 +119,21 @@ def untrue(
     blocked = list(blocked)
     not_well = [*blocked, *at_risk]
     for message in heard:
-        since = message.at - delay - NOTICED - _ENDING
         if message.firing and message.says_ended:
             yield message, "it fires, and says that its problem has ended"
-        elif message.says_that_writes_work and any(
-            began < since and message.at < end for began, end in blocked
-        ):
+        elif message.says_that_writes_work and outlasts(blocked, message, delay):
             yield message, "it claims a repair, and writes fail"
     for message in (each for each in first_messages(heard) if each.effect and each.name in _CLAIMING):
         is_sure = message.name in OUTAGES and _UNSURE not in message.summary
         since = message.at - delay - NOTICED
         if not any(began <= message.at and since <= end for began, end in (blocked if is_sure else not_well)):
             yield message, f"that was not true in the last {delay + NOTICED:g} s"
+
+
+def outlasts(fault: Times, resolved: Heard, delay: float) -> bool:
+    """Return whether a fault lasted from before a sidecar wrote a resolved message until its arrival."""
+    since = min(resolved.at - _ENDING, resolved.ended - _KEPT_FIRING) - delay - NOTICED
+    return any(began < since and resolved.at < ended for began, ended in fault)
 
 
 def _beliefs(heard: Sequence[Heard]) -> Iterator[tuple[float, Effect]]:

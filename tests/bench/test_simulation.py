@@ -7,6 +7,7 @@ from bench.shared.simulator.spans import Span, Spans
 from bench.shared.simulator.world import World
 from bench.simulation.command import Result, check, describe, examine, run
 from bench.simulation.random_faults import Fault, FaultKind, end_of, random_faults, script_of
+from bench.simulation.scenarios import scenario
 from bench.simulation.truth import Truth
 from raft_exporter.cluster.states import State
 
@@ -98,7 +99,7 @@ def test_a_seed_determines_the_faults_and_all_reports():
 def test_all_faults_end_before_the_simulation_and_all_kinds_occur():
     kinds = set()
     for seed in range(200):
-        faults = random_faults(seed)
+        faults = scenario(seed)
         kinds |= {each.kind for each in faults}
         assert all(each.span[1] < end_of(faults) - 10 for each in faults)
         assert all(set(each.nodes) <= set(script_of(faults, 0.0, seed).nodes) for each in faults)
@@ -134,5 +135,5 @@ def test_sidecars_that_miss_reports_and_name_different_voters_only_page_twice():
 
 def test_a_broken_invariant_comes_with_the_command_that_repeats_it():
     text = describe(Result(seed=7, seconds=30, cpu_seconds=1, violations=[], faults=[1]))
-    assert f"fault 1: {random_faults(7)[0]}" in text
+    assert f"fault 1: {scenario(7)[0]}" in text
     assert "python -m bench.simulation --replay 7 --fault 1" in text

@@ -53,6 +53,8 @@ def reboot_beside_full_disk(exam):
     full, other = exam.random.sample(exam.cluster.followers(), 2)
     with full.disk.full(but=200 << 20), _with_ticket(exam, f"the disk of {full.name} is nearly full", full):
         unannounced.reboot(exam, other)
+        exam.until_healthy()
+        unannounced.reboot(exam, full)
 
 
 def reboot_beside_dead_voter(exam):

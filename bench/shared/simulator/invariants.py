@@ -36,6 +36,8 @@ class Invariant(StrEnum):
     LATE_NOTIFICATION = "a first notification comes after the repair"
     TOO_HOPEFUL = "the last messages at the pager are better than the truth"
     UNTRUE_MESSAGE = "a message claims what was not true, or fires and says that it has ended"
+    FALSE_REPAIR = "a message claims a repair while the fault lasts"
+    TICKET_ENDS = "a reboot closes a ticket whose fault lasts"
     ENDLESS = "a notification does not end"
 
 
@@ -51,7 +53,7 @@ class Violation(NamedTuple):
     def is_harmful(self) -> bool:
         """Whether it can cost writes or data."""
         advice = Invariant.UNSAFE_RESTART, Invariant.TWO_RESERVATIONS, Invariant.FALSE_RECOVERY
-        return self.invariant in advice or self.seconds > 30
+        return self.invariant in {*advice, Invariant.FALSE_REPAIR} or self.seconds > 30
 
 
 def false_offline(states: States, allowed: Spans, until: float) -> Spans:

@@ -74,6 +74,7 @@ class Script:
     """By node: when its main loop waits for the log store."""
     requests_fail: dict[str, list[Span]] = field(default_factory=_by_node)
     """By node: when it serves no client although its Raft works, as with a full audit log."""
+    low_disk: dict[str, list[Span]] = field(default_factory=_by_node)
     host_down: dict[str, list[Span]] = field(default_factory=_by_node)
     host_paused: dict[str, list[Span]] = field(default_factory=_by_node)
     sidecar_down: dict[str, list[Span]] = field(default_factory=_by_node)

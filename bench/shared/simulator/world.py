@@ -164,8 +164,19 @@ class World:
         return at not in self.down[Service.RAFT][node] and at not in self.paused[Service.MAIN_LOOP][node]
 
     def serves(self, node: str, at: float) -> bool:
-        """Return whether a node would serve its clients as the leader."""
+        """Return whether a node would serve its own clients as the leader."""
         return not any(start <= at < end for start, end in self.script.requests_fail[node])
+
+    def followers(self, leader: str, at: float) -> list[str]:
+        """Return the working voters that a leader reaches."""
+        others = (node for node in self.script.nodes if node != leader)
+        return [node for node in others if self.works(node, at) and self.reaches(leader, node, at)]
+
+    def takes_writes(self, leader: str, at: float) -> bool:
+        """Return whether there is a leader that serves requests, and any follower can forward to it."""
+        if not leader or not self.serves(leader, at):
+            return False
+        return any(self.reaches(node, leader, at) for node in self.followers(leader, at))
 
     def has_quorum(self, at: float, without: str = "") -> bool:
         """Return whether any node can reach a majority of working voters, if the node ``without`` fails."""

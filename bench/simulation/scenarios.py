@@ -1,0 +1,70 @@
+"""The scenario of a seed: its faults, and in most runs the settings of a new user."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from msgspec.structs import replace
+
+from bench.shared.simulator.script import NODES, Service
+from bench.simulation.random_faults import INTERRUPTIONS, LONG_INCIDENT, Fault, FaultKind, random_faults
+from lab.judges.history import RESTART_TIME
+
+_LOST_WITNESS: Final = 0.12
+_SHORT_OUTAGES: Final = 0.03
+_NEW_USER: Final = 0.7
+"""Shares of the simulations."""
+
+_LASTING: Final = (5.0, 220.0)
+_NOTIFIED: Final = 105.0
+"""When a lasting fault begins and ends, and when even its ticket has been sent."""
+
+_RESTART_TIME, _THREE = Fault(FaultKind.RESTART_TIME, ()), Fault(FaultKind.THREE_VOTERS, ())
+
+
+def scenario(seed: int) -> list[Fault]:
+    """Return the faults and the settings of a simulation."""
+    rng = random.Random(f"scenario {seed}")
+    if (draw := rng.random()) < _LOST_WITNESS + _SHORT_OUTAGES:
+        faults = _lost_witness(rng) if draw < _LOST_WITNESS else _short_outages(rng)
+        return [*faults, _THREE, _RESTART_TIME]
+    return _with_restart_time(random_faults(seed)) if rng.random() < _NEW_USER else random_faults(seed)
+
+
+def _with_restart_time(faults: Sequence[Fault]) -> list[Fault]:
+    """A long incident lasts longer by that time, so that its page is still due."""
+    if _RESTART_TIME in faults:
+        return [*faults]
+
+    def longer(fault: Fault) -> Fault:
+        start, end = fault.span
+        is_long = end - start > LONG_INCIDENT[0] / 2
+        return replace(fault, span=(start, end + RESTART_TIME)) if is_long else fault
+
+    return [*map(longer, faults), _RESTART_TIME]
+
+
+def _lost_witness(rng: random.Random) -> Iterator[Fault]:
+    """Yield a lasting fault. After its notification, any host reboots, or loses its sidecar."""
+    nodes = NODES[:3]
+    victim = rng.choice(nodes)
+    closed_port = Fault(FaultKind.FIREWALL, nodes, _LASTING, (Service.RAFT,), rng.random() < 0.5, ("in",))
+    other = rng.choice((FaultKind.HANG, FaultKind.KILL, FaultKind.ISOLATE))
+    yield rng.choice(
+        [closed_port, *(Fault(kind, (victim,), _LASTING) for kind in (FaultKind.LOW_DISK, other))]
+    )
+    start = round(_NOTIFIED + rng.uniform(0, 15), 2)
+    span = start, round(start + rng.uniform(*rng.choice(((10, 28), (50, 80)))), 2)
+    kind = rng.choice((*INTERRUPTIONS, FaultKind.POWER_OFF))
+    yield Fault(kind, (rng.choice((victim, *nodes)),), span)
+    yield from (Fault(kind, ()) for kind in (FaultKind.NO_STORE, FaultKind.WRITES) if rng.random() < 0.4)
+
+
+def _short_outages(rng: random.Random) -> Iterator[Fault]:
+    """Yield a dead host. The link between the other two keeps failing for less than a scrape interval."""
+    dead, *others = rng.sample(NODES[:3], 3)
+    yield Fault(FaultKind.POWER_OFF, (dead,), _LASTING)
+    for start in range(rng.randrange(25, 35), 180, rng.randrange(35, 45)):
+        yield Fault(FaultKind.CUT_LINK, tuple(others), (start, round(start + rng.uniform(11, 15), 2)))
