@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 from grafana_foundation_sdk.builders.dashboard import AnnotationQuery, Dashboard
-from grafana_foundation_sdk.models.dashboard import DynamicConfigValue
 
 from grafana import availability, latency, members, palette, panels, promql, states, variables
-from grafana.layout import collapsed, dashboard
+from grafana.layout import NEEDS_TELEMETRY, collapsed, dashboard
 from grafana.panels import Built, Size, Words
 from grafana.problems import problems
 from grafana.promql import copied, label, member, of, where
 
-_DISK = "slowest disk, 99th percentile"
 _NO_SIDECAR = "no sidecar answers"
 
 
@@ -25,7 +23,7 @@ def build() -> Dashboard:
     for panel in (
         *(_effect(), _writes(), _tolerance(), _voters(), _leader()),
         availability.writes_over_time(),
-        problems(Size(24, 5), one_cluster=True),
+        problems(Size(24, 9), one_cluster=True),
         _commits(),
         members.states_over_time(),
         members.overview(),
@@ -37,7 +35,8 @@ def build() -> Dashboard:
         begun.with_panel(panel)
     begun.with_row(collapsed("Details", *members.details()))
     begun.with_row(collapsed("History", members.connectivity_over_time()))
-    begun.with_row(collapsed("Latency", *latency.details()))
+    begun.with_row(collapsed("Latency", *latency.probes()))
+    begun.with_row(collapsed(f"Heartbeats and disk latency {NEEDS_TELEMETRY}", *latency.heartbeats()))
     begun.with_row(collapsed("Disks", latency.free_space()))
     return begun.annotation(_state_changes()).annotation(_new_leaders())
 
@@ -114,29 +113,18 @@ def _leader() -> Built:
 
 
 def _commits() -> Built:
-    """One panel has both, so that it is not empty on a system that does not report its disk."""
     # The highest index of all nodes does not start again when one of them restarts.
     index = f"max by (cluster) ({of('raft_node_commit_index')} >= 0)"
     commits = f"clamp_min(deriv({index}[1m:5s]), 0) and {index}"
-    slowest = of("raft_node_operation_p99_seconds", where("operation", "store_logs"))
-    panel = panels.lines(
+    return panels.lines(
         Words(
-            "Commits and disk latency",
-            "Log entries that the cluster committed per second in the last minute. With telemetry, also the "
-            "99th percentile of the writes to the slowest log store.",
+            "Commits",
+            "Log entries that the cluster committed per second in the last minute.",
             "No node reports its commits.",
         ),
         Size(12, 6),
         (commits, "commits per second"),
-        (f"max by (cluster) ({slowest} >= 0)", _DISK),
         unit="none",
-    )
-    return panel.override_by_name(
-        _DISK,
-        [
-            DynamicConfigValue(id_val="unit", value="s"),
-            DynamicConfigValue(id_val="custom.axisPlacement", value="right"),
-        ],
     )
 
 
@@ -149,10 +137,11 @@ def _new_leaders() -> AnnotationQuery:
 
 
 def _state_changes() -> AnnotationQuery:
-    """Mark state changes in all panels with a time axis."""
+    """Mark state changes in all panels with a time axis. It is off at first: they bury small graphs."""
     changes = of("raft_peer_transitions_total", 'to=~"online|offline|stalled|asymmetric"')
     changed = f"max by (cluster, peer, to) {promql.events(changes)}"
     marks = _marks("State changes", f"({changed})").title_format("{{member}} is {{to}}")
+    marks.enable(False).hide(False)
     return marks.text_format("{{cluster}} {{member}} is {{to}}, reported by at least one sidecar")
 
 

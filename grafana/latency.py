@@ -9,8 +9,22 @@ from grafana.promql import RATE_INTERVAL, each_member, each_node, member, observ
 _BY_NODE = "{{reporter}}"
 
 
-def details() -> tuple[Built, ...]:
-    """Return the panels."""
+def probes() -> tuple[Built, ...]:
+    """Return the panels that need only the sidecars."""
+    return (
+        *_latency(
+            "Probe latency",
+            "Round-trip time of the slowest kind of probe that each member answers: a Raft request, a TLS "
+            "handshake, or a request for its sidecar's report. Unanswered probes do not count.",
+            of("raft_peer_probe_duration_seconds_bucket"),
+            "No probe was answered.",
+        ),
+        _failed_probes(),
+    )
+
+
+def heartbeats() -> tuple[Built, ...]:
+    """Return the panels that need telemetry or the observer."""
     return (
         *_latency(
             "Heartbeat latency",
@@ -18,16 +32,21 @@ def details() -> tuple[Built, ...]:
             of("raft_peer_heartbeat_duration_seconds_bucket"),
             "Needs a leader with telemetry or the Go observer. rqlite has neither.",
         ),
-        *_latency(
-            "Main loop latency",
-            "Round-trip time of requests to the Raft port, which the member's main loop answers. Only "
-            "answered requests count: during a stall, the line has a gap.",
-            of("raft_peer_probe_duration_seconds_bucket", where("probe", "raft")),
-            "Needs answered Raft probes. Vault and OpenBao answer none. Other systems need probe.tls if "
-            "their Raft port has TLS.",
-        ),
         _failed_heartbeats(),
-        _failed_probes(),
+        _disk_latency(),
+    )
+
+
+def _disk_latency() -> Built:
+    return panels.lines(
+        Words(
+            "Disk latency",
+            "The 99th percentile of the writes to each log store.",
+            "Needs writes, and telemetry.",
+        ),
+        Size(12, 8),
+        (each_node(of("raft_node_operation_p99_seconds", where("operation", "store_logs"))), _BY_NODE),
+        unit="s",
     )
 
 
@@ -46,7 +65,7 @@ def free_space() -> Built:
 
 
 def _latency(title: str, description: str, metric: str, no_data: str) -> list[Built]:
-    by_member = f"sum by (cluster, peer, le) (rate({metric}{RATE_INTERVAL}))"
+    by_member = f"sum by (cluster, peer, probe, le) (rate({metric}{RATE_INTERVAL}))"
     return [
         panels.lines(
             Words(f"{title}, {name}", description, no_data),

@@ -11,6 +11,7 @@ from grafana import variables
 from grafana.panels import Built
 
 _TAG: Final = "raft-exporter"
+NEEDS_TELEMETRY: Final = "(needs telemetry or the Go observer)"
 
 
 def dashboard(name: str, description: str, *, several_clusters: bool = True) -> Dashboard:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from grafana_foundation_sdk.builders.dashboard import Dashboard
 
 from grafana import panels, promql, states, tables
-from grafana.layout import collapsed, dashboard
+from grafana.layout import NEEDS_TELEMETRY, collapsed, dashboard
 from grafana.panels import Built, Size, Words
 from grafana.problems import reported
 from grafana.promql import (
@@ -63,24 +63,19 @@ def build() -> Dashboard:
             "raft_node_main_loop_silence_seconds",
         )
     )
-    begun.with_row(
-        collapsed(
-            "Elections and load",
-            _elections(),
-            _leader_changes(),
-            _saturation("main", "main loop"),
-            _saturation("fsm", "state machine"),
-        )
-    )
-    begun.with_row(collapsed("Log", *_indices(), _lag(), _fsm_queue(), _since_snapshot()))
+    begun.with_row(collapsed("Elections", _elections(), _leader_changes()))
+    begun.with_row(collapsed("Log", *_indices(), _lag(), _since_snapshot()))
     begun.with_row(collapsed("Size of the data", *_sizes()))
     return begun.with_row(
         collapsed(
-            "Commits and writes",
+            f"Load, commits and writes {NEEDS_TELEMETRY}",
+            _saturation("main", "main loop"),
+            _saturation("fsm", "state machine"),
             *_operation("commit", "Commits", "Commit latency on the leader."),
             *_operation(
                 "store_logs", "Writes to the log", "Write latency of the log store, including fsync."
             ),
+            _fsm_queue(),
         )
     )
 
@@ -224,8 +219,8 @@ def _fsm_queue() -> Built:
         Words(
             "FSM queue",
             "Committed entries that the node's FSM has not applied yet.",
-            "No node reports it. With ACLs, the sidecar needs a token. On Vault and OpenBao, it reads this "
-            "only without telemetry.",
+            "No node reports it. With ACLs, the sidecar needs a token. On Vault and OpenBao, it comes "
+            "from sys/metrics, which needs telemetry.prometheus_retention_time, and no statsd_address.",
         ),
         Size(8, 8),
         (each_node(of("raft_node_fsm_pending")), _BY_NODE),

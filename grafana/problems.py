@@ -39,6 +39,7 @@ _WITHOUT_CHECK: Final = alerts('check=""')
 _SEVERITIES: Final = {
     "critical": palette.BAD,
     "warning": palette.IN_DANGER,
+    "waiting": palette.SKY,
     "ok": palette.GOOD,
     "unknown": palette.STATES["unknown"],
 }
@@ -72,7 +73,12 @@ def _sidecars_down() -> str:
     members = copied(of("raft_cluster_peer"), "raft_peer", "peer")
     named = f"{down} * on (cluster, peer) group_left (raft_member) topk by (cluster, peer) (1, {members})"
     rows = f"({named} or ignoring (raft_member) {down}) and on (cluster) {ANSWERING}"
-    return _with_member(label(rows, "runbook", _SIDECAR_DOWN.lower()), "raft_member")
+    rows = copied(
+        copied(label(rows, "runbook", _SIDECAR_DOWN.lower()), "instance", "member"), "raft_member", "member"
+    )
+    return (
+        f'label_replace({rows}, "problem", "Prometheus cannot scrape the sidecar on $1.", "member", "(.+)")'
+    )
 
 
 def _of_prometheus() -> str:
@@ -83,11 +89,7 @@ def _of_prometheus() -> str:
     for name in OF_PROMETHEUS:
         if name != _SIDECAR_DOWN:
             rows = f'label_replace({rows}, "runbook", "{name.lower()}", "alertname", "{name}")'
-    return _with_member(rows, "name")
-
-
-def _with_member(rows: str, name_label: str) -> str:
-    rows = copied(copied(rows, "instance", "member"), name_label, "member")
+    rows = copied(copied(rows, "instance", "member"), "name", "member")
     return f'label_join({rows}, "problem", " ", "alertname", "member")'
 
 
@@ -118,7 +120,7 @@ def _unknown() -> str:
 def _away() -> str:
     """Return the members that are within the restart time. Their problems are not in the verdict's series."""
     outages = promql.problems(f'raft_check=~"{promql.OUTAGE_CHECKS}"')
-    rows = _row(f"{of('raft_cluster_wait_seconds')} unless on (cluster) {outages}", "warning", "restarts", "")
+    rows = _row(f"{of('raft_cluster_wait_seconds')} unless on (cluster) {outages}", "waiting", "restarts", "")
     text = "$1 is away, or has just returned. It notifies if it is not back within the restart time."
     return f'label_replace({rows}, "problem", "{text}", "raft_member", "(.+)")'
 

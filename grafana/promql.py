@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from grafana.states import ALL_ONLINE, NO_DATA, ROLE_NUMBERS, STATE_NUMBERS
+from grafana.states import ALL_ONLINE, LOST_BY_SURVIVORS, NO_DATA, ROLE_NUMBERS, STATE_NUMBERS
 from raft_exporter.health.checks import CHECKS
 
 _CLUSTERS: Final = 'cluster=~"$cluster", namespace=~"$namespace"'
@@ -43,6 +43,7 @@ WITNESS: Final = of("raft_cluster_witness")
 _ALL_SIDECARS: Final = f'{{{_CLUSTERS}, job=~"$job"}}'
 ANSWERING: Final = f"raft_up{_ALL_SIDECARS}"
 _HIGHEST: Final = f"max by (cluster) (raft_cluster_witness{_ALL_SIDECARS})"
+_ALL_ALONE: Final = f"({_HIGHEST} == 1)"
 
 
 def verdict(expression: str) -> str:
@@ -180,11 +181,11 @@ MEMBERS: Final = f"group by (cluster, peer) ({_INFO} or on (cluster) {_seen(_INF
 """The members that any sidecar lists. If none answers: those of the last hour."""
 STATE_BY_SIDECAR: Final = _numbered("raft_peer_judged_state", "state", STATE_NUMBERS)
 """The state of each member that each sidecar detects."""
-STATE: Final = f"max by (cluster, peer) {informed(STATE_BY_SIDECAR)}"
-"""The worst state of each member that an informed sidecar detects."""
-STATE_OR_NO_DATA: Final = (
-    f"max by (cluster, peer) ({informed(STATE_BY_SIDECAR)} or {NO_DATA} + 0 * {_seen(_INFO)})"
-)
+_REACHED: Final = f"max by (cluster, peer) ({of('raft_peer_judged_state', where('state', 'online'))})"
+_OF_SURVIVORS: Final = f"{LOST_BY_SURVIVORS} - {_REACHED} and on (cluster) {_ALL_ALONE}"
+STATE: Final = f"(max by (cluster, peer) {informed(STATE_BY_SIDECAR)} or {_OF_SURVIVORS})"
+"""The worst state of each member that an informed sidecar detects, or else what those that are alone see."""
+STATE_OR_NO_DATA: Final = f"max by (cluster, peer) ({STATE} or {NO_DATA} + 0 * {_seen(_INFO)})"
 REPORTED_ROLE: Final = _numbered("raft_node_role", "role", ROLE_NUMBERS)
 _ROLE_OR_NO_DATA: Final = f"({REPORTED_ROLE} or {SIDECAR} {NO_DATA} + 0 * {TARGETS})"
 ROLE: Final = f"max by (cluster, reporter) ({reporter(_ROLE_OR_NO_DATA)})"
@@ -198,7 +199,6 @@ _ONLINE: Final = of("raft_cluster_voters_online")
 _TOLERANCE: Final = of("raft_cluster_failure_tolerance")
 _WRITES: Final = f"{of('raft_cluster_writes_possible')} >= 0"
 VOTERS: Final = verdict(_VOTERS)
-_ALL_ALONE: Final = f"({_HIGHEST} == 1)"
 FAILURE_TOLERANCE: Final = f"(-1 * {_ALL_ALONE} or {verdict(_TOLERANCE)})"
 """Voters that can fail before the quorum is lost. It is lost if all sidecars that answer are alone."""
 VOTERS_ONLINE: Final = verdict(f"{_ONLINE} >= 0")

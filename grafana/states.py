@@ -46,6 +46,8 @@ NO_DATA_TOLERANCE: Final = -1000
 """Replaces the failure tolerance if no sidecar has a verdict."""
 ISOLATED: Final = 7
 """Replaces the state of an isolated node, which is online for its own sidecar."""
+LOST_BY_SURVIVORS: Final = 9
+"""Replaces the state if all sidecars are alone, and none reaches the member. If one does, it is 1 less."""
 UNKNOWN_WRITES: Final = 0.5
 """No sidecar knows whether writes are accepted. It sorts between blocked and accepted."""
 ALL_ONLINE: Final = 2
@@ -75,6 +77,13 @@ def states() -> list[ValueMapping]:
             options=DashboardSpecialValueMapOptions(match=SpecialValueMatch.NA_N, result=no_data)
         ),
     ]
+
+
+def cluster_states() -> list[ValueMapping]:
+    """Show the number of a member state, or the view of sidecars that are alone, as text."""
+    online, lost = "online (survivor's view)", "unreachable (survivor's view)"
+    numbers = {online: LOST_BY_SURVIVORS - 1, lost: LOST_BY_SURVIVORS}
+    return [*states(), *_by_number(numbers, {online: palette.DOUBTFUL, lost: palette.OUTAGE})]
 
 
 def own_states() -> list[ValueMapping]:

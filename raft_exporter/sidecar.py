@@ -197,7 +197,9 @@ class Sidecar:
         runbook = self._config.alertmanager.runbook_url or url + RUNBOOK_PATH
         wall = self._wall()
         view = cluster_view(self.state, self._now(), wall, self.health, self._node.system, runbook=runbook)
-        return replace(view, recent_writes=recent_writes(self._writes, wall))
+        return replace(
+            view, recent_writes=recent_writes(self._writes, wall), cluster=self._config.cluster.name or ""
+        )
 
     def targets(self) -> Sequence[TargetGroup] | None:
         """Return the sidecars of all members, or None while the members are unknown."""

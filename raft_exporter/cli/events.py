@@ -15,7 +15,7 @@ from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.api_responses import MAX_EVENTS, Event
 from raft_exporter.views.member_lookup import find_members, why_not_one
-from raft_exporter.views.wording import local_time
+from raft_exporter.views.times import local_time
 from raft_exporter.web.client import SidecarClient
 
 _INTERVAL: Final = 1.0

@@ -45,7 +45,7 @@ def health(sidecars: SidecarChoice, *, json: bool) -> None:
         # They can also compare all output with ok.
         is_bare = found.effect == Effect.HEALTHY and not sys.stdout.isatty()
         if not is_bare:
-            Terminal().show(EffectLine(found.effect))
+            Terminal().show(EffectLine(found))
         Terminal().show(*problems(found), *other_systems(sidecars, client, "health", only_problems=is_bare))
     sys.exit(_EXIT_CODES[found.status])
 

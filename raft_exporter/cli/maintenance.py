@@ -23,7 +23,7 @@ from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.api_responses import ActiveOverride
 from raft_exporter.views.terminal.problems import Paragraph
-from raft_exporter.views.wording import local_time
+from raft_exporter.views.times import local_time
 from raft_exporter.web.client import SidecarClient
 
 _STOP_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)

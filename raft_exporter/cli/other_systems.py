@@ -9,7 +9,7 @@ from raft_exporter.health.alerts.status import MUTED, OK, UNKNOWN, headline
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.cluster_view import HealthView
-from raft_exporter.views.problems import problem_texts
+from raft_exporter.views.problems import SUSPECTED, problem_texts
 from raft_exporter.views.terminal.problems import Paragraph
 from raft_exporter.web.client import SidecarClient
 
@@ -42,6 +42,8 @@ def _problems_of_others(sidecars: SidecarChoice, asked: SidecarClient, command: 
     for system, found in others.items():
         word = headline(found.status, found.checks, found.confirming)
         if word not in {OK, MUTED}:
-            first = next((each.text for each in problem_texts(found) if each.stage == word), found.unknown)
+            first = next(
+                (each.text for each in problem_texts(found) if each.stage in {word, SUSPECTED}), found.unknown
+            )
             yield Paragraph(f"{system} also runs on this host. {word}: {first}", "bold")
             yield Paragraph(for_system(f"Run raft-exporter {command}", system), indented=True)

@@ -18,7 +18,7 @@ from raft_exporter.cli.terminal import Terminal, plain_table
 from raft_exporter.cluster.override import FORCED, IGNORE, MAX_SECONDS
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.api_responses import ActiveOverride
-from raft_exporter.views.wording import duration, local_time
+from raft_exporter.views.times import duration, local_time
 from raft_exporter.web.client import SidecarClient
 
 _EXCHANGE_SECONDS: Final = 3.0

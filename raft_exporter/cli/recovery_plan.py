@@ -15,7 +15,8 @@ from raft_exporter.views.cluster_view import ClusterView, MemberView
 from raft_exporter.views.member_lookup import find_members, why_not_one
 from raft_exporter.views.recovery import Plan, advice, plan_of
 from raft_exporter.views.terminal.problems import Paragraph, problems
-from raft_exporter.views.wording import duration, index
+from raft_exporter.views.times import duration
+from raft_exporter.views.wording import index
 
 
 @click.command(epilog="Example: raft-exporter recovery-plan")

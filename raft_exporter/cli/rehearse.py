@@ -33,7 +33,7 @@ from raft_exporter.storage.evidence_log import Record, read_records, write_file
 from raft_exporter.storage.stored_evidence import StoredEvidence, has_evidence
 from raft_exporter.views.member_lookup import find_members, why_not_one
 from raft_exporter.views.terminal import COLOURS
-from raft_exporter.views.wording import UNKNOWN, duration, local_time
+from raft_exporter.views.times import UNKNOWN, duration, local_time
 from raft_exporter.web.client import SidecarClient
 
 _MAX_DELAYS: Final = 6

@@ -19,7 +19,7 @@ from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.errors import ClientError, UnknownMemberError
 from raft_exporter.views.terminal.problems import Paragraph
-from raft_exporter.views.wording import duration
+from raft_exporter.views.times import duration
 from raft_exporter.web.client import SidecarClient
 
 _CONFIRMED_AFTER: Final = 2.0

@@ -207,6 +207,10 @@ class Member:
         """Return whether it went offline, closed its port, moved, or was new after the time ``at``."""
         return max((*self._failures, self._failed_at, self._refused_at, self.moved_at, self.grace_until)) > at
 
+    def stops_since(self, at: float) -> int:
+        """Return how often it went offline after the time ``at``. It remembers the last five times."""
+        return sum(each > at for each in {*self._failures, self._failed_at})
+
     @property
     def first_failure_at(self) -> float:
         """When the oldest of its last four failures began."""

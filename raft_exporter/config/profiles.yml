@@ -9,9 +9,10 @@ vault: &vault
   has_seal: true
   raft_uses_api_certificate: false
   remove_peer: run vault operator raft remove-peer {id} on another server
-  rejoin: start it, run vault operator raft join, and unseal it
+  rejoin: set a new node_id, start it, run vault operator raft join, and unseal it
   start: Start {member}, and unseal {it} if necessary. If that fails, run raft-exporter doctor there to see the log.
   start_if_down: Start and unseal {it} if necessary.
+  boot: start it and unseal its server
   unseal: Unseal {member}, or restart {it} if the cluster uses auto-unseal.
   unseal_too: Unseal those that are sealed.
   after_start: Unseal each server that stays sealed.
@@ -34,6 +35,7 @@ vault: &vault
       auto_unseal:
         start: Start {member}. If that fails, run raft-exporter doctor there to see the log, and check that the seal is reachable.
         start_if_down: Start {it} if necessary.
+        boot: start it
         unseal: Check that {member} can reach the seal (KMS, HSM or transit server). Then restart {it} to trigger auto-unseal.
         unseal_too: Check that the seal is reachable, then restart those that are sealed.
         after_start: Auto-unseal needs the seal, so check that it is reachable.

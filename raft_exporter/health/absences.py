@@ -60,6 +60,8 @@ class Absences:
         """The problems that have fired without a wait. A restart of their member does not silence them."""
         self._overdue: set[str] = set()
         """The members that have notified, and are not back. An outage gives them no new time."""
+        self.returned: set[str] = set()
+        """The members that have just come back. Their sidecars may still be starting."""
         self._outage = OutageWatch()
         self._introduced_at: float | None = None
         """When another sidecar first told this one who its node is. In an outage, no sidecar may know."""
@@ -78,6 +80,8 @@ class Absences:
                     self._adopt(row, received.at)
         self._clocks = {peer: each for peer, each in self._clocks.items() if now - each.away_at < _SETTLED}
         self._update_waits(seen)
+        back = (peer for peer, clock in self._clocks.items() if clock.away_at < now)
+        self.returned = {peer for peer in back if _may_wait(seen, peer)}
         self._stopping_until = {
             peer: self._stopping_until.get(peer, now + _STOPPING)
             for peer in seen.absent
@@ -156,6 +160,8 @@ class Absences:
         """Return the time until which enough missing voters wait to restore the failure tolerance."""
         ends = {**{peer: self._notify_at.get(peer, NEVER) for peer in self._vacant}, **missing}
         voters, working = set(self._voters), self._remaining - ends.keys()
+        if len(working) > majority(len(voters)):  # the seat is filled, and the problem is about to end
+            return max(self._notify_at.values(), default=NEVER)
         for peer in sorted(ends, key=ends.__getitem__, reverse=True):
             voters.add(peer)
             working.add(peer)
@@ -212,7 +218,7 @@ def _has_stopped(seen: CheckInput, peer: str) -> bool:
     """Return whether a member is down, unreachable, sealed or new, or has left. A hung one still runs."""
     state = seen.state
     if _is_out(seen, peer):
-        return True
+        return not (peer in state.members and state.members[peer].hangs)
     member, voter = state.members[peer], seen.voters.get(peer)
     has_failed = member.failed_since(seen.now - state.thresholds.suspect_after)
     works = voter is not None and voter.takes_part

@@ -196,6 +196,14 @@ def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf
         ).rowcount
 
 
+def extend_writes(path: Path, longer: WritePeriod) -> None:
+    """Replace the last period of the writes, which changes only one page."""
+    with _opened(path) as connection:
+        connection.execute(
+            "UPDATE writes SET value = ? WHERE rowid = (SELECT max(rowid) FROM writes)", (_json(longer),)
+        )
+
+
 def move_aside(path: Path, wall: float) -> Path:
     """Rename an unusable database after the Unix time ``wall``, and return its new path."""
     new = path.with_name(f"{path.name}.unusable-{int(wall)}")

@@ -61,7 +61,9 @@ class EventRecorder:
         member = state.members.get(leader.id or "")
         if member is not None and leader.id != self._leader:
             if self._leader is not None:
-                pause = None if since is None else now - since
+                # The pause may have begun while this node was isolated.
+                was_isolated = since is not None and since - state.resumed_at < state.thresholds.gone_after
+                pause = None if since is None or was_isolated else now - since
                 self._record([self._of_member(state, member, now, leads=True, leaderless_for=pause)])
             self._leader, since = leader.id, None
         missing = leader.exists is False or (member is not None and member.detected.state in _FAILED)

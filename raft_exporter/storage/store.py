@@ -14,6 +14,7 @@ from typing import Final
 import msgspec
 
 from raft_exporter.config.schema import StoreConfig
+from raft_exporter.health.verdict.write_history import WritePeriod
 from raft_exporter.runtime.errors import StoreError, UnusableDatabaseError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.tasks import Tasks
@@ -28,6 +29,9 @@ MAX_EVENTS: Final = 2000
 
 _SAVE_SECONDS: Final = 300.0
 """Interval of writes while no event occurs."""
+
+_EXTEND_SECONDS: Final = 8.0
+"""Interval at which it records that writes still work. That dates a power failure of all hosts."""
 
 _RETRY_SECONDS: Final = 30.0
 
@@ -59,6 +63,7 @@ class Store:
         self._wall = wall
         self._events: list[Entry] = []
         self._loaded = False
+        self._last_period: WritePeriod | None = None
         self.error = ""
         """Why the latest write failed, or an empty text."""
         self._offset = math.inf
@@ -99,14 +104,36 @@ class Store:
 
     async def _run(self, path: Path) -> None:
         while True:
-            with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(_RETRY_SECONDS if self.error else _SAVE_SECONDS):
-                    await self._changed.wait()
+            await self._until_due(path)
             self._changed.clear()
             waiting, self._waiting = self._waiting, []
             saved = await self._save(path)
             for each in waiting:
                 each.set_result(saved)
+
+    async def _until_due(self, path: Path) -> None:
+        """Wait until everything must be written."""
+        loop = asyncio.get_running_loop()
+        due = loop.time() + (_RETRY_SECONDS if self.error else _SAVE_SECONDS)
+        while True:
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout_at(min(due, loop.time() + _EXTEND_SECONDS)):
+                    await self._changed.wait()
+            if self._changed.is_set() or loop.time() >= due or not await self._extend_writes(path):
+                return
+
+    async def _extend_writes(self, path: Path) -> bool:
+        """Store the new end of the last period. Return False if that needs a complete write."""
+        if self.error:
+            return True
+        try:
+            stored, last = self._last_period, _last(self._current().writes)
+            if last and stored and last.start == stored.start and last != stored:
+                await asyncio.to_thread(database.extend_writes, path, last)
+                self._last_period = last
+        except Exception:  # the complete write reports the error
+            return False
+        return last == self._last_period
 
     async def _save(self, path: Path) -> bool:
         try:
@@ -148,5 +175,10 @@ class Store:
             database.write, path, current, self._config, loop.time() + self._offset
         ):
             event(_log, logging.INFO, "events older than store.journal_age deleted", events=old)
+        self._last_period = _last(current.writes)
         if events:  # by number, because ``append`` can remove the oldest events during the write
             self._events = [each for each in self._events if each.id > events[-1].id]
+
+
+def _last(periods: Sequence[WritePeriod]) -> WritePeriod | None:
+    return periods[-1] if periods else None

@@ -21,6 +21,7 @@ from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.config.schema import DEFAULT_LISTEN
+from raft_exporter.health.alerts.notifications import suspected_outage
 from raft_exporter.health.alerts.status import OK, headline
 from raft_exporter.health.checks import past_summary
 from raft_exporter.health.checks.check import Need, Severity
@@ -33,6 +34,7 @@ from raft_exporter.health.voters.failure_tolerance import Quorum
 from raft_exporter.health.voters.standing import Standing
 from raft_exporter.views.discovery import RUNBOOK_PATH
 from raft_exporter.views.recent_writes import RecentWrites
+from raft_exporter.views.times import duration
 
 
 class NodeView(Struct, frozen=True):
@@ -166,6 +168,8 @@ class MemberView(Struct, frozen=True):
     """An override that only another sidecar has. It mutes the member here, too."""
     needed_for_quorum: bool = False
     """It works, and its failure would lose the quorum."""
+    away_seconds: float | None = None
+    """The time since the last contact, if it is offline, or this node is isolated from it."""
 
 
 class SightView(Struct, frozen=True):
@@ -270,6 +274,9 @@ class HealthView(Struct, frozen=True):
     """The status, but ``confirming`` or ``muted`` in place of an ``ok`` that has such a problem."""
     effect: str = ""
     """healthy, needs_attention, restarting, at_risk, writes_blocked or unknown."""
+    suspected: CheckView | None = None
+    """The outage that a sidecar suspects while it is ``alone``. Lists show it first, in place of ``unknown``
+    and of the isolations. It changes neither ``status`` nor ``effect``."""
 
 
 class ClusterView(Struct, frozen=True):
@@ -288,6 +295,8 @@ class ClusterView(Struct, frozen=True):
     """The Unix time at which the sidecar's last pause, or its node's last isolation, ended. Null if none."""
     recent_writes: tuple[RecentWrites, ...] = ()
     """What this sidecar knows about the writes of the last hour."""
+    cluster: str = ""
+    """``cluster.name``, if it is set."""
 
     @property
     def leadership(self) -> tuple[str | None, bool | None]:
@@ -368,6 +377,7 @@ def _health_view(
 
     def view(problem: Problem) -> CheckView:
         check, whole, since = problem.check, problem.part_of, max(now - problem.since, 0.0)
+        alerted = fired.get(problem.key, problem).alerted_for(now)
         return CheckView(
             check=check.name,
             severity=check.severity,
@@ -385,7 +395,7 @@ def _health_view(
             text=problem.text,
             unverified=problem.phase is Phase.UNVERIFIED,
             notifies_in_seconds=problem.waits_for,
-            alerted_seconds=fired.get(problem.key, problem).alerted_for(now),
+            alerted_seconds=alerted and min(alerted, since),  # after a relapse, the alert is older
             fold=folds.get(problem.key, ""),
         )
 
@@ -413,6 +423,7 @@ def _health_view(
         )
         for need, checks in health.missing_sources.items()
     )
+    suspected = suspected_outage(state, health.sidecar, notices) if verdict.alone else None
     return HealthView(
         status=status.word,
         effect=status.effect,
@@ -427,7 +438,16 @@ def _health_view(
         leader=verdict.leader,
         has_leader=verdict.has_leader,
         alone=verdict.alone,
+        suspected=view(_with_contacts(suspected, state, now)) if suspected else None,
     )
+
+
+def _with_contacts(problem: Problem, state: ClusterState, now: float) -> Problem:
+    """Add when each member was lost, in their order. Hosts that fail one by one rule out a single cut."""
+    members = (state.members[peer] for peer in problem.members if peer in state.members)
+    ages = [(member.contact_age(now) or 0.0, state.name_of(member.server.id)) for member in members]
+    lost = ", ".join(f"{name} {duration(ago)} ago" for ago, name in sorted(ages, reverse=True) if ago)
+    return replace(problem, text=f"Last contact: {lost}. {problem.text}") if lost else problem
 
 
 def setting_for(need: Need, state: ClusterState, advice: Mapping[str, str]) -> str:
@@ -481,6 +501,7 @@ def member_view(state: ClusterState, peer: str, name: str, now: float, wall: flo
     member, override = state.members[peer], state.overrides.get(peer)
     detected, evidence, heard_at = member.detected, member.evidence, readings.heard_at(member)
     heard_at = max(heard_at, evidence.opaque_at)  # a process that closes the probes may still store entries
+    is_away = detected.state is State.OFFLINE or detected.reason is Reason.ISOLATED
     return MemberView(
         id=peer,
         name=name,
@@ -493,6 +514,7 @@ def member_view(state: ClusterState, peer: str, name: str, now: float, wall: flo
         judged_state=detected.state,
         reason=detected.reason,
         since_seconds=max(now - detected.since, 0.0),
+        away_seconds=age(evidence.contact_at, now) if is_away else None,
         flapping=member.is_flapping(now),
         restored=detected.restored,
         override=OverrideView(

@@ -12,7 +12,7 @@ from raft_exporter.cluster.facts import probe_unanswered
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.member import Member, age
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import REASONS, State
+from raft_exporter.cluster.states import NEVER, REASONS, State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config.durations import format_duration
 from raft_exporter.config.profiles import profile_of
@@ -36,7 +36,7 @@ from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of
 from raft_exporter.views.api_responses import NOT_USED, Check, Checkup, TroubledServer
 from raft_exporter.views.cluster_view import setting_for
 from raft_exporter.views.network import network_checks, network_warning
-from raft_exporter.views.wording import duration
+from raft_exporter.views.times import duration
 
 _MAX_LAG = 0.5
 """Seconds by which the event loop can be late without a warning."""
@@ -394,6 +394,9 @@ def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds
     if known.bad_answers and not member.port_answered:
         hint = "if it speaks Raft, the server hangs: set --probe-port plain; otherwise, embed the observer"
         return Check(name, False, "accepts connections, but has never answered", hint)
+    if known.bad_answers and known.vouched_at > NEVER:
+        hint = "check that its server and its sidecar are running, and the network's latency"
+        return Check(name, False, "open for members only, and no recent report confirms the server", hint)
     if known.bad_answers:
         hint = class_of(around.kind).raft_port_hint
         return Check(name, False, "answers with another protocol", hint)

@@ -3,23 +3,36 @@
 from __future__ import annotations
 
 import re
+from bisect import bisect_right
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from operator import attrgetter, itemgetter
 from typing import Final
 
+from msgspec.structs import replace
+
 from raft_exporter.health.checks import CHECKS, importance, past_summary
 from raft_exporter.health.checks.check import Severity
-from raft_exporter.health.checks.node import TEST_ALERT
-from raft_exporter.health.verdict.write_history import MAX_GAP, Impact, WritePeriod, impact, union
+from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
+from raft_exporter.health.verdict.write_history import (
+    MAX_GAP,
+    Impact,
+    Span,
+    WritePeriod,
+    impact,
+    union,
+    without,
+)
 from raft_exporter.runtime.text import one_line
+from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import CheckView, HealthView
 from raft_exporter.views.earlier_events import blocked
+from raft_exporter.views.partitions import without_majority
 from raft_exporter.views.periods import Period, active, merged
 from raft_exporter.views.problems import problem_texts
 from raft_exporter.views.timeline import SAME, Moment, changes, timeline
-from raft_exporter.views.wording import duration, local_time
+from raft_exporter.views.times import duration, local_time
 
 _CLOCK: Final = re.compile(r"\d\d:\d\d:\d\d")
 
@@ -29,6 +42,7 @@ _SEVERITIES: Final[dict[str, str]] = {check.name: check.severity for check in CH
 _SERIOUS: Final = {check.name for check in CHECKS if check.lowers_tolerance} | {
     name for name, severity in _SEVERITIES.items() if severity == Severity.CRITICAL
 }
+_NO_MAJORITY: Final = {NODE_ISOLATED.name, *(check.name for check in CHECKS if check.means_no_majority)}
 
 _MARKUP: Final = re.compile(r"[\\`*~\[\]<&|]|(?<![^\W_])_|_(?![^\W_])")
 """What Markdown does not show as text. An underscore inside a word is text."""
@@ -59,13 +73,19 @@ def report(
         WritePeriod(start, min(end, recorded_since), work=False) for start, end in blocked(events, periods)
     )
     start = max(since, min([recorded_since, *(own[0].at for own in events.values() if own)]))
-    found = impact([*earlier, *writes], start, until, measured)
-    recent = [period for own in periods.values() for period in own if period.span[1] >= since]
+    found = _with_proof(impact([*earlier, *writes], start, until, measured), without_majority(events))
+    pauses = union([*found.blocked, *found.unknown]) if writes else []
+    recent = [_dated(period, pauses) for own in periods.values() for period in own if period.span[1] >= since]
     problems = merged(recent)
     if all_events:
         history = _table(("time", "event", "reported by"), map(_moment, moments))
     else:
-        rows = (*changes(moments), *_of_writes(found, start, until), *_of_problems(problems, until))
+        rows = (
+            *changes(moments),
+            *_of_writes(found, start, until),
+            *_of_problems(problems, pauses, until),
+            *_restarts(events, pauses),
+        )
         history = _table(("time", "event"), _short_timeline(rows))
     paragraphs = (
         "# Incident report",
@@ -88,13 +108,40 @@ def report(
     return "\n\n".join(paragraphs) + "\n"
 
 
+def _with_proof(found: Impact, proven: Sequence[Span]) -> Impact:
+    """Count the unknown times as blocked in which that is ``proven``."""
+    unknown = without(found.unknown, proven)
+    return Impact(union([*found.blocked, *without(found.unknown, unknown)]), unknown)
+
+
+def _pause_at(pauses: Sequence[Span], at: float) -> Span | None:
+    position = bisect_right(pauses, at, key=itemgetter(0))
+    return pauses[position - 1] if position and at <= pauses[position - 1][1] else None
+
+
+def _dated(period: Period, pauses: Sequence[Span]) -> Period:
+    """Correct the times of an outage. No other sidecar saw a leader then, so even a suspicion has alerted."""
+    pause = _pause_at(pauses, period.raised.at)
+    if pause is None or period.raised.check not in _NO_MAJORITY:
+        return period
+    if period.raised.check == NODE_ISOLATED.name or period.raised.blocks_writes is None:
+        period = replace(period, alerted=period.raised.at)
+    return replace(period, began=max(period.began, pause[0] - MAX_GAP))
+
+
 def _impact(found: Impact, *, has_history: bool) -> str:
     blocked_for, unknown_for = (sum(end - start for start, end in spans) for spans in found)
-    lines = [f"Writes were blocked for at least {duration(blocked_for)}."] if blocked_for else []
-    if unknown_for:
-        lines.append(
-            f"For {duration(unknown_for)}, it is unknown whether writes worked. They may have been blocked."
-        )
+    unseen = f"{duration(unknown_for)} in which no sidecar saw a working leader"
+    lines = []
+    if blocked_for and unknown_for:
+        total = duration(blocked_for + unknown_for)
+        lines = [
+            f"Writes were blocked for at least {duration(blocked_for)}, and for up to {total} with the {unseen}."
+        ]
+    elif blocked_for:
+        lines = [f"Writes were blocked for at least {duration(blocked_for)}."]
+    elif unknown_for:
+        lines = [f"Writes may have been blocked for {unseen}."]
     if has_history:
         when = "At all other times" if lines else "At all times"
         lines.append(
@@ -184,25 +231,43 @@ def _of_writes(found: Impact, since: float, until: float) -> Iterator[tuple[floa
     """A time without evidence does not end an outage. By itself, it has a row if it is no mere election."""
     starts = deque(sorted(start for start, _ in found.blocked))
     for start, end in union([*found.blocked, *found.unknown]):
-        if starts and starts[0] <= end:
+        is_blocked = bool(starts) and starts[0] <= end
+        is_unseen = start > since and (starts[0] - start > MAX_GAP if is_blocked else end - start > SAME)
+        if is_unseen:
+            yield start, "writes may be blocked: no sidecar sees a working leader"
+        if is_blocked:
             yield starts[0], "writes are blocked"
-            if end < until - MAX_GAP:
-                yield end, "writes work again"
-        elif start > since and end - start > SAME:
-            yield start, f"for {duration(end - start)}, it is unknown whether writes work"
+        if (is_blocked or is_unseen) and end < until - MAX_GAP:
+            yield end, "writes work again" if is_blocked else "a sidecar sees a working leader again"
         while starts and starts[0] <= end:
             starts.popleft()
 
 
-def _of_problems(problems: Sequence[Period], until: float) -> Iterator[tuple[float, str]]:
+def _restarts(events: Mapping[str, Sequence[Event]], pauses: Sequence[Span]) -> Iterator[tuple[float, str]]:
+    """Yield the restarts of sidecars during a pause. They show when a host has returned."""
+    for reporter, own in events.items():
+        for event in own[1:]:
+            if event.kind is EntryKind.STARTED and _pause_at(pauses, event.at):
+                yield event.at, f"the sidecar on {reporter} started"
+
+
+def _of_problems(
+    problems: Sequence[Period], pauses: Sequence[Span], until: float
+) -> Iterator[tuple[float, str]]:
     """Yield each alert and its repair. Without any, as in a bundle of version 0.5.0, yield all problems."""
-    for period in [each for each in problems if each.alerted is not None] or problems:
+    alerts = sorted((each for each in problems if each.alerted is not None), key=attrgetter("alerted"))
+    alerted_pauses = set()
+    for period in alerts or problems:
         began, end, summary = period.began, period.span[1], _summary(period, until)
         if period.alerted is None:
             yield began, f"problem: {summary}"
+        elif period.raised.check in _NO_MAJORITY and (pause := _pause_at(pauses, period.alerted)):
+            first = f"alert after {duration(period.alerted - min(began, pause[0]))}"
+            yield period.alerted, f"{'the alert continues' if pause in alerted_pauses else first}: {summary}"
+            alerted_pauses.add(pause)
         else:
             yield period.alerted, f"alert after {duration(period.alerted - began)}: {summary}"
-        if period.is_solved:
+        if period.is_solved and period.raised.check != NODE_ISOLATED.name:  # its end has a row already
             yield end, f"solved after {duration(end - began)}: {_past(period)}"
 
 

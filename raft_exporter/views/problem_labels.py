@@ -9,14 +9,13 @@ from typing import Final
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.alerts.notifications import what_is_wrong
+from raft_exporter.health.alerts.prometheus_series import LABEL_LENGTH
 from raft_exporter.health.checks.check import Key
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.views.text_format import Sample
 
-LENGTH: Final = 200
-"""In characters. A label value above the limit of a scrape job fails the whole scrape."""
 LOOKBACK: Final = 300.0
 """Seconds for which Prometheus uses the last value of a series that ended while it restarted."""
 _STEADY: Final = 600.0
@@ -90,4 +89,4 @@ def missing_label(problem: Problem) -> str:
 
 def short(text: str) -> str:
     """Return a text that fits into a label."""
-    return text if len(text) <= LENGTH else f"{text[: LENGTH - 3]}..."
+    return text if len(text) <= LABEL_LENGTH else f"{text[: LABEL_LENGTH - 3]}..."

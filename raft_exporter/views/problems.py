@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from msgspec import Struct
 
 from raft_exporter.health.checks.check import Severity
+from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.problems.folds import RELATED
 from raft_exporter.views.cluster_view import CheckView, HealthView
-from raft_exporter.views.wording import duration
+from raft_exporter.views.times import duration
 
 MUTED: Final = "muted by an override"
+SUSPECTED: Final = "suspected"
 
 
 class ProblemText(Struct, frozen=True):
@@ -32,20 +34,27 @@ class ProblemText(Struct, frozen=True):
 
 def problem_texts(health: HealthView) -> Iterator[ProblemText]:
     """Yield the active incidents, those that are being confirmed, the solved ones, and what is unknown."""
-    for check in (each for each in health.checks if not each.fold):
+    if outage := health.suspected:
+        yield ProblemText(SUSPECTED, _text(outage, f"for {duration(outage.since_seconds)}"), outage.action)
+    for check in _listed(health.checks, health):
         stage = MUTED if check.muted else check.severity
         times = f"for {duration(check.since_seconds)}{_wait(check)}"
         yield ProblemText(
             stage, _text(check, times), check.action, _related(check, health), bool(_wait(check))
         )
-    for check in (each for each in health.confirming if not each.fold):
+    for check in _listed(health.confirming, health):
         times = f"for {duration(check.since_seconds)}, alert in {duration(_alert_in(check))}"
         yield ProblemText("confirming", _text(check, times), related=_related(check, health))
     for check in health.ending:
         times = f"its alert ends in {duration(check.ends_in_seconds)}"
         yield ProblemText("solved", f"{check.summary} ({check.check}, {times})")
-    if health.unknown and not health.unknown_check:
+    if health.unknown and not (health.unknown_check or health.suspected):
         yield ProblemText("unknown", health.unknown)
+
+
+def _listed(checks: Iterable[CheckView], health: HealthView) -> Iterator[CheckView]:
+    replaced = NODE_ISOLATED.name if health.suspected else ""
+    return (each for each in checks if not each.fold and each.check != replaced)
 
 
 def _wait(check: CheckView) -> str:

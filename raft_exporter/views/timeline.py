@@ -8,7 +8,8 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raft_exporter.cluster.states import State
+from raft_exporter.cluster.names import listed
+from raft_exporter.cluster.states import Reason, State
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.wording import sentence
@@ -37,7 +38,15 @@ class Moment(Struct):
 
 def _facts(event: Event) -> tuple[object, ...]:
     override = event.override and (event.override.peer, event.override.set_at)
-    return event.kind, event.peer, event.leads or event.after, event.sealed, event.check, override
+    return (
+        event.kind,
+        event.peer,
+        event.leads or event.after,
+        event.sealed,
+        event.check,
+        override,
+        _is_lost(event),
+    )
 
 
 def timeline(events: Mapping[str, Sequence[Event]], since: float) -> list[Moment]:
@@ -72,9 +81,17 @@ def changes(moments: Iterable[Moment]) -> Iterator[tuple[float, str]]:
             leader = peer
         elif event.override:
             yield event.at, event.text
+        elif event.kind is EntryKind.REJOINED:
+            yield event.at, f"{listed([*moment.reported])} reaches a majority of the voters again"
+        elif _is_lost(event) and known.get(peer) != State.OFFLINE:
+            yield event.at, f"{listed(sorted(moment.reported))} lost contact with {event.name or peer}"
         elif (state := _state(moment)) and _is_news(state, known.get(peer), event):
             known[peer] = state
             yield event.at, _without_former_state(event)
+
+
+def _is_lost(event: Event) -> bool:
+    return event.after is State.UNKNOWN and event.reason is Reason.ISOLATED
 
 
 def _state(moment: Moment) -> str | None:

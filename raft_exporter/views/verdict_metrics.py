@@ -9,7 +9,7 @@ from typing import Final
 
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.alerts.prometheus_series import AlertSeries
+from raft_exporter.health.alerts.prometheus_series import LABEL_LENGTH, AlertSeries
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
@@ -17,7 +17,7 @@ from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.inhibition import main_problem
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.views import metrics
-from raft_exporter.views.problem_labels import LENGTH, EndedSeries, SteadyTexts, missing_label, short
+from raft_exporter.views.problem_labels import EndedSeries, SteadyTexts, missing_label, short
 from raft_exporter.views.text_format import Family, Sample
 
 _DISSENT: Final = 0.5
@@ -43,7 +43,7 @@ class VerdictMetrics:
         members = {} if witness is Witness.NO_MEMBER else state.members
         present = [peer for peer, member in members.items() if not member.removed]
         waiting = self._health.absences.waiting(now)
-        muted = {*state.muted(now), *waiting}
+        muted = {*state.muted(now), *waiting, *self._health.absences.returned}
         peers: list[Sample] = [
             ((peer, short(state.name_of(peer)), self._override(peer)), peer not in muted) for peer in present
         ]
@@ -117,7 +117,7 @@ def _can_stand_for(whole: AlertSeries, part: AlertSeries) -> bool:
 
 @lru_cache
 def _in_two_labels(step: str) -> tuple[str, str]:
-    first, *rest = textwrap.wrap(step, LENGTH, break_on_hyphens=False)
+    first, *rest = textwrap.wrap(step, LABEL_LENGTH, break_on_hyphens=False)
     return first, short(" ".join(rest))
 
 

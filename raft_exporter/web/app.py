@@ -14,12 +14,12 @@ from aiohttp import web
 from aiohttp.typedefs import Handler
 
 from raft_exporter.config.urls import parse_sidecar_url
+from raft_exporter.health.alerts.prometheus_series import LABEL_LENGTH
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.text import one_line, shown
 from raft_exporter.views.api_responses import Fault
-from raft_exporter.views.problem_labels import LENGTH
 from raft_exporter.views.text_format import CONTENT_TYPE, OPENMETRICS, OPENMETRICS_CONTENT_TYPE
 from raft_exporter.web.access import Access, prove_answer
 from raft_exporter.web.api import Handlers, Parts
@@ -48,7 +48,7 @@ def _url_for_links(request: web.Request, parts: Parts) -> str:
     if not _is_loopback(requested):
         return requested
     public = parts.own_url()
-    return public if 0 < len(public) <= LENGTH and not _is_loopback(public) else requested
+    return public if 0 < len(public) <= LABEL_LENGTH and not _is_loopback(public) else requested
 
 
 def _is_loopback(url: str) -> bool:
@@ -62,7 +62,7 @@ def _requested_url(request: web.Request) -> str:
     """Return the address that a client has used. Only the answer to this request contains it."""
     with suppress(ConfigError):
         url = parse_sidecar_url(f"{request.scheme}://{request.headers.get('Host', '')}")
-        if len(url) <= LENGTH:
+        if len(url) <= LABEL_LENGTH:
             return url
     return f"{request.scheme}://localhost"
 

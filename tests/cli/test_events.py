@@ -12,7 +12,7 @@ from raft_exporter.cli.events import Follower
 from raft_exporter.cluster.states import State
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
-from raft_exporter.views.wording import local_time
+from raft_exporter.views.times import local_time
 from raft_exporter.web.client import SidecarClient
 from tests.cli.commands import NO_QUERY, REFUSED, failure, in_terminal, printed, run
 from tests.cli.conftest import AT, ctrl_c

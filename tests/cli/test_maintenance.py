@@ -10,7 +10,7 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.runtime.errors import ClientError, UnknownMemberError
-from raft_exporter.views.wording import local_time
+from raft_exporter.views.times import local_time
 from raft_exporter.web.client import SidecarClient
 from tests.cli.commands import printed, run
 from tests.cli.conftest import AT, Clock

@@ -5,7 +5,7 @@ import json
 import pytest
 from requests import ConnectTimeout
 
-from raft_exporter.views.wording import local_time
+from raft_exporter.views.times import local_time
 from raft_exporter.web.client import SidecarClient
 from tests.cli.commands import API, URL, answer, failure, printed, run
 from tests.cli.conftest import AT

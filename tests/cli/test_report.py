@@ -16,7 +16,7 @@ from raft_exporter.storage import database
 from raft_exporter.storage.database import Stored
 from raft_exporter.storage.events import EventLog
 from raft_exporter.views.api_responses import Event, Events
-from raft_exporter.views.wording import local_time
+from raft_exporter.views.times import local_time
 from tests.cli.commands import API, URL, failure, printed, run
 from tests.storage.sidecar import WALL, entry
 from tests.web.fake_sidecar import cluster, member

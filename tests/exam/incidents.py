@@ -9,6 +9,7 @@ from lab.judges.emergencies import AT_RISK, DELIVERY, ongoing
 from lab.waiting import require
 from tests.exam import disturbances
 from tests.exam.examination import names, recorded
+from tests.exam.views import follow_link
 
 _FORGOTTEN_WITHIN = 130.0
 """Seconds in which the last report of a dead sidecar expires, and an alert without a reason ends."""
@@ -125,6 +126,7 @@ def host_dead_and(disturbance):
             for server in dead:
                 exam.cluster.power_off(server)
             await_page(exam)
+            follow_link(exam, dead, have_majority=False)
             with disturbance(exam, exam.random.choice(exam.working())):
                 time.sleep(_FORGOTTEN_WITHIN)
 

@@ -4,7 +4,7 @@ import re
 from datetime import datetime
 from math import inf
 
-from lab.judges.emergencies import RESOLUTION
+from lab.judges.emergencies import OUTAGE, RESOLUTION
 from raft_exporter.health.verdict.write_history import union, without
 
 _LONG_PAUSE = 10.0
@@ -35,6 +35,10 @@ def mistakes(report, history):
         ):
             seconds = sum(ended - began for began, ended in missing)
             yield f"the report lacks {seconds:.0f} s of the pause at {_clock(pause.began)}"
+    for began, ended in union((began, ended + _ROUNDING) for began, ended, _ in listed):
+        is_outage = began > start + _ROUNDING and ended - began > OUTAGE
+        if is_outage and not _has_row(report, began):
+            yield f"the timeline lacks the start of the pause at {_clock(began)}"
     for began, ended, state in listed:
         writes = [
             write
@@ -45,6 +49,11 @@ def mistakes(report, history):
         # Writes count as blocked if they fail through most servers.
         if state == "blocked" and 2 * len(working) > len({write.name for write in writes}):
             yield f"the report lists the time from {_clock(began)} as blocked, but writes worked"
+
+
+def _has_row(report, began):
+    clocks = "|".join(_clock(began + late) for late in range(round(RESOLUTION) + 1))
+    return re.search(rf"({clocks})\S* \| writes (are|may be) blocked", report)
 
 
 def _interruptions(report):

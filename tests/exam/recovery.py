@@ -10,6 +10,7 @@ from lab.waiting import within
 from tests.exam import faults
 from tests.exam.examination import names
 from tests.exam.plan import read_plan
+from tests.exam.views import follow_link
 
 
 class UnrecoveredError(Exception):
@@ -82,6 +83,8 @@ def _lose_quorum(exam, destroy, *, forgetful=False):
         exam.monitor.keep_a_seed(survivors)
         faults.await_notification(exam, fault)
         exam.prolong_emergency()
+        if not cluster.sidecars[lost[0].id].running:
+            follow_link(exam, lost, have_majority=True)
         plan = _execute_plan(exam, survivors)
         if plan.stops_sidecars and not forgetful:
             exam.say(f"stop the sidecars of {names(lost)}")

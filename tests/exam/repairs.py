@@ -12,6 +12,7 @@ from lab.waiting import require
 from tests.exam.examination import names
 from tests.exam.faults import ADVICE_WITHIN
 from tests.exam.incidents import await_page, incident, replace_all_pods
+from tests.exam.views import follow_link
 
 _MINUTE = 60.0
 _DELAYS = (0.1, 0.3, 0.8)
@@ -68,6 +69,7 @@ def voters_return_in_turn(exam):
             for server in dead:
                 cluster.power_off(server)
             await_page(exam)
+            follow_link(exam, dead, have_majority=False)
             exam.say(f"power on {first.name}")
             cluster.power_on(first)
         time.sleep(_MINUTE)

@@ -4,11 +4,12 @@ import pytest
 
 from raft_exporter.cluster.evidence import ServerOpinion
 from raft_exporter.config.profiles import profile_of
+from raft_exporter.health.alerts.prometheus_series import LABEL_LENGTH
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.views import metrics
 from raft_exporter.views.exposition import Exposition
-from raft_exporter.views.problem_labels import LENGTH, SteadyTexts
+from raft_exporter.views.problem_labels import SteadyTexts
 from tests.cluster.story import N1, N2, Configuration, Server, Story, names_all, unreachable
 from tests.health.sidecars import Sidecars
 
@@ -141,7 +142,9 @@ def test_each_first_step_fits_into_two_labels_with_room_for_an_address(check):
     name = "consul-server-12.eu-central-1.internal"
     for system in ("vault", "consul", "nomad", "rqlite", "weaviate", ""):
         about = TemplateContext([name], profile=profile_of(system))
-        assert max(len(check.step_for(cause, about)) for cause in (None, *check.causes)) <= 2 * LENGTH - 70
+        assert (
+            max(len(check.step_for(cause, about)) for cause in (None, *check.causes)) <= 2 * LABEL_LENGTH - 70
+        )
 
 
 def test_a_name_that_is_a_number_is_no_figure():

@@ -30,7 +30,7 @@ from raft_exporter.views.terminal.labels import labels
 from raft_exporter.views.terminal.last_contact import contact_bars
 from raft_exporter.views.terminal.plain_text import printable
 from raft_exporter.views.terminal.screen import ENTRIES, Screen, Watched
-from raft_exporter.views.wording import duration
+from raft_exporter.views.times import duration
 from tests.web import fake_sidecar
 from tests.web.fake_sidecar import offline_check, quorum_view
 

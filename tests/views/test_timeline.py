@@ -10,7 +10,7 @@ from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.incident import report
-from raft_exporter.views.wording import local_time
+from raft_exporter.views.times import local_time
 from tests.cluster.story import examples
 from tests.health.sidecars import Sidecars
 

@@ -9,7 +9,8 @@ from raft_exporter.cluster.override import FORCED, Override
 from raft_exporter.cluster.states import REASONS, Reason, State
 from raft_exporter.health.checks import CHECKS, past_summary
 from raft_exporter.storage.events import Entry, EntryKind
-from raft_exporter.views.wording import local_time, sentence
+from raft_exporter.views.times import local_time
+from raft_exporter.views.wording import sentence
 
 OVERRIDE = Override(1000.0, "n1", "offline", 8200.0, "ann", "disk swap", "n2")
 

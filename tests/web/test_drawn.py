@@ -18,7 +18,8 @@ from raft_exporter.views.cluster_view import BlindSpot, HealthView, SightView
 from raft_exporter.views.colours import EFFECT_COLOURS
 from raft_exporter.views.discovery import TargetGroup
 from raft_exporter.views.recent_writes import RecentWrites
-from raft_exporter.views.wording import duration, margin
+from raft_exporter.views.times import duration
+from raft_exporter.views.wording import margin
 from raft_exporter.web import stream
 from raft_exporter.web.runbook import runbook_routes
 from tests.e2e.browser import CONNECTION_ERRORS, appearance_faults

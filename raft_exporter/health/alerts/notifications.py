@@ -5,21 +5,22 @@ A report has only the names of checks and causes. So no text of another host rea
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Sequence, Set
 from typing import Final
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import State
 from raft_exporter.health.absences import Absences
 from raft_exporter.health.alerts.covered_tickets import AFTER_TICKET, explaining_ticket
-from raft_exporter.health.checks.causes import ACCEPT_SIZE, HOST_SILENT, MAY_LEAD
+from raft_exporter.health.alerts.isolation import implied_loss, own_name, who_is_lost
+from raft_exporter.health.checks.causes import ACCEPT_SIZE, FULL_DISK, MAY_LEAD
 from raft_exporter.health.checks.check import NO_WRITES, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
 from raft_exporter.health.checks.members import PEER_OFFLINE, VOTERS_MISSING
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
+from raft_exporter.health.checks.node import NODE_ISOLATED
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, enough_of
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext, for_system
@@ -54,6 +55,7 @@ def notices_of(
     """Finish the problems of a verdict at the observed time ``now``."""
     overrides = all_overrides(state, now)
     known = [problem.present for problem in (*verdict.problems, *verdict.pending, *verdict.suspected)]
+    silent = state.members.keys() - verdict.vote.fresh.keys()
 
     def wait_of(problem: Problem) -> float:
         if problem.phase is Phase.FIRING:
@@ -68,7 +70,7 @@ def notices_of(
                 is_muted = is_off or _is_overridden(problem, muted_members(problem, overrides), verdict)
                 found.append(
                     replace(
-                        worded(_with_count(problem, verdict), state, sidecar, known),
+                        worded(_with_count(problem, verdict), state, sidecar, known, silent),
                         muted=is_muted or _introduced(problem, sidecar).is_muted,
                         waits_for=wait_of(problem),
                         is_mending=_is_mending(problem, verdict),
@@ -92,13 +94,21 @@ def _with_count(problem: Problem, verdict: Verdict) -> Problem:
         f"The cluster needs {quorum.quorum} of its {quorum.voters} voters, and has {quorum.voters_online}."
     )
     latest = problem.latest and _with_count(problem.latest, verdict)
-    return replace(problem, detail=f"{count} {problem.detail}".strip(), latest=latest)
+    enough = enough_of(len(problem.members), needed=quorum.quorum - quorum.voters_online)
+    return replace(problem, detail=" ".join(filter(None, (count, enough, problem.detail))), latest=latest)
 
 
 def worded(
-    problem: Problem, state: ClusterState, sidecar: SidecarStatus, others: Iterable[Problem] = ()
+    problem: Problem,
+    state: ClusterState,
+    sidecar: SidecarStatus,
+    others: Iterable[Problem] = (),
+    silent: Set[str] = frozenset(),
 ) -> Problem:
-    """Return a problem with its texts. A page can take its advice from a ticket among the ``others``."""
+    """Return a problem with its texts. A page can take its advice from a ticket among the ``others``.
+
+    ``silent`` are the members whose sidecars do not report.
+    """
 
     def about(subject: Problem) -> TemplateContext:
         return TemplateContext.of(state.members, state.name_of, sidecar, subject.members)
@@ -106,20 +116,23 @@ def worded(
     check, present = problem.check, problem.present
     words, detail = about(present), f"{present.detail} {_also_missing(present, state)}".strip()
     what = what_is_wrong(present, words)
-    step = check.step_for(present.cause, words, abandoned=problem.abandoned)
+    step = present.mixed_step or check.step_for(present.cause, words, abandoned=problem.abandoned)
     if ticket := explaining_ticket(present, others):
         advice = ticket.check.step_for(ticket.cause, about(ticket), abandoned=ticket.abandoned)
         step = f"{advice} {words.text(AFTER_TICKET[check.name])}"
-        if (cause := what_is_wrong(ticket, about(ticket))) not in what:
+        cause = what_is_wrong(ticket, about(ticket))
+        if cause not in what and about(ticket).text(FULL_DISK.summary) not in what:
             detail = f"{cause} {detail}".strip()
     history = (
         _with_update(what_is_wrong(problem, about(problem)), what, check.summary) if problem.latest else what
     )
+    if check is NODE_ISOLATED and state.isolated:
+        history = f"{who_is_lost(state, sidecar)} {history}"
     if check in {PEER_OFFLINE, QUORUM_AT_RISK} and ACCEPT_SIZE not in step and _has_removed(problem, state):
         step = f"{step} {ACCEPT_SIZE}"
     effect, introduced = check.effect, _introduced(problem, sidecar)
     if problem.phase is Phase.UNVERIFIED:
-        why, first = _why_unverified(problem, state)
+        why, first = _why_unverified(problem, state, silent)
         detail, effect = f"This is unverified. {why}", effect and _MAY_BE_BLOCKED
         step = f"{first} whether the problem persists. If it does: {step}"
     may_lead = present.cause is not None and present.cause.name == MAY_LEAD.name
@@ -157,17 +170,17 @@ def _introduced(problem: Problem, sidecar: SidecarStatus) -> PresumedMember:
     return sidecar.introduction if problem.check.subject is Subject.NODE else PresumedMember()
 
 
-def _why_unverified(problem: Problem, state: ClusterState) -> tuple[str, str]:
+def _why_unverified(problem: Problem, state: ClusterState, silent: Set[str]) -> tuple[str, str]:
     """Return a sentence with the reason, and the beginning of the first step."""
     if problem.cant_tell in _CANT_TELL:
-        own = state.name_of(state.node.id or "") or "this node"
+        own = own_name(state)
         return (
             f"The sidecar on {own} {_CANT_TELL[problem.cant_tell]}.",
             f"Run raft-exporter doctor on {own}, and check",
         )
-    hosts = problem.sidecars & state.members.keys() if problem.check.needs_one_sidecar else ()
-    who = f"The sidecar on {state.names_of(hosts)} does not" if hosts else "No sidecar can"
-    return f"{who} report whether it has ended.", "Check that all sidecars are running, and"
+    if hosts := state.names_of(problem.sidecars & silent):
+        return f"The sidecar on {hosts} does not report whether it has ended.", "Check that sidecar, and"
+    return "The sidecars can't tell yet whether it has ended.", "Check"
 
 
 def what_is_wrong(problem: Problem, about: TemplateContext) -> str:
@@ -208,15 +221,20 @@ def if_no_writes(verdict: Verdict) -> str:
 
 
 def loss_by_isolation(state: ClusterState, sidecar: SidecarStatus, since: float) -> Problem:
-    """Return the lost quorum that an isolation means, unless another sidecar knows better."""
-    missing = [
-        member.server.id for member in state.members.voters if member.detected.state is not State.ONLINE
-    ]
-    (cause,) = (cause for cause in QUORUM_LOST.causes if cause.name == HOST_SILENT.name)
-    problem = Problem(
-        check=QUORUM_LOST, since=since, cause=cause, members=missing, detail=_ISOLATED, own=True
-    )
-    return replace(worded(problem, state, sidecar), cause=None)  # a text with a known cause weighs more
+    """Return the page for an isolation. Prometheus sends it unless another sidecar knows better."""
+    problem = worded(implied_loss(state, sidecar, since), state, sidecar)
+    text = f"{_ISOLATED} {problem.text}".strip()
+    return replace(problem, text=text, cause=None)  # a text with a known cause weighs more
+
+
+def suspected_outage(state: ClusterState, sidecar: SidecarStatus, notices: Notices) -> Problem | None:
+    """Return what a lone sidecar shows first: the members and the step of its page, and its doubt."""
+    outage = next((each for each in notices.suspected if each.check.means_no_majority), None)
+    known = (*notices.problems, *notices.pending)
+    isolation = next((each for each in known if each.check is NODE_ISOLATED and each.own), None)
+    if outage is None and isolation and state.isolated:
+        outage = _as_suspicion(worded(implied_loss(state, sidecar, isolation.since), state, sidecar))
+    return outage and replace(outage, title=outage.title.removesuffix(QUORUM_LOST.summary).strip())
 
 
 def _is_overridden(problem: Problem, overridden: set[str], verdict: Verdict) -> bool:

@@ -16,10 +16,11 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.absences import FIRST_REPORTS
 from raft_exporter.health.alerts.notifications import Notices, if_no_writes
-from raft_exporter.health.alerts.resolution import Resolutions
+from raft_exporter.health.alerts.resolution import TEST_ENDED, Resolutions
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks.check import CheckInput, Key, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
+from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.problems.inhibition import COVERING, is_covered, is_part
 from raft_exporter.health.problems.problem import Phase, Problem
@@ -40,6 +41,11 @@ _UNMUTED: Final = 10.0
 """Seconds after an override in which a problem is not new: its member may be back already."""
 _MENDING: Final = 30.0
 """Seconds after the series of an outage in which a voter on its way back does not page."""
+_HELD_WEIGHT: Final = 0.05
+_REPAIRED_WEIGHT: Final = 0.06
+"""The fractions of a series that has ended. A sidecar that has seen writes work has the later news."""
+LABEL_LENGTH: Final = 200
+"""In characters. A label value above the limit of a scrape job fails the whole scrape."""
 LAST_STEP: Final = "Run raft-exporter health on a host of the cluster to see the present state."
 """The step of a problem that has ended. The dashboards mark such a row."""
 
@@ -140,8 +146,8 @@ class Published:
     def conclude(self, seen: CheckInput, verdict: Verdict) -> None:
         """Add what the verdict says about the writes to each series."""
         series = {key: _with_doubt(each, verdict, seen.now) for key, each in self.series.items()}
-        outages = (each for each in series.values() if each.problem.check.is_about_writes)
-        self.resolutions.update(verdict, [(each.problem, each.last_doubt) for each in outages])
+        outages = [each.problem for each in series.values() if each.problem.check.is_about_writes]
+        self.resolutions.update(verdict, outages)
         self.series = {key: self._with_texts(each, seen, verdict) for key, each in series.items()}
 
     def has_suspected(self, now: float) -> bool:
@@ -164,9 +170,11 @@ class Published:
         if series.covered_at == seen.now:
             text = problem.text.removesuffix(if_no_writes(verdict)).strip()
             return series._replace(problem=replace(problem, text=text), resolution="")
-        return series._replace(
-            resolution=self.resolutions.of(problem, seen, verdict) if series.has_ended else ""
-        )
+        if problem.check is TEST_ALERT:  # it is not held, so it needs its last text from the start
+            return series._replace(resolution=TEST_ENDED)
+        resolution = self.resolutions.of(problem, seen, verdict) if series.has_ended else ""
+        weight = int(series.weight) + _REPAIRED_WEIGHT if resolution and verdict.writes else series.weight
+        return series._replace(resolution=resolution, weight=weight)
 
     def _still_covering(self, muted: Key, now: float) -> dict[Key, AlertSeries]:
         known = self.series.get(muted)
@@ -266,9 +274,18 @@ def _is_held(series: AlertSeries, witness: Witness, now: float) -> bool:
 
 
 def _ended(series: AlertSeries) -> AlertSeries:
-    """Return a series without orders. It keeps its title, because its alert still fires."""
-    problem = replace(series.problem, phase=Phase.RESOLVED, text="", step=LAST_STEP)
-    return series._replace(problem=problem, weight=int(series.weight) + 0.05)
+    """Return a series that is only held. It keeps its title, because its alert still fires."""
+    text = series.problem.text if series.has_ended else _if_it_persists(series.problem)
+    problem = replace(series.problem, phase=Phase.RESOLVED, text=text, step=LAST_STEP)
+    return series._replace(problem=problem, weight=int(series.weight) + _HELD_WEIGHT)
+
+
+def _if_it_persists(problem: Problem) -> str:
+    """The only page of an outage that comes and goes can have the text from one of its pauses."""
+    if not problem.check.is_about_writes or problem.phase is Phase.UNVERIFIED:
+        return ""
+    sentences, end, _ = f"If writes still fail: {problem.step} "[:LABEL_LENGTH].rpartition(". ")
+    return f"{sentences}{end}".strip()
 
 
 def _is_new_part(key: Key, series: dict[Key, AlertSeries]) -> bool:

@@ -9,41 +9,57 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.alerts.notifications import if_no_writes
 from raft_exporter.health.checks import causes, past_summary
 from raft_exporter.health.checks.check import CheckInput
 from raft_exporter.health.checks.leader import ALL_SEALED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
-from raft_exporter.health.inputs.durations import in_words
+from raft_exporter.health.inputs.durations import rounded_up
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.voters.standing import Standing
 
 ALL_WELL: Final = "All voters work."
 """The example for Slack is green only for a text with this sentence."""
+TEST_ENDED: Final = "The test alert has ended."
+_UNNOTICED: Final = 5.0
+"""Seconds of an outage that the sidecars can miss at its start and its end."""
+_SAME_PAGE: Final = 30.0
+"""Seconds after its last series in which the pager may not have heard of the end of an outage."""
 
 
 class Resolutions:
     """Measures each outage, and words the end of a problem."""
 
     def __init__(self) -> None:
-        self._has_seen_writes = False
+        self._worked_at = self._outage_at = NEVER
+        """When writes last worked, and when an outage last had a series."""
         self._began: float | None = None
         self._ended = 0.0
         self._is_exact = False
         """A sidecar has seen writes work before the outage."""
         self._was_sealed = False
 
-    def update(self, verdict: Verdict, outages: Sequence[tuple[Problem, float]]) -> None:
-        """Take each outage that has a series, with the time at which it last fired."""
-        if not outages:
+    def update(self, verdict: Verdict, outages: Sequence[Problem]) -> None:
+        """Take each outage that has a series. It lasts until writes work."""
+        now = verdict.vote.now
+        if outages:
+            self._follow(verdict, outages)
+        elif verdict.writes and now - self._outage_at >= _SAME_PAGE:
             self._began, self._was_sealed = None, False
-            self._has_seen_writes |= bool(verdict.writes)
-            return
+        if not verdict.writes:
+            self._ended = now
+        elif not outages:
+            self._worked_at = now
+
+    def _follow(self, verdict: Verdict, outages: Sequence[Problem]) -> None:
+        self._outage_at = verdict.vote.now
         if self._began is None:
-            self._began, self._is_exact = min(each.since for each, _ in outages), self._has_seen_writes
-        self._ended = max(at for _, at in outages)
-        self._was_sealed |= any(each.cause is ALL_SEALED for each, _ in outages)
+            self._began, self._is_exact = min(each.since for each in outages), self._worked_at > NEVER
+            if self._began - _SAME_PAGE < self._worked_at < self._began:
+                self._began = self._worked_at
+        self._was_sealed |= any(each.cause is ALL_SEALED for each in outages)
         for received in verdict.vote.fresh.values():
             if not self._is_exact and (age := received.assessment.outage_age) is not None:
                 self._began, self._is_exact = min(self._began, received.at - age), True
@@ -72,10 +88,10 @@ class Resolutions:
         return " ".join((beginning, *_voters(seen, verdict)))
 
     def _after(self) -> str:
-        seconds = 0.0 if self._began is None else self._ended - self._began
-        if seconds < 60:
-            return ", after less than a minute" if self._is_exact else ""
-        return f", after {'' if self._is_exact else 'at least '}{in_words(seconds)}"
+        """If all sidecars have missed the start, any duration could be far too short."""
+        if self._began is None or not self._is_exact:
+            return ""
+        return f", after {rounded_up(self._ended - self._began + _UNNOTICED)}"
 
 
 def _is_solved(problem: Problem, verdict: Verdict) -> bool:

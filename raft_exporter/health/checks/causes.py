@@ -31,8 +31,8 @@ FIREWALL: Final = Cause(
 SEALED: Final = Cause("sealed", "{unseal}", "{member} {is} sealed.")
 HOST_SILENT: Final = Cause(
     "host_silent",
-    "Ping {member} from another server, and check power and network. Start the host if it is off, or "
-    "restore its address if that has changed.",
+    "Ping {member} from another server, and check power and network. If a host is off, {boot}. "
+    "If its address has changed, restore that.",
     "{member} {is} unreachable.",
 )
 OLD_ADDRESS: Final = "Give {member} {its} old address back."

@@ -201,6 +201,8 @@ class Finding(NamedTuple):
     """The members that a check of the cluster is about."""
     missing: str = ""
     """Why each of these members is missing. It replaces the summary of the cause."""
+    mixed_step: str = ""
+    """The first step, if these members have different causes."""
 
 
 class Need(Struct, frozen=True):

@@ -291,6 +291,10 @@ def _crashes_daily(seen: CheckInput, member: Member) -> bool:
     return member.fails_daily(seen.now) and not is_rolling_restart(seen.known, member)
 
 
+_WHY_STOPPED: Final = (
+    "Run raft-exporter doctor on {member} to look for a panic or an OOM kill. "
+    "Planned restarts need no action."
+)
 PEER_FLAPPING: Final = HealthCheck(
     name="peer_flapping",
     alert="RaftPeerFlapping",
@@ -298,7 +302,7 @@ PEER_FLAPPING: Final = HealthCheck(
     raise_after=seconds(0),
     summary="{member} keeps going offline.",
     solved="{member} kept going offline.",
-    step="Look for a panic or an OOM kill in the log on {member}.",
+    step=_WHY_STOPPED,
     condition=_flapping,
     subject=Subject.MEMBER,
     lowers_tolerance=True,
@@ -416,11 +420,21 @@ TERM_TOO_HIGH: Final = HealthCheck(
 )
 
 
+_LEADERS_STOP: Final = Cause(
+    "leaders_stop", _WHY_STOPPED, "The leader keeps changing, and servers keep stopping."
+)
+
+
 def _leader_unstable(seen: CheckInput) -> Iterator[Finding]:
     changes = seen.trends.leader_changes
     # A rolling restart can change the leader once for each voter.
     if changes > seen.trends.voters.most(CHURN, seen.now) > 0:
-        yield Finding(detail=f"That happened {changes} times in the last 15 minutes.")
+        detail = f"That happened {changes} times in the last 15 minutes."
+        stops = {each.server.id: each.stops_since(seen.now - CHURN) for each in seen.state.members.voters}
+        if 2 * sum(stops.values()) > changes:
+            yield Finding(detail=detail, cause=_LEADERS_STOP, members=[peer for peer in stops if stops[peer]])
+        else:
+            yield Finding(detail=detail)
 
 
 LEADER_UNSTABLE: Final = HealthCheck(
@@ -430,7 +444,9 @@ LEADER_UNSTABLE: Final = HealthCheck(
     raise_after=seconds(0),
     summary="The leader keeps changing.",
     solved="The leader kept changing.",
-    step="Find the node that starts the elections, then check CPU, disk and network on the last leader.",
+    step="Run raft-exporter doctor on the last leader to see why it stepped down. Then check its CPU, disk "
+    "and network.",
+    causes=(_LEADERS_STOP,),
     condition=_leader_unstable,
 )
 

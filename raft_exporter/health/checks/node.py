@@ -48,7 +48,8 @@ NODE_ISOLATED: Final = HealthCheck(
     raise_after=after(10),
     summary="{member} can't reach a majority of the voters.",
     solved="{member} could not reach a majority of the voters.",
-    step="Check the network on {member}, and whether the other voters are down.",
+    step="Check network and power: open the console of the other voters. If a host is off, {boot}. If they "
+    "are running, repair their network to {member}.",
     condition=_node_isolated,
     subject=Subject.NODE,
     show_pending=True,

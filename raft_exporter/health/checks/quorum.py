@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from itertools import chain
 from typing import Final
 
 from msgspec.structs import replace
@@ -62,7 +63,7 @@ def _for_quorum(cause: Cause, warning: str) -> Cause:
 
 
 _ONE_MORE: Final = "One more failure stops writes."
-_NO_RESTART: Final = "Do not restart {others} until {they} {is} back."
+_NO_RESTART: Final = "Do not restart {others} until {member} {is} back."
 _INSTEAD: Final = {
     causes.MAY_LEAD: causes.FROZEN,
     causes.MOVED: replace(causes.MOVED, step=causes.OLD_ADDRESS),
@@ -73,16 +74,19 @@ _MAY_BE_GONE: Final = {
     *(causes.REFUSED, causes.HOST_SILENT, causes.UNRESOLVED, causes.PROXY),
     *(causes.MOVED, causes.FROZEN, causes.MAY_LEAD, causes.CRASHES),
 }
-_LAST_RESORT: Final = f"{causes.KEEP_DATA} If {{they}} can't return, run raft-exporter recovery-plan."
+LAST_RESORT: Final = f"{causes.KEEP_DATA} If {{they}} can't return, run raft-exporter recovery-plan."
 """A notification is sent once, so it needs this step from the start."""
 _WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
-    cause: _for_quorum(
-        _INSTEAD.get(cause, cause), _LAST_RESORT if cause in _MAY_BE_GONE else causes.KEEP_DATA
-    )
+    cause: _for_quorum(_INSTEAD.get(cause, cause), LAST_RESORT if cause in _MAY_BE_GONE else causes.KEEP_DATA)
     for cause in causes.LOST
     if cause not in {causes.STRANGER, causes.OTHER_CLUSTER, causes.NOT_FOLLOWING, causes.REPLACED}
 }
-_UNTIL: Final = {causes.REPLACED: "Do not restart {others} until then."} | dict.fromkeys(
+_SHORT_STEPS: Final[dict[Cause | None, str]] = {
+    causes.SEALED: "{unseal}",
+    causes.REFUSED: "Check the service on {member}. {start_if_down}",
+    causes.HOST_SILENT: "Check power and network of {member}.",
+}
+_UNTIL: Final = {causes.REPLACED: "Do not restart {others} until that is done."} | dict.fromkeys(
     (causes.BEHIND, causes.RETURNING), "Do not restart {others} until {member} {has} caught up."
 )
 _AT_RISK: Final[dict[Cause | None, Cause]] = {
@@ -93,9 +97,9 @@ _AT_RISK: Final[dict[Cause | None, Cause]] = {
 def _quorum_lost(seen: CheckInput) -> Iterator[Finding]:
     quorum = seen.quorum
     if quorum is not None and quorum.lost and not _commits(seen) and not _may_be_twin(seen):
-        lost = {peer: voter for peer, voter in seen.voters.items() if voter.standing is Standing.LOST}
-        present = (voter for peer, voter in lost.items() if seen.state.members[peer].is_voter)
-        failed = sum(voter.absence is not Absence.CATCHING_UP for voter in present)
+        voters = {peer: voter for peer, voter in seen.voters.items() if seen.state.members[peer].is_voter}
+        lost = {peer: voter for peer, voter in voters.items() if voter.standing is Standing.LOST}
+        failed = sum(voter.absence is not Absence.CATCHING_UP for voter in lost.values())
         found = causes.why_lost(seen, lost)
         yield Finding(
             missing=_missing(seen, found),
@@ -103,7 +107,25 @@ def _quorum_lost(seen: CheckInput) -> Iterator[Finding]:
             cause=_WITHOUT_QUORUM.get(_common(found)),
             detail=causes.details(seen, lost),
             members=tuple(lost),
+            mixed_step=_step_for_each(seen, found),
         )
+
+
+def _step_for_each(seen: CheckInput, found: Mapping[Cause | None, Sequence[str]]) -> str:
+    """Return the step for voters with different simple causes. Otherwise, it is empty."""
+    if len(found) < 2 or not found.keys() <= _SHORT_STEPS.keys():
+        return ""
+    steps = (seen.about(*found[cause]).step(step) for cause, step in _SHORT_STEPS.items() if cause in found)
+    return " ".join((*steps, seen.about(*chain(*found.values())).text(LAST_RESORT)))
+
+
+def enough_of(lost: int, needed: int) -> str:
+    """Return how many of several lost voters must return."""
+    if lost < 2 or needed < 1:
+        return ""
+    if needed >= lost:
+        return "All of them must return."
+    return "It is enough if one returns." if needed == 1 else f"It is enough if {needed} voters return."
 
 
 def _time_to_catch_up(seen: CheckInput) -> float:
@@ -132,7 +154,7 @@ QUORUM_LOST: Final = HealthCheck(
     summary="The quorum is lost.",
     solved="The quorum was lost.",
     step="Start the voters that are down. {unseal_too} Then run raft-exporter doctor on {member} to see the "
-    f"log, and check the network. {_LAST_RESORT}",
+    f"log, and check the network. {LAST_RESORT}",
     condition=_quorum_lost,
     effect=NO_WRITES,
     show_pending=True,

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from math import ceil
+
 
 def in_words(seconds: float) -> str:
     """Return a duration in its largest unit."""
@@ -9,6 +11,16 @@ def in_words(seconds: float) -> str:
         if seconds >= 2 * length:
             return f"{seconds / length:.0f} {unit}"
     return "a minute"
+
+
+def rounded_up(seconds: float) -> str:
+    """Return a duration that is never too short."""
+    if seconds < 60:
+        return "less than a minute"
+    if seconds < 180:
+        return f"about {10 * ceil(seconds / 10)} seconds"
+    minutes = ceil(seconds / 60)
+    return f"about {minutes} minutes" if minutes < 180 else f"about {ceil(minutes / 6) / 10:g} hours"
 
 
 def expiry(seconds_left: float) -> str:

@@ -25,6 +25,8 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     start: str = "Start {member}. If that fails, run raft-exporter doctor there to see the log."
     start_if_down: str = "Start {it} if necessary."
     """The end of a repair that the server may have survived."""
+    boot: str = "start it"
+    """How to get the server of a host back that is off."""
     unseal: str = "Unseal {member}."
     """How to get a sealed server back."""
     unseal_too: str = ""

@@ -130,6 +130,7 @@ def _problem(key: Key, finding: Finding, phase: Phase, since: float, raise_after
         cause=finding.cause,
         members=finding.members if check.subject is Subject.CLUSTER else (peer,),
         missing=finding.missing,
+        mixed_step=finding.mixed_step,
         detail=finding.detail,
         abandoned=finding.abandoned,
         own=True,

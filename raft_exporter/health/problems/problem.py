@@ -48,6 +48,7 @@ class Problem(Struct, frozen=True, kw_only=True):
     cause: Cause | None = None
     members: Sequence[str] = ()
     missing: str = ""
+    mixed_step: str = ""
     detail: str = ""
     abandoned: bool = False
     latest: Problem | None = None
@@ -115,6 +116,7 @@ class Problem(Struct, frozen=True, kw_only=True):
             cause=other.cause,
             members=other.members,
             missing=other.missing,
+            mixed_step=other.mixed_step,
             detail=other.detail,
             latest=latest,
         )

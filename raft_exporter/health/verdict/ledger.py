@@ -88,7 +88,10 @@ class Ledger:
             )
             for problem in agreed
         }
-        self.pending_or_suspected = {problem.key: problem for problem in pending_or_suspected}
+        self.pending_or_suspected = {
+            problem.key: replace(problem, notified_at=notified.get(problem.key))
+            for problem in pending_or_suspected
+        }
         fired = self.fired
         ended = [key for key in before if key not in fired]
         self.resolved |= {key: replace(before[key], phase=Phase.RESOLVED, resolved_at=now) for key in ended}

@@ -11,7 +11,7 @@ from rich.table import Table
 from rich.text import Text
 
 from raft_exporter.views.cluster_view import ClusterView, ReporterView, SightView
-from raft_exporter.views.wording import UNKNOWN, duration
+from raft_exporter.views.times import UNKNOWN, duration
 
 _MIN_COLUMN: Final = len("refused")
 

@@ -10,7 +10,7 @@ from rich.cells import cell_len
 from rich.text import Text
 
 from raft_exporter.views.cluster_view import ClusterView
-from raft_exporter.views.wording import duration
+from raft_exporter.views.times import duration
 
 _MARKED: Final = {
     "suspect_after": "suspect {:g}s",

@@ -16,7 +16,8 @@ from raft_exporter.health.verdict.verdict import QUORUM_IS_LOST
 from raft_exporter.views.cluster_view import ClusterView, MemberView
 from raft_exporter.views.terminal import COLOURS
 from raft_exporter.views.terminal.labels import labels
-from raft_exporter.views.wording import UNKNOWN, duration, index
+from raft_exporter.views.times import UNKNOWN, duration
+from raft_exporter.views.wording import index
 
 _OPTIONAL: Final = ("index", "term", "main loop", "contact", "role")
 """Columns that a narrow terminal does not show, in the order in which they are dropped."""
@@ -89,7 +90,7 @@ def _short_row(member: MemberView, last: int | None) -> dict[str, Text]:
     is_lost = member.judged_state is State.OFFLINE or member.reason is Reason.ISOLATED
     return {
         "state": Text(member.state, COLOURS[member.state]),
-        "for": Text(duration(member.since_seconds)),
+        "for": Text(duration(member.away_seconds or member.since_seconds)),
         "role": Text(UNKNOWN if is_lost else member.role),
         "voter": Text("removed" if member.removed else "yes" if member.suffrage is Suffrage.VOTER else "no"),
         "lag": Text(UNKNOWN if is_lost else index(lag)),
@@ -150,7 +151,7 @@ def _row(member: MemberView, names: Mapping[str, str]) -> dict[str, Text]:
         "member": Text(f"{names[member.id]} *" if member.own else names[member.id]),
         "state": Text(member.state, COLOURS[member.state]),
         "reason": Text("override", "bold") if overridden else Text(REASONS[member.reason]),
-        "for": Text(UNKNOWN if overridden else duration(member.since_seconds)),
+        "for": Text(UNKNOWN if overridden else duration(member.away_seconds or member.since_seconds)),
         "role": Text(member.role),
         "contact": Text(duration(silence.any)),
         "main loop": Text(duration(silence.raft)),

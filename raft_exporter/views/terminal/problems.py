@@ -12,7 +12,7 @@ from raft_exporter.health.alerts.effect import EFFECT_LABELS, Effect
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.views.cluster_view import HealthView
 from raft_exporter.views.colours import EFFECT_COLOURS
-from raft_exporter.views.problems import MUTED, problem_texts
+from raft_exporter.views.problems import MUTED, SUSPECTED, problem_texts
 from raft_exporter.views.terminal.plain_text import plain
 
 _STYLES: Final = {
@@ -22,6 +22,7 @@ _STYLES: Final = {
     "unknown": "yellow",
     "solved": "green",
     MUTED: "dim",
+    SUSPECTED: "bold red",
 }
 _INDENT: Final = "  "
 
@@ -46,12 +47,14 @@ class Paragraph:
 class EffectLine:
     """The effect with its symbol and its colour. A sidecar before version 0.6.0 reports none."""
 
-    def __init__(self, effect: str) -> None:
-        self._effect = effect
+    def __init__(self, health: HealthView) -> None:
+        self._effect, self._label = health.effect, EFFECT_LABELS.get(health.effect)
+        if health.suspected:
+            self._effect, self._label = Effect.AT_RISK, "? Writes may be blocked"
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
         """Render the line. Without Unicode, it has no symbol."""
-        if label := EFFECT_LABELS.get(self._effect):
+        if label := self._label:
             ink = "#FFFFFF" if self._effect in {Effect.WRITES_BLOCKED, Effect.HEALTHY} else "#000000"
             text = label.partition(" ")[2] if options.ascii_only else label
             yield Text.assemble((text, f"bold {ink} on {EFFECT_COLOURS[self._effect]}"))
@@ -61,7 +64,8 @@ def problems(health: HealthView) -> Iterator[Paragraph]:
     """Yield each incident, and below it the first step. Only an outage is red."""
     styles = _STYLES | ({Severity.CRITICAL: "bold red"} if health.writes is False else {})
     for each in problem_texts(health):
-        yield Paragraph(f"{each.stage}: {each.text}", "" if each.waits else styles[each.stage])
+        stage, style = ("waiting", "") if each.waits else (each.stage, styles[each.stage])
+        yield Paragraph(f"{stage}: {each.text}", style)
         if each.step:
             yield Paragraph(each.step, indented=True)
         if each.related:

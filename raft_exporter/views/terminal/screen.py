@@ -26,7 +26,8 @@ from raft_exporter.views.terminal.members import (
 )
 from raft_exporter.views.terminal.plain_text import printable
 from raft_exporter.views.terminal.problems import EffectLine, problems
-from raft_exporter.views.wording import duration, index, leader_text, margin, short_time
+from raft_exporter.views.times import duration, short_time
+from raft_exporter.views.wording import index, leader_text, margin
 from raft_exporter.views.wording import names as names_of
 
 ENTRIES: Final = 10
@@ -85,12 +86,10 @@ class _Layout:
         self._watched = screen.watched
         self._details = screen.details
         view, width = screen.view, options.max_width
-        head: list[RenderableType] = [
-            EffectLine(view.health.effect),
-            _head(view),
-            *problems(view.health),
-            Text(),
-        ]
+        effect, found = EffectLine(view.health), problems(view.health)
+        # The counts of a sidecar that is alone say little.
+        parts = (*found, _head(view)) if view.health.suspected else (_head(view), *found)
+        head: list[RenderableType] = [effect, *parts, Text()]
         if not screen.details:
             self._members = self._lines(*head, short_table(view, width), *member_notes(view, names_of(view)))
             self._bars = self._connectivity = self._unreachable = []
@@ -193,6 +192,7 @@ def _head(view: ClusterView) -> Text:
         (names_of(view).get(node.id or "", node.id or "unknown node"), "bold"),
         f": {role}, term {index(node.term)}, ",
         (leader_text(view), "bold red" if view.leadership[1] is False else ""),
+        f", cluster {view.cluster}" if view.cluster else "",
         f"\n{online}, ",
         (tolerance, _quorum_style(view.quorum)),
     )

@@ -15,6 +15,7 @@ const EFFECTS = {
   at_risk: ["▲ At risk", "risk"],
   writes_blocked: ["✕ Writes blocked", "blocked"],
   unknown: ["? Unknown", "unknown"],
+  suspected: ["? Writes may be blocked", "risk"],
   stale: ["Not connected", "unknown"],
 };
 
@@ -26,7 +27,7 @@ export function drawHead({ node, members, health }, name) {
   setText(byId("cluster"), name || system);
   setText(byId("system"), name ? `${system}, ${size},` : `${size},`);
   setText(byId("node"), `seen from ${nameOf(node.id) ?? "this sidecar"}`);
-  showEffect(health.effect || "unknown");
+  showEffect(health.suspected ? "suspected" : health.effect || "unknown");
 }
 
 /** Show why the page is not up to date. `problem` is empty if it is. */

@@ -18,6 +18,12 @@ function incidents({ checks, confirming }) {
   ));
 }
 
+/** The outage that a lone sidecar suspects comes first, in place of the isolations. */
+function withSuspected(problems, { suspected }) {
+  if (!suspected) return problems;
+  return [{ ...suspected, stage: "active", label: "Suspected" }, ...problems.filter(({ check }) => check !== "node_isolated")];
+}
+
 function newVerdict() {
   const item = create("li", "verdict");
   item.append(create("strong"), " ", create("p", "note"));
@@ -37,10 +43,10 @@ function drawVerdict(item, { health, quorum }) {
 /** Update the list of problems: one block for each incident, and one for those that are resolved. */
 export function drawHealth(view) {
   const { health, reporters } = view;
-  const current = incidents(health);
+  const current = withSuspected(incidents(health), health);
   const [resolved, ...related] = inStage("ending", health.ending);
   // Neither a warning nor a resolved problem means that the sidecar knows the state of the cluster.
-  const verdict = current.length === 0 || (health.unknown && !health.unknown_check);
+  const verdict = current.length === 0 || (health.unknown && !health.unknown_check && !health.suspected);
   const items = [...current, ...(verdict ? [null] : []), ...(resolved ? [{ ...resolved, related }] : [])];
   updateChildren(byId("checks"), items, (problem) => (problem ? problemKey(problem) : ""),
     (problem) => (problem ? newProblem(problem) : newVerdict()),

@@ -23,7 +23,7 @@ export function historyOf(view, events) {
   const visible = (spans) => spans
     .map((span) => ({ ...span, start: Math.max(span.start, start), end: Math.min(span.end, end) }))
     .filter((span) => span.state !== "unknown" && span.end > span.start);
-  return { start, end, writes: visible(view.recent_writes), spans: new Map(all.map(([id, spans]) => [id, visible(spans)])) };
+  return { start, end, recorded: end - Math.max(first, start), writes: visible(view.recent_writes), spans: new Map(all.map(([id, spans]) => [id, visible(spans)])) };
 }
 
 /**
@@ -51,8 +51,8 @@ export function newStrip() {
 
 /** Update the strip of the writes, and say how long they were blocked or unknown. */
 export function drawWrites(history) {
-  const { start, end, writes } = history;
-  const totals = { blocked: length(writes.filter(({ state }) => state === "blocked")), unknown: end - start - length(writes) };
+  const { recorded, writes } = history;
+  const totals = { blocked: length(writes.filter(({ state }) => state === "blocked")), unknown: recorded - length(writes) };
   const texts = Object.entries(totals).filter(([, seconds]) => seconds >= 1)
     .map(([state, seconds]) => `${state} for ${wholeDuration(seconds)}`);
   drawStrip(byId("writes-strip"), writes, history);

@@ -80,7 +80,7 @@ function drawRow(row, member, history, reasons, change) {
   const mark = override ? (override.state === "ignore" ? " (ignored)" : " (override)") : "";
   setAttribute(state, "data-state", member.state);
   setText(state, `${glyph(member.state)} ${member.state}${mark}`);
-  setText(since, member.state === member.judged_state ? `for ${wholeDuration(member.since_seconds)}` : "");
+  setText(since, member.state === member.judged_state ? `for ${wholeDuration(member.away_seconds ?? member.since_seconds)}` : "");
 
   const detected = reasonText(member, reasons);
   const [why, consequence] = reason.children;

@@ -38,7 +38,7 @@ export function drawProblem(item, problem, seen) {
   const kind = kindOf(problem);
   setAttribute(item, "data-severity", kind);
   item.toggleAttribute("data-waits", problem.notifies_in_seconds > 0);
-  setText(top.firstElementChild, kind === problem.severity && problem.notifies_in_seconds > 0 ? "Waiting" : LABELS[kind] ?? kind);
+  setText(top.firstElementChild, kind === problem.severity && problem.notifies_in_seconds > 0 ? "Waiting" : problem.label ?? LABELS[kind] ?? kind);
   setText(top.lastElementChild, times(problem));
   setText(title, problem.title || problem.summary);
   setText(text, kind === "ending" ? "" : `${problem.text} ${seen}`.trim());

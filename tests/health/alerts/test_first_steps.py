@@ -5,10 +5,10 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import StatusLost
 from raft_exporter.health.alerts.notifications import worded
+from raft_exporter.health.alerts.prometheus_series import LABEL_LENGTH
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Phase, Problem
-from raft_exporter.views.problem_labels import LENGTH
 from tests.cluster.story import Story, examples, names_all, probe, unanswered, unreachable
 from tests.health.alerts.test_notifications import KEYS, PROFILES
 from tests.health.sidecars import Sidecars
@@ -109,7 +109,7 @@ def test_a_page_takes_over_a_step_that_is_more_precise_and_is_possible(state, wh
         hidden = worded(problem(ticket, "n3"), state, sidecar)
         found = worded(problem(whole), state, sidecar, [hidden])
         assert (found.step.startswith(hidden.step) and hidden.title in found.summary) is is_taken
-        assert len(found.step) <= 2 * LENGTH - 70
+        assert len(found.step) <= 2 * LABEL_LENGTH - 70
 
 
 def test_a_page_takes_no_step_that_is_about_another_member_or_unverified(state):

@@ -13,13 +13,13 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import StatusLost
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.alerts.notifications import with_writes, worded
+from raft_exporter.health.alerts.prometheus_series import LABEL_LENGTH
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.causes import MAY_LEAD
 from raft_exporter.health.checks.check import Severity, Subject
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Problem
-from raft_exporter.views.problem_labels import LENGTH
 from tests.cluster.story import unanswered
 from tests.health.sidecars import Sidecars
 
@@ -111,8 +111,8 @@ def test_the_notifications_are_those_that_were_read():
 
 def test_each_notification_fits_into_the_labels_and_is_complete():
     for _, alert in of_all_causes():
-        assert len(alert.title) <= LENGTH * 0.75
-        assert len(alert.step) <= LENGTH * 1.5  # longer names need the rest of the two labels
+        assert len(alert.title) <= LABEL_LENGTH * 0.75
+        assert len(alert.step) <= LABEL_LENGTH * 1.5  # longer names need the rest of the two labels
         assert alert.step.endswith(".")
         assert "{" not in alert.title + alert.step
 
@@ -137,7 +137,7 @@ def test_each_command_in_the_steps_of_an_instance_selects_its_system():
     steps = [worded(alert, table, sidecar).step for _, alert in of_all_causes()]
     options = re.findall(r"raft-exporter (?!check-config|test-alert)[a-z-]+(.{,15})", " ".join(steps))
     assert set(options) == {" --system nomad"}
-    assert max(map(len, steps)) <= 2 * LENGTH - 70
+    assert max(map(len, steps)) <= 2 * LABEL_LENGTH - 70
 
 
 if __name__ == "__main__":

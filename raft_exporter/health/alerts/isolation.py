@@ -1,0 +1,55 @@
+"""What an isolated sidecar knows: whom it has lost, and when. It can't know which side has failed."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from raft_exporter.cluster.quorum import majority
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import Reason, State
+from raft_exporter.health.checks.check import Cause
+from raft_exporter.health.checks.quorum import LAST_RESORT, QUORUM_LOST, enough_of
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.inputs.templates import TemplateContext
+from raft_exporter.health.problems.problem import Problem
+
+_NETWORK_OR_POWER: Final = Cause(
+    "network_or_power",
+    "Check network and power: open the console of {member}. If a host is off, {boot}. If it is running, "
+    f"repair the network between the servers. {LAST_RESORT}",
+)
+
+
+def lost_voters(state: ClusterState) -> list[str]:
+    """Return the other voters that do not answer. A port that closes the probes has answered."""
+    return [
+        member.server.id
+        for member in state.members.voters
+        if member is not state.own and member.detected.state is not State.ONLINE
+        if member.detected.reason is not Reason.BAD_ANSWER
+    ]
+
+
+def who_is_lost(state: ClusterState, sidecar: SidecarStatus) -> str:
+    """Return the sentence with these voters."""
+    about = TemplateContext.of(state.members, state.name_of, sidecar, lost_voters(state))
+    return f"{about.text('{member} {is}')} unreachable from {own_name(state)}."
+
+
+def own_name(state: ClusterState) -> str:
+    """Return the name of this node."""
+    return state.name_of(state.node.id or "") or "this node"
+
+
+def implied_loss(state: ClusterState, sidecar: SidecarStatus, since: float) -> Problem:
+    """Return the lost quorum that an isolation means, unless the other voters work."""
+    lost, voters = lost_voters(state), len(state.members.voters)
+    return Problem(
+        check=QUORUM_LOST,
+        since=since,
+        cause=_NETWORK_OR_POWER,
+        members=lost,
+        missing=who_is_lost(state, sidecar),
+        detail=enough_of(len(lost), needed=majority(voters) - (voters - len(lost))),
+        own=True,
+    )

@@ -1,0 +1,43 @@
+"""When the event logs together prove that no voter could lead. No single sidecar can know that."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
+
+from raft_exporter.health.verdict.write_history import Span, union
+from raft_exporter.storage.events import EntryKind
+from raft_exporter.views.api_responses import Event
+
+_STILL_ISOLATED: Final = 5.0
+"""Seconds for which a node can count as isolated after the repair."""
+
+
+def without_majority(events: Mapping[str, Sequence[Event]]) -> list[Span]:
+    """Return those times. ``events`` has those of each sidecar, by the name of its member.
+
+    An isolated node can't lead. It can still follow a leader, unless the cluster has only three members.
+    A member without a record may have worked.
+    """
+    named = {event.name or event.peer for own in events.values() for event in own if event.after}
+    members = len(named | events.keys())
+    needed = 2 if members <= 3 else members
+    spans = [span for own in events.values() for span in union(_isolations(own))]
+    found, isolated, previous = [], 0, 0.0
+    for at, change in sorted([*((start, 1) for start, _ in spans), *((end, -1) for _, end in spans)]):
+        if isolated >= needed:
+            found.append((previous, at))
+        isolated, previous = isolated + change, at
+    return union(found)
+
+
+def _isolations(events: Sequence[Event]) -> Iterator[Span]:
+    """An isolation is proven up to the last event of the same process."""
+    since = None
+    for event in events:
+        if since is not None and event.kind is not EntryKind.STARTED:
+            yield since, event.at - _STILL_ISOLATED
+        if event.kind is EntryKind.ISOLATED:
+            since = event.at
+        elif event.kind in {EntryKind.REJOINED, EntryKind.STARTED}:
+            since = None

@@ -1,0 +1,40 @@
+"""Durations and local times, as people read them."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime
+
+UNKNOWN = "-"
+
+
+def duration(seconds: float | None) -> str:
+    """Format a duration, for example ``0.31s``, ``12s``, ``3m20s`` or ``5h02m``."""
+    if seconds is None:
+        return UNKNOWN
+    if seconds < 10:
+        return f"{seconds:.2f}s"
+    whole = round(seconds)
+    if whole < 60:
+        return f"{whole}s"
+    if whole < 3600:
+        return f"{whole // 60}m{whole % 60:02d}s"
+    return f"{whole // 3600}h{whole % 3600 // 60:02d}m"
+
+
+def local_time(at: float) -> str:
+    """Format a Unix time as local time with UTC offset, or as a number if it is out of range."""
+    when = _local(at)
+    return f"{at:g}" if when is None else when.isoformat(" ", "seconds")
+
+
+def short_time(at: float) -> str:
+    """Format a Unix time as local time without year and UTC offset."""
+    when = _local(at)
+    return f"{at:g}" if when is None else f"{when:%m-%d %H:%M:%S}"
+
+
+def _local(at: float) -> datetime | None:
+    try:
+        return datetime.fromtimestamp(at, UTC).astimezone()
+    except (ValueError, OverflowError, OSError):
+        return None
