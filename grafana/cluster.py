@@ -122,7 +122,7 @@ def _commits() -> Built:
             "Log entries that the cluster committed per second in the last minute.",
             "No node reports its commits.",
         ),
-        Size(12, 6),
+        Size(8, 8),
         (commits, "commits per second"),
         unit="none",
     )

@@ -35,7 +35,7 @@ def overview() -> Built:
         Size(24, tables.HEIGHT),
         Column(member(promql.MEMBERS), ""),
         Column(role, "Role", texts=roles, width=85),
-        Column(promql.STATE, "State", mappings=states.cluster_states(), width=215),
+        Column(promql.STATE, "State", mappings=states.cluster_states(), width=155),
         Column(promql.LOG_LAG, "Lag", width=70),
         Column(f"1000 * {ends}", "Maintenance until", unit=tables.DATE, width=155),
         Column(_problem(), ""),
@@ -109,13 +109,14 @@ def states_over_time() -> Built:
         Words(
             "State of each member",
             "The worst state that an informed sidecar detects: one that has a verdict, and whose node is not "
-            "isolated. If all are alone, it is their view, so a member may be cut off. If none answers: "
+            "isolated. If all are alone, further rows show their view. If none answers: "
             "'no data' for one hour.",
             _NO_SIDECAR,
         ),
-        Size(12, 6),
+        Size(16, 8),
         # A rebuilt server has a new id, and continues the row of its name.
         (f"max by (cluster, member) ({member(promql.STATE_OR_NO_DATA)})", "{{member}}"),
+        (f"max by (cluster, member) ({member(promql.STATE_FOR_SURVIVORS)})", "{{member}}, survivor's view"),
         mappings=states.cluster_states(),
     )
 

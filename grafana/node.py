@@ -220,7 +220,7 @@ def _fsm_queue() -> Built:
             "FSM queue",
             "Committed entries that the node's FSM has not applied yet.",
             "No node reports it. With ACLs, the sidecar needs a token. On Vault and OpenBao, it comes "
-            "from sys/metrics, which needs telemetry.prometheus_retention_time, and no statsd_address.",
+            "from sys/metrics, which needs telemetry.prometheus_retention_time.",
         ),
         Size(8, 8),
         (each_node(of("raft_node_fsm_pending")), _BY_NODE),

@@ -182,10 +182,12 @@ MEMBERS: Final = f"group by (cluster, peer) ({_INFO} or on (cluster) {_seen(_INF
 STATE_BY_SIDECAR: Final = _numbered("raft_peer_judged_state", "state", STATE_NUMBERS)
 """The state of each member that each sidecar detects."""
 _REACHED: Final = f"max by (cluster, peer) ({of('raft_peer_judged_state', where('state', 'online'))})"
-_OF_SURVIVORS: Final = f"{LOST_BY_SURVIVORS} - {_REACHED} and on (cluster) {_ALL_ALONE}"
-STATE: Final = f"(max by (cluster, peer) {informed(STATE_BY_SIDECAR)} or {_OF_SURVIVORS})"
+STATE_FOR_SURVIVORS: Final = f"({LOST_BY_SURVIVORS} - {_REACHED} and on (cluster) {_ALL_ALONE})"
+STATE: Final = f"(max by (cluster, peer) {informed(STATE_BY_SIDECAR)} or {STATE_FOR_SURVIVORS})"
 """The worst state of each member that an informed sidecar detects, or else what those that are alone see."""
-STATE_OR_NO_DATA: Final = f"max by (cluster, peer) ({STATE} or {NO_DATA} + 0 * {_seen(_INFO)})"
+STATE_OR_NO_DATA: Final = (
+    f"max by (cluster, peer) ({informed(STATE_BY_SIDECAR)} or {NO_DATA} + 0 * {_seen(_INFO)})"
+)
 REPORTED_ROLE: Final = _numbered("raft_node_role", "role", ROLE_NUMBERS)
 _ROLE_OR_NO_DATA: Final = f"({REPORTED_ROLE} or {SIDECAR} {NO_DATA} + 0 * {TARGETS})"
 ROLE: Final = f"max by (cluster, reporter) ({reporter(_ROLE_OR_NO_DATA)})"

@@ -81,7 +81,7 @@ def states() -> list[ValueMapping]:
 
 def cluster_states() -> list[ValueMapping]:
     """Show the number of a member state, or the view of sidecars that are alone, as text."""
-    online, lost = "online (survivor's view)", "unreachable (survivor's view)"
+    online, lost = "up (survivor's view)", "lost (survivor's view)"
     numbers = {online: LOST_BY_SURVIVORS - 1, lost: LOST_BY_SURVIVORS}
     return [*states(), *_by_number(numbers, {online: palette.DOUBTFUL, lost: palette.OUTAGE})]
 

@@ -290,6 +290,7 @@ class Sidecar:
         self._events.record_states(transitions, now)
         self._events.record_leader(self.state, now)
         self._events.record_seals(self.state, now)
+        self._events.record_addresses(self.state, now)
         if transitions or self.health.is_due(self.state, now):
             self._check_health(now)
         if self.state.isolated is not isolated:

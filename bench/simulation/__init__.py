@@ -2,10 +2,10 @@
 
 The runs have three or five voters, writes, maintenances with clocks that differ, sidecars without reports,
 and firewalls. A fifth of them have an incident of about two minutes, in which sidecars die, pause and
-restart, and hosts reboot. Some others have unannounced restarts, with a restart time of 45 s, outages in
-bursts, or slow links. The sidecars run the product's code until their last alert has ended. ``lab.delivery``
-models the way to the receiver: scrapes every 5, 15 and 60 s, a ``group_wait`` of 1 and 30 s, with and without
-direct alerts.
+restart, and hosts reboot. Others have unannounced restarts, outages in bursts, slow links, or a lasting fault
+that loses a witness. Most have a restart time of 45 s. The sidecars run the product's code until their last
+alert has ended. ``lab.delivery`` models the way to the receiver: scrapes every 5, 15 and 60 s, a
+``group_wait`` of 1 and 30 s, with and without direct alerts.
 
 Each sidecar is asked twice per second. Its answer may be about the last 5 s, because it needs that long to
 notice a change. The rules:
@@ -15,7 +15,8 @@ notice a change. The rules:
 * If writes fail for 30 s, or the next failure would stop them for a minute without a maintenance, a page
   follows within 30 s. It fires without a gap until that is over, and no sidecar reports ``ok``. If a voter
   restarts in that minute and its main loop stays silent, the time to catch up replaces the minute.
-  The restart time is added to both.
+  The restart time is added to both. It begins again only after an outage that has paged.
+* No resolved message claims a repair while its fault lasts, and a reboot ends no ticket about a disk.
 * Each notification needs a person, as in the examination: none in routine work, none about a healthy member,
   no second one unless the effect got worse, and none after the repair. Each ends within 90 s of the repair.
 * What the pager last heard is true. Once a page is due, the person believes nothing better. A first page

@@ -65,6 +65,6 @@ def _lost_witness(rng: random.Random) -> Iterator[Fault]:
 def _short_outages(rng: random.Random) -> Iterator[Fault]:
     """Yield a dead host. The link between the other two keeps failing for less than a scrape interval."""
     dead, *others = rng.sample(NODES[:3], 3)
-    yield Fault(FaultKind.POWER_OFF, (dead,), _LASTING)
-    for start in range(rng.randrange(25, 35), 180, rng.randrange(35, 45)):
-        yield Fault(FaultKind.CUT_LINK, tuple(others), (start, round(start + rng.uniform(11, 15), 2)))
+    yield Fault(FaultKind.POWER_OFF, (dead,), (_LASTING[0], 250.0))
+    for start in range(rng.randrange(25, 35), 230, rng.choice((30, 30, 40))):
+        yield Fault(FaultKind.CUT_LINK, tuple(others), (start, round(start + rng.uniform(12, 15), 2)))

@@ -56,6 +56,8 @@ class OpenBaoServer(Server, OpenBaoNode):
         self._former_ids: set[str] = set()
         if self.variant.getting_started:
             del self.storage["node_id"]
+        if self.variant.wal:
+            self.storage["raft_wal"] = "true"
 
     @property
     def raft_id(self) -> str:

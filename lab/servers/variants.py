@@ -26,6 +26,7 @@ class Variant(Struct, frozen=True):
     * ``oldest``: the servers have the oldest version that ``make build/oldest`` installs.
     * ``non_voters``: so many further servers never vote.
     * ``cleanup``: the autopilot removes dead servers. None keeps the default of the system.
+    * ``wal``: Vault keeps its log in raft-wal, as a current Consul does.
     """
 
     tls: bool = True
@@ -42,6 +43,7 @@ class Variant(Struct, frozen=True):
     oldest: bool = False
     non_voters: int = 0
     cleanup: bool | None = None
+    wal: bool = False
 
     @property
     def keeps_dead_servers(self):

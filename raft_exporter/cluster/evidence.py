@@ -78,6 +78,8 @@ class Sign(StrEnum):
     NEEDS_SNAPSHOT = "needs_snapshot"
     REQUESTS_FAIL = "requests_fail"
     """It follows a leader, but the requests of its clients do not get there."""
+    DISK_WAS_FULL = "disk_was_full"
+    """Its disk has space again, but it has neither stored an entry nor restarted since then."""
 
 
 class ObservationKind(StrEnum):

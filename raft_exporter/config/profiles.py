@@ -26,5 +26,10 @@ def profile_of(system: str | None, version: str = "", *, auto_unseal: bool | Non
     return msgspec.convert(words, Profile)
 
 
+def server_commands() -> list[str]:
+    """Return how the command line of each known server begins."""
+    return [words["command"] for words in _FILE.values() if "command" in words]
+
+
 def _numbers(version: str) -> tuple[int, ...]:
     return tuple(map(int, re.findall(r"\d+", version)[:3]))

@@ -13,6 +13,7 @@ vault: &vault
   start: Start {member}, and unseal {it} if necessary. If that fails, run raft-exporter doctor there to see the log.
   start_if_down: Start and unseal {it} if necessary.
   boot: start it and unseal its server
+  with_keys: ", with the unseal keys ready"
   unseal: Unseal {member}, or restart {it} if the cluster uses auto-unseal.
   unseal_too: Unseal those that are sealed.
   after_start: Unseal each server that stays sealed.
@@ -36,6 +37,7 @@ vault: &vault
         start: Start {member}. If that fails, run raft-exporter doctor there to see the log, and check that the seal is reachable.
         start_if_down: Start {it} if necessary.
         boot: start it
+        with_keys: ""
         unseal: Check that {member} can reach the seal (KMS, HSM or transit server). Then restart {it} to trigger auto-unseal.
         unseal_too: Check that the seal is reachable, then restart those that are sealed.
         after_start: Auto-unseal needs the seal, so check that it is reachable.
@@ -65,6 +67,7 @@ consul:
     Then run raft-exporter doctor on a server whose requests fail, and check that consul members lists the leader there.
   gossip_port: the gossip port (8301 by default)
   join_gossip: run consul join {other_hosts}
+  old_data: If Consul refuses to start after a week offline, raise server_rejoin_age_max. Do not wipe its data.
   list_gossip: Run consul members on each server.
   peers_file: raft/peers.json in its data_dir
   id_file: the file node-id in its data_dir
@@ -82,7 +85,8 @@ nomad:
     Then run raft-exporter doctor on the leader, and on a server whose requests fail. A host may have reached
     limits.rpc_max_conns_per_client.
   gossip_port: the gossip port (4648 by default)
-  join_gossip: run nomad server join {other_hosts}
+  join_gossip: run nomad server join {other_hosts} with a token that has agent:write
+  retry_join: server_join
   list_gossip: Run nomad server members on each server.
   peers_file: server/raft/peers.json in its data_dir (raft/peers.json in server.data_dir, if that is set)
   id_file: the file server/node-id in its data_dir (node-id in server.data_dir, if that is set)

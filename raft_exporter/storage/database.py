@@ -105,6 +105,12 @@ def load(path: Path, events: int) -> tuple[Stored, int]:
         return _load(connection, events)
 
 
+def read(path: Path, events: int) -> Stored:
+    """Return the same without a change to the file."""
+    with read_only(path) as connection:
+        return _load(connection, events)[0]
+
+
 def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
     (result,) = connection.execute("PRAGMA quick_check(1)").fetchone()
     if result != "ok":

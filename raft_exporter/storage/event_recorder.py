@@ -46,6 +46,7 @@ class EventRecorder:
         self._leader: str | None = None
         self._leaderless_since: float | None = None
         self._sealed: set[str] = set()
+        self._addresses: dict[str, str] = {}
 
     def record(self, kind: EntryKind) -> None:
         """Record an event of this node: it started, is isolated, or is no longer isolated."""
@@ -75,6 +76,13 @@ class EventRecorder:
         new = sorted(peer for peer in offline - self._sealed if state.is_sealed(peer, now))
         self._sealed = offline & {*self._sealed, *new}
         self._record([self._of_member(state, state.members[peer], now, sealed=True) for peer in new])
+
+    def record_addresses(self, state: ClusterState, now: float) -> None:
+        """Record each member whose address has changed."""
+        before = self._addresses
+        self._addresses = {peer: member.server.address for peer, member in state.members.items()}
+        moved = ((peer, new) for peer, new in self._addresses.items() if before.get(peer, new) != new)
+        self._record([self._of_member(state, state.members[peer], now, address=new) for peer, new in moved])
 
     def raised(self, problems: Iterable[Problem]) -> None:
         """Record that problems of the verdict began."""
@@ -159,6 +167,8 @@ class EventRecorder:
 def _message(entry: Entry) -> str:
     if entry.leads:
         return "new leader"
+    if entry.address:
+        return "member has a new address"
     return "member is sealed" if entry.sealed else _MESSAGES[entry.kind]
 
 

@@ -83,6 +83,8 @@ class Entry(Struct, frozen=True, omit_defaults=True):
     """How many seconds before its end a cleared check began to alert. Null if it did not."""
     sealed: bool = False
     """The member's server has begun to report that it is sealed. The kind is ``state``."""
+    address: str | None = None
+    """The member's new address in the Raft configuration. The kind is ``state``."""
 
 
 class EventLog:

@@ -146,3 +146,5 @@ class Checkup(Struct, frozen=True, omit_defaults=True):
     troubled: TroubledServer | None = None
     network: str = ""
     """One sentence if members answer far more slowly than usual."""
+    server: TroubledServer | None = None
+    """The same as ``troubled``, even while the server works."""

@@ -128,6 +128,7 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
         ),
         around.server if _needs_log(state, around, now) else None,
         network_warning(state, now),
+        around.server,
     )
 
 
@@ -401,7 +402,7 @@ def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds
         hint = class_of(around.kind).raft_port_hint
         return Check(name, False, "answers with another protocol", hint)
     if known.refusals and not known.unanswered:  # a later timeout keeps the refusals
-        cause = "stopped or sealed" if profile_of(around.kind).has_seal else "stopped"
+        cause = "starting, stopped or sealed" if profile_of(around.kind).has_seal else "starting or stopped"
         return Check(name, False, "refuses connections", f"the server is {cause}, or a firewall rejects it")
     if probe_unanswered(known, thresholds):
         return Check(

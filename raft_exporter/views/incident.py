@@ -74,7 +74,7 @@ def report(
     )
     start = max(since, min([recorded_since, *(own[0].at for own in events.values() if own)]))
     found = _with_proof(impact([*earlier, *writes], start, until, measured), without_majority(events))
-    pauses = union([*found.blocked, *found.unknown]) if writes else []
+    pauses = [span for span in union([*found.blocked, *found.unknown]) if span[0] > start]
     recent = [_dated(period, pauses) for own in periods.values() for period in own if period.span[1] >= since]
     problems = merged(recent)
     if all_events:
@@ -132,16 +132,12 @@ def _dated(period: Period, pauses: Sequence[Span]) -> Period:
 def _impact(found: Impact, *, has_history: bool) -> str:
     blocked_for, unknown_for = (sum(end - start for start, end in spans) for spans in found)
     unseen = f"{duration(unknown_for)} in which no sidecar saw a working leader"
+    proven = f"Writes were blocked for at least {duration(blocked_for)}"
     lines = []
     if blocked_for and unknown_for:
-        total = duration(blocked_for + unknown_for)
-        lines = [
-            f"Writes were blocked for at least {duration(blocked_for)}, and for up to {total} with the {unseen}."
-        ]
-    elif blocked_for:
-        lines = [f"Writes were blocked for at least {duration(blocked_for)}."]
-    elif unknown_for:
-        lines = [f"Writes may have been blocked for {unseen}."]
+        lines = [f"{proven}, and for up to {duration(blocked_for + unknown_for)} with the {unseen}."]
+    elif blocked_for or unknown_for:
+        lines = [f"{proven}." if blocked_for else f"Writes may have been blocked for {unseen}."]
     if has_history:
         when = "At all other times" if lines else "At all times"
         lines.append(
@@ -244,10 +240,12 @@ def _of_writes(found: Impact, since: float, until: float) -> Iterator[tuple[floa
 
 
 def _restarts(events: Mapping[str, Sequence[Event]], pauses: Sequence[Span]) -> Iterator[tuple[float, str]]:
-    """Yield the restarts of sidecars during a pause. They show when a host has returned."""
+    """Yield the restarts of sidecars in or just after a pause. They show when a host has returned."""
     for reporter, own in events.items():
         for event in own[1:]:
-            if event.kind is EntryKind.STARTED and _pause_at(pauses, event.at):
+            if event.kind is EntryKind.STARTED and (
+                _pause_at(pauses, event.at) or _pause_at(pauses, event.at - SAME)
+            ):
                 yield event.at, f"the sidecar on {reporter} started"
 
 
@@ -262,8 +260,14 @@ def _of_problems(
         if period.alerted is None:
             yield began, f"problem: {summary}"
         elif period.raised.check in _NO_MAJORITY and (pause := _pause_at(pauses, period.alerted)):
-            first = f"alert after {duration(period.alerted - min(began, pause[0]))}"
-            yield period.alerted, f"{'the alert continues' if pause in alerted_pauses else first}: {summary}"
+            began = min(began, pause[0])
+            if pause not in alerted_pauses:
+                yield (
+                    period.alerted,
+                    f"alert after {duration(period.alerted - began)}: {summary}",
+                )
+            elif period.raised.blocks_writes:
+                yield period.alerted, f"further alert: {summary}"
             alerted_pauses.add(pause)
         else:
             yield period.alerted, f"alert after {duration(period.alerted - began)}: {summary}"

@@ -204,7 +204,8 @@ PEER: Final = Metric(
     "raft_cluster_peer",
     _G,
     "1 for each member, or 0 if an override at any sidecar mutes it, or while it is within "
-    "cluster.restart_time. raft_override is the state of its override at this sidecar.",
+    "cluster.restart_time or has just returned. raft_override is the state of its override at this "
+    "sidecar.",
     ("raft_peer", "raft_member", "raft_override", "raft_url"),
 )
 LEADER_TERM: Final = Metric(

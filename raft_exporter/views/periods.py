@@ -69,6 +69,7 @@ def _joined(first: Period, second: Period) -> Period:
     last = max(first, second, key=lambda period: period.span[1])
     return replace(
         first,
+        raised=min(first.raised, second.raised, key=attrgetter("at")),
         span=(min(first.span[0], second.span[0]), last.span[1]),
         alerted=min((each.alerted for each in (first, second) if each.alerted is not None), default=None),
         is_solved=last.is_solved,

@@ -98,9 +98,13 @@ def _start_steps(plan: Plan, node: NodeView) -> list[str]:
         f"Start {_names(filter(is_stopped, plan.survivors))} with the old data. {_profile(node).after_start}"
     )
     return [
-        f"{start.strip()} The cluster then recovers by itself, and nothing is lost.",
+        f"{start.strip()} The cluster then recovers by itself, and nothing is lost.{_old_data(node)}",
         "Only if data is destroyed, run this command again, and name each member that has lost it.",
     ]
+
+
+def _old_data(node: NodeView) -> str:
+    return f" {_profile(node).old_data}".rstrip()
 
 
 def _first_checks(plan: Plan) -> list[str]:
@@ -128,7 +132,7 @@ def _steps(plan: Plan, node: NodeView) -> list[str]:
     )
     first = (
         f"Try to start {lost} with the old data.{unseal}{enough} The cluster then recovers by itself, and "
-        "nothing is lost. Continue only if that is impossible."
+        f"nothing is lost.{_old_data(node)} Continue only if that is impossible."
     )
     if len(plan.lost) > 1:
         first += " If one of them still has its data, run this command again, and name only the others."

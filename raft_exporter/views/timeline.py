@@ -41,7 +41,7 @@ def _facts(event: Event) -> tuple[object, ...]:
     return (
         event.kind,
         event.peer,
-        event.leads or event.after,
+        event.leads or event.address or event.after,
         event.sealed,
         event.check,
         override,
@@ -79,7 +79,7 @@ def changes(moments: Iterable[Moment]) -> Iterator[tuple[float, str]]:
             if peer != leader:
                 yield event.at, event.text
             leader = peer
-        elif event.override:
+        elif event.override or event.address:
             yield event.at, event.text
         elif event.kind is EntryKind.REJOINED:
             yield event.at, f"{listed([*moment.reported])} reaches a majority of the voters again"

@@ -61,7 +61,7 @@ def sentence(entry: Entry) -> str:
         return f"{outcome}{lasted}: {summary or 'a problem'}"
     if entry.summary is not None:
         return f"problem: {entry.summary}"
-    return _change(entry, name)
+    return f"{name} has the new address {entry.address}" if entry.address else _change(entry, name)
 
 
 def _change(entry: Entry, name: str | None) -> str:

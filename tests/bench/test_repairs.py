@@ -49,7 +49,7 @@ CASES = {
     "the host with the ticket reboots": [LOW_DISK, Fault(FaultKind.POWER_OFF, ("n3",), (110, 138))],
     "short outages beside a dead voter": [
         DEAD,
-        *(Fault(FaultKind.CUT_LINK, ("n1", "n2"), (start, start + 12)) for start in range(30, 190, 30)),
+        *(Fault(FaultKind.CUT_LINK, ("n1", "n2"), (start, start + 13)) for start in range(25, 190, 30)),
     ],
 }
 
@@ -58,4 +58,4 @@ CASES = {
 @pytest.mark.parametrize("case", CASES)
 def test_a_second_fault_neither_ends_nor_delays_a_notification(case):
     faults = [THREE, RESTART_TIME, *CASES[case]]
-    assert check(*run(1, faults, end_of(faults))) == []
+    assert check(*run(3, faults, end_of(faults))) == []

@@ -12,9 +12,18 @@ from tests.web.fake_sidecar import offline_check
 PAGE = (Path(__file__).parents[2] / "docs" / "systems.md").read_text()
 
 
-def doctor(requests_mock, *checks):
+OFFLINE = HealthView("warning", (offline_check("n3"),), effect="needs_attention")
+
+
+@pytest.fixture(autouse=True)
+def _without_history(requests_mock):
+    for path in ("cluster", "events"):
+        requests_mock.get(f"{API}/{path}", status_code=404)
+
+
+def doctor(requests_mock, *checks, health=OFFLINE):
     answer(requests_mock, "checkup", {"checks": checks})
-    answer(requests_mock, "health", HealthView("warning", (offline_check("n3"),)))
+    answer(requests_mock, "health", health)
     return run("doctor", COLUMNS="80")
 
 
@@ -22,7 +31,7 @@ def check(name, ok, text="text", hint=""):
     return {"name": name, "ok": ok, "text": text, "hint": hint}
 
 
-def test_what_to_fix_comes_first_then_what_to_add_then_the_rest_and_the_problems(requests_mock):
+def test_the_problem_comes_first_then_what_to_fix_then_what_to_add_then_the_rest(requests_mock):
     result = doctor(
         requests_mock,
         check("node", True),
@@ -30,13 +39,18 @@ def test_what_to_fix_comes_first_then_what_to_add_then_the_rest_and_the_problems
         check("API", False, hint="add a token"),
     )
     assert result.exit_code == 1
-    parts = ["FAIL  API", "add a token", "store", "--store PATH", "ok  node", "n3 is offline"]
+    parts = ["n3 is offline", "FAIL  API", "add a token", "store", "--store PATH", "ok  node"]
     assert sorted(parts, key=result.stdout.index) == parts
-    assert result.stdout.splitlines()[1].startswith("FAIL")
+    assert result.stdout.splitlines()[0] == "! Needs attention"
 
 
 def test_the_first_line_says_that_no_check_fails(requests_mock):
-    result = doctor(requests_mock, check("node", True), check("store", None, hint="--store PATH"))
+    result = doctor(
+        requests_mock,
+        check("node", True),
+        check("store", None, hint="--store PATH"),
+        health=HealthView("ok", ()),
+    )
     assert result.exit_code == 0
     assert "No check fails" in result.stdout.splitlines()[0]
 
@@ -65,7 +79,7 @@ def test_the_checks_are_shown_also_if_the_request_for_the_problems_fails(request
     answer(requests_mock, "checkup", {"checks": [{"name": "node", "ok": True, "text": "n1"}]})
     requests_mock.get(f"{API}/health", status_code=404)
     lines = printed("doctor").splitlines()
-    assert lines[-3:] == ["ok  node  n1", "", f"unknown: {NO_SIDECAR} (Not Found). Check --url"]
+    assert [lines[-1], lines[0]] == ["ok  node  n1", f"unknown: {NO_SIDECAR} (Not Found). Check --url"]
 
 
 @pytest.mark.parametrize("adapter", SYSTEMS.values(), ids=list(SYSTEMS))

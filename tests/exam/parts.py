@@ -53,7 +53,7 @@ def _short(system, *steps, **shape):
 PAGE = [_short("vault", "majority-killed")]
 NIGHTLY = [
     *(_short(system, "rolling-restart", "leader-disk-hangs") for system in _PACKAGED),
-    _short("vault", "follower-killed"),
+    _short("vault", "follower-killed", wal=True),
     _short("openbao", "standbys-cannot-forward", "majority-killed"),
     _short("nomad", "refresh-beside-dead-voter", voters=5),
     _short("vault", "new-pod"),

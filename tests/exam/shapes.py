@@ -23,6 +23,7 @@ class Shape(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     voters: int = 3
     non_voters: int = 0
     cleanup: bool = False
+    wal: bool = False
     scrape_interval: int = GUIDE.scrape_interval
 
     def __str__(self):
@@ -53,6 +54,7 @@ def allowing(system, variant, names, **given):
         "voters": _VOTERS,
         "non_voters": (0, 1) if kind.has_non_voters else (0,),
         "cleanup": (False, True) if kind.cleanup_settings else (False,),
+        "wal": (False, True) if system == "vault" else (False,),
     }
     shapes = (Shape(*values) for values in product(*choices.values()))
     fitting = (

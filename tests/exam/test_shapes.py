@@ -19,8 +19,10 @@ def test_the_seeds_draw_each_value_of_each_part():
         "voters": {3, 4, 5, 6},
         "non_voters": {0, 1},
         "cleanup": {False, True},
+        "wal": {False},
         "scrape_interval": {5, 15, 60},
     }
+    assert {each.wal for each in shapes("vault")} == {False, True}
 
 
 def test_a_shape_fits_its_system_and_its_steps():

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 import pytest
 
-from grafana.states import ALL_ONLINE, ISOLATED, NO_DATA, STATE_NUMBERS, UNKNOWN_WRITES
+from grafana.states import ALL_ONLINE, ISOLATED, LOST_BY_SURVIVORS, NO_DATA, STATE_NUMBERS, UNKNOWN_WRITES
 from lab.programs import find
 from raft_exporter.health.checks import BY_NAME
 from tests.grafana.queries import load, queries
@@ -323,7 +323,7 @@ def test_a_sidecar_that_is_down_has_the_name_of_its_member(ask, dashboard, peer,
         of_node(node, "raft_cluster_peer", 'raft_peer="n3", raft_member="web-n3"') for node in ("n1", "n2")
     ]
     rows = ask.problems(Cluster("orders", more=(down, *names)), dashboard=dashboard)
-    assert [row["problem"] for row in rows] == [f"RaftExporterDown {shown}"]
+    assert [row["problem"] for row in rows] == [f"Prometheus cannot scrape the sidecar on {shown}."]
 
 
 @pytest.mark.parametrize(
@@ -447,6 +447,18 @@ def test_quorum_is_not_lost_while_any_sidecar_is_not_isolated(ask, instance, sev
     cluster = Cluster("orders", isolated=MEMBERS[1:])
     problems = ask.problems(cluster, dashboard="raft-fleet", instance=instance)
     assert [each["severity"] for each in problems] == [severity]
+
+
+def test_the_survivors_view_appears_only_if_all_sidecars_are_alone(ask):
+    where = {"dashboard": "raft-cluster", "panel": "State of each member", "ref": "B"}
+    views = {node: {"n3": "unknown"} for node in MEMBERS}
+    up, lost = LOST_BY_SURVIVORS - 1, LOST_BY_SURVIVORS
+    assert by("member", ask(Cluster("orders", views, isolated=MEMBERS), **where)) == {
+        "n1": up,
+        "n2": up,
+        "n3": lost,
+    }
+    assert ask(Cluster("orders", CUT_OFF, isolated=("n1",)), **where) == []
 
 
 def test_the_view_of_an_isolated_node_is_only_in_the_matrix(ask):

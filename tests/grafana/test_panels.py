@@ -149,5 +149,6 @@ def test_timelines_have_no_gaps():
     ]
     assert timelines
     for panel in timelines:
-        for target in panel["targets"]:
+        # The survivor's rows add to those of the members, which have "no data" at these times.
+        for target in (each for each in panel["targets"] if "survivor" not in each["legendFormat"]):
             assert re.search(r" -1 \+ 0 \* |or vector", target["expr"])

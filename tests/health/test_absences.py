@@ -242,3 +242,52 @@ def test_a_voter_that_seems_hung_just_after_another_one_returned_may_be_shutting
     sidecars.frozen = set()
     setattr(sidecars, then, {"n2"})
     assert ("quorum_at_risk" in sent(sidecars, 12)) is pages
+
+
+def test_a_hung_voter_gets_no_restart_time_by_its_removal():
+    sidecars = waiting(300.0)
+    sidecars.frozen = {"n3"}
+    members(sidecars.run(8), N1, N2)
+    assert "quorum_at_risk" in sent(sidecars, 12)
+
+
+def test_the_sidecar_of_a_host_that_returns_late_gets_its_own_minute():
+    sidecars = waiting(10.0)
+    sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
+    absences = sidecars.run(20)["n1"].health.absences
+    assert not absences.returned
+    sidecars.dead = set()
+    sidecars.run(10)
+    assert absences.returned == {"n3"}
+    sidecars.run(20)
+    assert not absences.returned
+
+
+@pytest.mark.slow
+def test_filling_a_seat_beside_a_dead_voter_does_not_page():
+    sidecars = waiting(40.0, size=5)
+    sidecars.dead = {"n2"}
+    sidecars.run(45).stopped = {"n3"}
+    others = [server for server in FIVE if server is not N3]
+    members(sidecars, *others)
+    found = sent(sidecars, 20)
+    new = replace(N3, id="n6", address="10.0.0.6:7000")
+    for suffrage in (Suffrage.NONVOTER, Suffrage.VOTER):
+        configuration = Configuration((*others, replace(new, suffrage=suffrage)))
+        sidecars.evidence = {
+            node: [configuration, probe("n6", last_log_index=10)] for node in sidecars.stories
+        }
+        found |= sent(sidecars, 6)
+    assert found == {"peer_offline n2"}
+
+
+@pytest.mark.slow
+def test_leader_churn_names_the_servers_that_have_stopped():
+    sidecars = waiting()
+    for successor in ("n2", "n1") * 2:
+        sidecars.dead, sidecars.leader = {sidecars.leader}, successor
+        sidecars.run(4).dead = set()
+        sidecars.run(8)
+    ticket = sidecars["n3"].health.published.series["leader_unstable", ""].problem
+    assert ticket.title == "The leader keeps changing, and servers keep stopping."
+    assert all(words in ticket.step for words in ("doctor on n1", "n2", "Planned restarts"))

@@ -57,6 +57,9 @@ PROBLEMS = [step for step in STEPS if step[0] == "raft-exporter health"]
 SETUP = [step for step in STEPS if step[0].startswith("raft-exporter setup ")]
 """``tests/systems/test_getting_started.py`` runs the same commands from the guide."""
 
+LOGS = [step for step in STEPS if "doctor --log-file" in step[0]]
+"""``tests/cli/test_diagnosis.py`` gives it files and a pipe."""
+
 UNUSED = ("127.0.0.1:8500", "127.0.0.1:8125", "127.0.0.1:8126")
 """Addresses in the examples that no process uses in the tests."""
 
@@ -80,7 +83,7 @@ def commands(found):
 def test_every_code_block_is_tested():
     assert TEXT.count("```") == 2 * len(BLOCKS)
     assert {language for language, _ in BLOCKS} == {"console", "yaml"}
-    tested = [*INSTALL, *MAKE, *SETUP, *RUN, *CLIENT_STEPS, *PROBLEMS]
+    tested = [*INSTALL, *MAKE, *SETUP, *RUN, *CLIENT_STEPS, *PROBLEMS, *LOGS]
     assert sorted(commands(tested)) == sorted(commands(STEPS))
     assert list(CONFIGS) == ["raft-exporter.yml"]
 

@@ -123,7 +123,7 @@ def test_a_message_has_the_texts_and_links_of_each_alert(receiver, handler, link
         assert (body.count("n2 is offline"), body.count("n3 is offline")) == (0, 1)
         ended = [each | {"endsAt": "2020-01-01T00:01:00Z"} for each in (first, offline("n3"))]
         body = sent(ended, "[resolved] a/vault: RaftPeerOffline")
-        assert "n2 has ended. That does not confirm a repair" in body
+        assert "n2 has ended. raft-exporter health shows the present state" in body
         assert "is offline" not in body
         body = sent([offline("<!channel>")], "[warning] a/vault: !channel is offline.")
         assert "Start &lt;!channel&gt;." in body

@@ -599,3 +599,18 @@ def test_kill_9_at_any_moment_loses_no_override_and_no_event(path):
         assert stored.memory_at >= last - 1
     assert moved(path) == []
     assert rows(path, "PRAGMA integrity_check") == [("ok",)]
+
+
+async def test_the_end_of_the_writes_is_stored_without_an_event(path, monkeypatch):
+    monkeypatch.setattr(store_module, "_EXTEND_SECONDS", 0.01)
+    periods = [WritePeriod(0, 5, work=False), WritePeriod(6, 10, work=True)]
+    store = Store(
+        StoreConfig(path=str(path)), lambda: Stored(writes=tuple(periods)), lambda _: None, lambda: WALL
+    )
+    await store.open()
+    periods[-1] = WritePeriod(6, 20, work=True)
+    await until(lambda: [*stored_in(path).writes] == periods)
+    periods.append(WritePeriod(30, 31, work=True))
+    await until(lambda: [*stored_in(path).writes] == periods)
+    await store.close()
+    assert store.errors == 0

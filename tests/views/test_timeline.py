@@ -110,4 +110,4 @@ def test_the_alert_of_a_sealed_server_begins_after_the_restart_time():
 def test_a_long_time_without_evidence_about_the_writes_has_a_row():
     writes = [WritePeriod(start, end, work=True) for start, end in ((0, 100), (108, 200), (240, 300))]
     timeline = report({"n1": []}, [], 0, 300, writes).partition("## Timeline")[2]
-    assert (timeline.count("unknown"), "for 40s, it is unknown" in timeline) == (1, True)
+    assert (timeline.count("may be blocked"), timeline.count("a working leader again")) == (1, 1)

@@ -43,6 +43,14 @@ def local_servers(proc: Path = Path("/proc")) -> list[LocalServer]:
     return servers
 
 
+def listens(process: Path) -> bool | None:
+    """Return whether the process with this folder listens on a TCP port. None if this user may not see it."""
+    try:
+        return not dict(_listeners(process)).keys().isdisjoint(dict(_open_files(process)))
+    except PermissionError:
+        return None
+
+
 def _server(
     process: Path, system: ServerSystem, listeners: Mapping[str, tuple[str, int]]
 ) -> LocalServer | None:

@@ -224,7 +224,9 @@ class _Consul(_Agent):
 
     def _policies(self, api: ServerConnection) -> list[str]:
         token = _own_token(api)
-        identities = [kind for kind in ("ServiceIdentities", "NodeIdentities") if token.get(kind)]
+        identities = [
+            kind for kind in ("ServiceIdentities", "NodeIdentities", "TemplatedPolicies") if token.get(kind)
+        ]
         return [*_names(token.get("Policies")), *_names(token.get("Roles")), *identities]
 
     def existing_policy(self, api: ServerConnection) -> str | None:

@@ -15,11 +15,12 @@ from raft_exporter.cluster.states import Reason
 from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.alerts.status import ALONE, JUST_WOKEN, REMOVED
 from raft_exporter.health.checks import BY_NAME
-from raft_exporter.health.checks.causes import EXPIRED
+from raft_exporter.health.checks.causes import DISK_WAS_FULL, EXPIRED
 from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.needs import LEADERS_REPORT, LOGS
 from raft_exporter.health.checks.node import SEAL_FAILING
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME, TRAILING_LOGS
+from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.verdict import Verdict
@@ -80,7 +81,7 @@ class _Restart:
             id=peer,
             name=state.name_of(peer),
             safe=not reasons,
-            reasons=reasons,
+            reasons=reasons and (*reasons, *self._after_full_disk()),
             leader=peer == self.verdict.leader,
             away_seconds=kept / growth if growth else None,
             urgent=self._worded(first).step if first and first.peer == peer else "",
@@ -133,6 +134,16 @@ class _Restart:
             yield f"{self.state.name_of(self.peer)} {snapshot}"
         elif self.state.members[self.peer].is_voter and not self._is_unused():
             yield from self._cluster_needs_it()
+
+    def _after_full_disk(self) -> Iterator[str]:
+        """Add to a refusal that a restart may be the repair. That proves nothing about the quorum."""
+        if (self.peer, Sign.DISK_WAS_FULL) in self.health.signs(
+            self.state, self.now
+        ) and not self.verdict.writes:
+            about = TemplateContext.of(
+                self.state.members, self.state.name_of, self.health.sidecar, [self.peer]
+            )
+            yield about.text(f"But {DISK_WAS_FULL.summary} {DISK_WAS_FULL.step}")
 
     def _why_it_cannot_tell(self) -> Iterator[str]:
         state, verdict = self.state, self.verdict

@@ -64,7 +64,7 @@ class AlertSeries(NamedTuple):
     has_lasted: bool = False
     """Its problem has fired for ``GROUP_WAIT`` without a cover."""
     doubted_at: float = NEVER
-    """When it was last unknown whether writes work, as in the election after a hung leader."""
+    """When writes last failed or were unknown, as in the election after a hung leader."""
     resolution: str = ""
 
     @property
@@ -208,7 +208,7 @@ def _with_covers(series: AlertSeries, firing: Set[Key], now: float) -> AlertSeri
 
 def _with_doubt(series: AlertSeries, verdict: Verdict, now: float) -> AlertSeries:
     """The time is limited, because some set-ups can never prove that writes work."""
-    is_open = verdict.writes is None and now - series.at < OUTAGE_HELD
+    is_open = not verdict.writes and now - series.at < OUTAGE_HELD
     return series._replace(doubted_at=now) if is_open else series
 
 
@@ -282,9 +282,10 @@ def _ended(series: AlertSeries) -> AlertSeries:
 
 def _if_it_persists(problem: Problem) -> str:
     """The only page of an outage that comes and goes can have the text from one of its pauses."""
-    if not problem.check.is_about_writes or problem.phase is Phase.UNVERIFIED:
+    if not problem.check.is_about_writes:
         return ""
-    sentences, end, _ = f"If writes still fail: {problem.step} "[:LABEL_LENGTH].rpartition(". ")
+    condition = "" if problem.phase is Phase.UNVERIFIED else "If writes still fail: "  # that step has one
+    sentences, end, _ = f"{condition}{problem.step} "[:LABEL_LENGTH].rpartition(". ")
     return f"{sentences}{end}".strip()
 
 

@@ -73,8 +73,8 @@ class Resolutions:
         check = problem.check
         if not verdict.writes:  # any other alert may be about to get a cover, and is then resolved much later
             return if_no_writes(verdict) if check.is_about_writes and not verdict.alone else ""
-        if seen.trends.elections.has_unproven_leader:
-            return ""
+        if seen.trends.elections.has_unproven_leader:  # without a text, the alert of a suspicion would end
+            return "A new leader was just elected." if check.is_about_writes else ""
         if check.affects_writes or (check.doubts_writes and self._was_sealed):
             beginning = f"Writes work again{self._after()}."
         elif check.doubts_writes:

@@ -28,11 +28,15 @@ FIREWALL: Final = Cause(
     "Check the firewalls between the servers, and the listen address of {member}.",
     "{member} {is} running, but {its} Raft port refuses connections.",
 )
-SEALED: Final = Cause("sealed", "{unseal}", "{member} {is} sealed.")
+SEALED: Final = Cause(
+    "sealed",
+    "{unseal} Then run raft-exporter doctor there to see why {they} {is} sealed.",
+    "{member} {is} sealed.",
+)
 HOST_SILENT: Final = Cause(
     "host_silent",
     "Ping {member} from another server, and check power and network. If a host is off, {boot}. "
-    "If its address has changed, restore that.",
+    "Otherwise, run raft-exporter doctor there.",
     "{member} {is} unreachable.",
 )
 OLD_ADDRESS: Final = "Give {member} {its} old address back."
@@ -43,7 +47,9 @@ MOVED: Final = Cause(
     "{member} {is} running at a new address.",
 )
 FROZEN: Final = Cause(
-    "frozen", f"Check {{member}} {_HANG}. Then restart {{it}} {IF_SAFE}.", "{member} {is} hung."
+    "frozen",
+    f"Run raft-exporter doctor on {{member}}, and check {_HANG}. Then restart {{it}} {IF_SAFE}.",
+    "{member} {is} hung.",
 )
 MAY_LEAD: Final = Cause(
     "may_lead",
@@ -89,12 +95,21 @@ RETURNING: Final = Cause(
     is_recovery=True,
 )
 FULL_DISK: Final = Cause(
-    "full_disk", "Free up disk space on {member}. {start_if_down}", "{member} {has} a full disk."
+    "full_disk",
+    "Free up disk space on {member}. {start_if_down} If a server then stores nothing, restart it: one at a "
+    "time{with_keys}.",
+    "{member} {has} a full disk.",
+)
+DISK_WAS_FULL: Final = Cause(
+    Sign.DISK_WAS_FULL.value,
+    "Wait a minute. If that continues, restart {member}: one server at a time{with_keys}. Some log stores do "
+    "not recover by themselves.",
+    "{member} had a full disk, and {has} stored nothing since.",
 )
 NO_ENTRIES: Final = Cause(
     "no_entries",
     "On {member}, check for a full or hung disk (df, iostat -x 1), and for the loss of large packets "
-    "(ping -M do -s 1472 to the leader). If both look fine, read the server log.",
+    "(ping -M do -s 1472 to the leader). If both look fine, run raft-exporter doctor there.",
     "{member} {is} not receiving log entries.",
 )
 CRASHES: Final = Cause(
@@ -137,7 +152,7 @@ OFFLINE: Final = (
     *(MAY_LEAD, FIREWALL, REPLACED, *OBSERVED),
 )
 """The results of :func:`why_offline`."""
-LOST: Final = (*OFFLINE, *CATCHING_UP, FULL_DISK, NO_ENTRIES, CRASHES, NOT_FOLLOWING)
+LOST: Final = (*OFFLINE, *CATCHING_UP, FULL_DISK, DISK_WAS_FULL, NO_ENTRIES, CRASHES, NOT_FOLLOWING)
 """The results of :func:`why_lost`."""
 
 _BY_REASON: Final = {
@@ -258,6 +273,13 @@ def why_behind(seen: CheckInput, peer: str) -> Cause | None:
     return SNAPSHOT if member.detected.reason is Reason.INSTALLING_SNAPSHOT else BEHIND
 
 
+def of_disk(seen: CheckInput, peer: str) -> Cause | None:
+    """Return the cause if a member's disk is full, or it has stored nothing since it was."""
+    if peer in seen.faults.full_disk:
+        return FULL_DISK
+    return DISK_WAS_FULL if (peer, Sign.DISK_WAS_FULL) in seen.signs else None
+
+
 def why_lost(seen: CheckInput, peers: Collection[str]) -> dict[Cause | None, list[str]]:
     """Return these missing voters by their cause."""
     found: dict[Cause | None, list[str]] = {}
@@ -281,7 +303,7 @@ def _why_lost(seen: CheckInput, peer: str) -> Cause | None:
         return FULL_DISK if cause is REFUSED and peer in seen.faults.full_disk else cause
     if may_lead(seen, peer):
         return MAY_LEAD
-    if peer in seen.faults.full_disk:
-        return FULL_DISK
+    if cause := of_disk(seen, peer):
+        return cause
     is_online = member.detected.state is State.ONLINE
     return NO_ENTRIES if is_online and peer in seen.faults.without_entries else None

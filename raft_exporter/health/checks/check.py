@@ -24,9 +24,6 @@ from raft_exporter.health.voters.failure_tolerance import Quorum, quorum_of
 from raft_exporter.health.voters.standing import Absence, MemberFaults, Voter
 from raft_exporter.health.voters.voter_input import VoterInput
 
-_FULL: Final = 2**20
-"""Free bytes below which a disk is full."""
-
 _NO_FAULTS: Final = MemberFaults()
 
 SETTLES_IN: Final = 10.0
@@ -134,12 +131,6 @@ class CheckInput:
             or state.node.opinion.has_no_members
             or self.sidecar.node_failure == "not_initialized"
         )
-
-    @property
-    def disk_is_full(self) -> bool:
-        """The data directory of the node has no space for another entry."""
-        free = self.sidecar.free_disk
-        return free is not None and free < _FULL
 
     def is_refuted(self, peer: str) -> bool:
         """Return whether a voter takes part in the cluster, although it is offline or stalled here."""

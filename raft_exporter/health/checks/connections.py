@@ -60,8 +60,8 @@ NOT_FORWARDED: Final = Cause(
 )
 NOT_IN_GOSSIP: Final = Cause(
     "not_in_gossip",
-    "On {member}, {join_gossip}. If that fails, open {gossip_port} for TCP and UDP. Later, add retry_join to "
-    "all servers.",
+    "On {member}, {join_gossip}. If that fails, open {gossip_port} for TCP and UDP. Later, add {retry_join} "
+    "to all servers.",
     "The leader {member} is absent from the gossip of other servers.",
     urgent=False,
 )

@@ -45,7 +45,7 @@ _SEE_LOGS: Final = "Run raft-exporter doctor on each voter to see their logs."
 
 _NOT_ACTIVE: Final = Cause(
     "not_active",
-    "Search the server logs for post-unseal setup failed. The usual cause is an audit device that can't be "
+    f"{_SEE_LOGS} If post-unseal setup failed, the usual cause is an audit device that can't be "
     "opened: repair its file or socket on all servers.",
     "Raft elects leaders, but no server becomes active.",
 )
@@ -88,6 +88,8 @@ def _why_no_leader(seen: CheckInput) -> Finding:
     state, has_seal = seen.state, seen.sidecar.profile.has_seal
     # The last entries of the old leader can be committed after this node has lost it.
     commits = state.node.committed_at > state.node.leader_since + _SLOW_ANSWER
+    if freed := [peer for peer in seen.voters if (peer, Sign.DISK_WAS_FULL) in seen.signs]:
+        return Finding(cause=causes.DISK_WAS_FULL, members=freed)
     if has_seal and commits and state.reports.leader(state.thresholds, seen.now) is None:
         return Finding(cause=_NOT_ACTIVE)
     if finding := _with_sign(seen):
@@ -120,7 +122,14 @@ NO_LEADER: Final = HealthCheck(
     show_pending=True,
     needs=(LEADER,),
     restart=Restart.NO_OTHER,
-    causes=(_NOT_ACTIVE, NO_ELECTION_OR_AUDIT, *PREVENT_ELECTIONS, causes.CRASHES, SHORT_LIVED),
+    causes=(
+        _NOT_ACTIVE,
+        NO_ELECTION_OR_AUDIT,
+        *PREVENT_ELECTIONS,
+        causes.CRASHES,
+        SHORT_LIVED,
+        causes.DISK_WAS_FULL,
+    ),
     means_no_majority=True,
 )
 
@@ -144,7 +153,7 @@ LEADER_STALLED: Final = HealthCheck(
     summary="The leader {member} is stalled.",
     solved="The leader {member} was stalled.",
     step="Run kill -9 on the server process of {member}, so that the others elect a new leader. A normal "
-    "stop may hang. Keep it stopped until its disk works.",
+    "stop may hang. Then keep it stopped (systemctl stop) until its disk works.",
     condition=_leader_stalled,
     subject=Subject.MEMBER,
     effect=NO_WRITES,
@@ -329,17 +338,19 @@ LEADER_DEPOSED: Final = HealthCheck(
 
 ALL_SEALED: Final = Cause(
     "sealed",
-    "{unseal} Do the same for each other server that is sealed. " + causes.KEEP_DATA,
+    "{unseal} Do the same for each other server that is sealed. Then run raft-exporter doctor on {member} "
+    f"to see why. {causes.KEEP_DATA}",
     "{member} is sealed, and all other servers may be sealed too.",
 )
 _TOKEN_REFUSED: Final = Cause(
     "token_refused",
-    "Try a write. Then write a new token to node.api.token_file on all hosts, or fix node.api.login.",
+    "Try a write. Then renew node.api.token_file on all hosts (raft-exporter setup --replace token), or "
+    "fix node.api.login.",
     "The sidecar's token is rejected, so no sidecar can see a leader. Writes may be blocked.",
 )
 _CERTIFICATE_EXPIRED: Final = Cause(
     "sidecar_certificate_expired",
-    "Try a write. Then renew the file on all hosts. The sidecar picks it up by itself.",
+    "Try a write. Then renew that certificate on all hosts (raft-exporter setup --replace tls).",
     "The sidecar's certificate has expired, so no sidecar can see a leader. Writes may be blocked.",
 )
 _UNTRUSTED: Final = Cause(

@@ -120,7 +120,7 @@ PEER_OFFLINE: Final = HealthCheck(
 )
 _NOT_APPLYING: Final = Cause(
     "not_applying",
-    "Read the log on {member}. If it is restoring a snapshot, wait. Otherwise, check its disk, and restart "
+    f"{causes.SEE_LOG} If it is restoring a snapshot, wait. Otherwise, check its disk, and restart "
     f"it {IF_SAFE}.",
     "{member} stores log entries, but is not applying them.",
 )
@@ -152,7 +152,7 @@ PEER_STALLED: Final = HealthCheck(
     raise_after=after(10),
     summary="{member} is running, but its Raft is stalled.",
     solved="{member} was stalled.",
-    step="Read the log on {member}. If it is installing a snapshot, wait: a restart makes the transfer "
+    step=f"{causes.SEE_LOG} If it is installing a snapshot, wait: a restart makes the transfer "
     "start over. Otherwise, check for a hung disk with iostat -x 1.",
     condition=_peer_stalled,
     subject=Subject.MEMBER,
@@ -180,7 +180,7 @@ def _replication_stalled(seen: CheckInput) -> Iterator[Finding]:
         exceeded_at = seen.trends.log.exceeded_at(member.last_log_index, seen.now)
         since = max(exceeded_at, member.log_changed_at, member.returned_at)
         if member.log_at - since >= _WITHOUT_ENTRIES and has_answered(member, seen.now):
-            cause = causes.FULL_DISK if peer in seen.faults.full_disk else causes.why_behind(seen, peer)
+            cause = causes.of_disk(seen, peer) or causes.why_behind(seen, peer)
             yield Finding(
                 peer=peer, since=since, cause=cause, detail="Its log is not growing." if cause else ""
             )
@@ -206,7 +206,7 @@ REPLICATION_STALLED: Final = HealthCheck(
     subject=Subject.MEMBER,
     needs=(LOGS,),
     can_tell=_can_tell_replication,
-    causes=(causes.FULL_DISK, *causes.CATCHING_UP, *causes.OBSERVED, causes.MOVED),
+    causes=(causes.FULL_DISK, causes.DISK_WAS_FULL, *causes.CATCHING_UP, *causes.OBSERVED, causes.MOVED),
     warm_up=2 * _WITHOUT_ENTRIES,
     lowers_tolerance=True,
     caused_by_restart=True,
@@ -378,7 +378,8 @@ FOLLOWER_LAGGING: Final = HealthCheck(
     raise_after=seconds(15),
     summary="{member} is lagging behind the leader.",
     solved="{member} was lagging behind the leader.",
-    step="Check disk, CPU and network on {member}. If it is installing a snapshot, do not restart it.",
+    step=f"{causes.SEE_LOG} Check its disk, CPU and network. If it is installing a snapshot, do not "
+    "restart it.",
     condition=_follower_lagging,
     subject=Subject.MEMBER,
     one_sidecar=True,
@@ -411,7 +412,7 @@ TERM_TOO_HIGH: Final = HealthCheck(
     raise_after=after(30),
     summary="{member} keeps starting elections that it can't win.",
     solved="{member} kept starting elections.",
-    step="Check the network between {member} and the other voters.",
+    step=f"{causes.SEE_LOG} Check its network to the other voters.",
     condition=_term_too_high,
     subject=Subject.MEMBER,
     needs=(TERMS,),

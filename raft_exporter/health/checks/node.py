@@ -161,7 +161,7 @@ LOG_GROWING: Final = HealthCheck(
     raise_after=seconds(600),
     summary="{member} is not taking snapshots.",
     solved="{member} was not taking snapshots.",
-    step="On {member}, look for failed snapshots in the server log, and check the free disk space.",
+    step=f"{causes.SEE_LOG} Look for failed snapshots, and check the free disk space.",
     condition=_log_growing,
     subject=Subject.NODE,
     needs=(SNAPSHOTS,),
@@ -174,9 +174,8 @@ DISK_FULL: Final = HealthCheck(
     raise_after=seconds(5),
     summary="{member}'s disk is full.",
     solved="{member}'s disk was full.",
-    step="Free up disk space on {member}. {start_if_down} Then check in its log that it "
-    "stores entries again.",
-    condition=lambda seen: [Finding()] if seen.disk_is_full else [],
+    step=causes.FULL_DISK.step,
+    condition=lambda seen: [Finding()] if seen.sidecar.disk_is_full else [],
     subject=Subject.NODE,
     show_pending=True,
     needs=(DISK,),
@@ -207,7 +206,7 @@ SEAL_FAILING: Final = HealthCheck(
     raise_after=seconds(30),
     summary="{member} can't use its auto-unseal backend.",
     solved="{member} could not use its auto-unseal backend.",
-    step="Check the log on {member} for errors of the KMS, HSM or transit server. Do not restart any server "
+    step=f"{causes.SEE_LOG} Look for errors of the KMS, HSM or transit server. Do not restart any server "
     "until that is fixed: it would stay down.",
     condition=lambda seen: [Finding()] if seen.state.recent_opinion(seen.now).seal_fails else [],
     subject=Subject.NODE,
@@ -249,7 +248,10 @@ _BAD_CERTIFICATES: Final[dict[Sign | None, Cause]] = {
 }
 
 
-_RENEW: Final = "Renew the file on {member}, and on each host with a copy. The sidecar picks it up by itself."
+_RENEW: Final = (
+    "Renew the certificate on {member}, and on each host with a copy (raft-exporter setup --replace tls). "
+    "raft-exporter doctor names the file."
+)
 _OWN_CERTIFICATE: Final = Cause(
     "sidecar_certificate_expired", _RENEW, "The sidecar's certificate on {member} has expired."
 )
@@ -306,7 +308,8 @@ TOKEN_REFUSED: Final = HealthCheck(
     raise_after=seconds(60),
     summary="{member} rejects its sidecar's token.",
     solved="{member} rejected its sidecar's token.",
-    step="On {member}, write a new token to node.api.token_file, or fix node.api.login.",
+    step="On {member}, write a new token to node.api.token_file (raft-exporter setup --replace token), or "
+    "fix node.api.login.",
     condition=_token_refused,
     subject=Subject.NODE,
     ends_with_sidecar=True,
@@ -328,7 +331,7 @@ TOKEN_EXPIRING: Final = HealthCheck(
     raise_after=seconds(60),
     summary="The sidecar on {member} needs a new token.",
     solved="The sidecar's token on {member} was about to expire.",
-    step="Create a new token, and write it to node.api.token_file on {member}.",
+    step="On {member}, write a new token to node.api.token_file (raft-exporter setup --replace token).",
     condition=_token_expiring,
     subject=Subject.NODE,
     ends_with_sidecar=True,

@@ -8,6 +8,7 @@ from typing import Final
 from raft_exporter.cluster.evidence import Sign, Timer
 from raft_exporter.cluster.leadership import leadership, may_have_restarted
 from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.history.commit_times import CommitTimes
 from raft_exporter.health.history.disk_space import DiskHistory
 from raft_exporter.health.history.elections import Elections
@@ -66,6 +67,8 @@ class Trends:
         self._leader_changes, self._dropped, self._store_errors = Growth(), Growth(), Growth()
         self._commits = CommitTimes()
         self._disk = DiskHistory()
+        self.disk_full_at = NEVER
+        """When the disk was last full."""
         self.certificate_change: Sign | None = None
         """What is new about the certificate of the node since it last had a leader."""
         self._certificates = CertificateHistory()
@@ -91,6 +94,7 @@ class Trends:
         before = max((seconds for seconds in reported if seconds is not None), default=None)
         self.slow_commits = self._commits.problem(*state.node.timers.get(Timer.COMMIT, (0, 0.0)), now, before)
         self.disk = self._disk.problem(sidecar.free_disk, now)
+        self.disk_full_at = now if sidecar.disk_is_full else self.disk_full_at
         status = state.recent_status(now)
         pending, applied = (status.fsm_pending, status.applied_index or 0) if status else (None, 0)
         self.state_machine.update(pending, applied, now)

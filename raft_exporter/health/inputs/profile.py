@@ -31,6 +31,8 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     """How to get a sealed server back."""
     unseal_too: str = ""
     """What to do about sealed servers, if others are down."""
+    with_keys: str = ""
+    """What the operator needs before a restart."""
     after_start: str = ""
     """What a server needs after each start."""
     trailing_logs: str = "Raise TrailingLogs on the leader (raft.ReloadConfig)."
@@ -48,6 +50,9 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     gossip_port: str = "the gossip port"
     list_gossip: str = "List the gossip members on each server."
     join_gossip: str = "join the gossip of {other_hosts}"
+    retry_join: str = "retry_join"
+    old_data: str = ""
+    """What can keep a server from starting with data that it has not used for long."""
     peers_file: str = (
         "peers.json, and let your service pass it to raft.ReadConfigJSON and raft.RecoverCluster"
     )

@@ -15,6 +15,9 @@ from raft_exporter.health.inputs.profile import GO_SERVICE, Profile
 SEALED_FAILURES: Final = frozenset({"sealed", "not_initialized", "removed"})
 """The reasons for a failed request to a sealed server. A new or removed server is sealed, too."""
 
+FULL_BELOW: Final = 2**20
+"""Free bytes below which a disk is full."""
+
 CLOCK_DIFFERENCE: Final = 10.0
 """Seconds of difference from which the clocks of two hosts are out of sync."""
 
@@ -83,3 +86,8 @@ class SidecarStatus(Struct, frozen=True):
     def is_sealed(self) -> bool:
         """Whether the server answers that it is sealed."""
         return self.node_failure in SEALED_FAILURES
+
+    @property
+    def disk_is_full(self) -> bool:
+        """Whether the data directory of the node has no space for another entry."""
+        return self.free_disk is not None and self.free_disk < FULL_BELOW

@@ -25,7 +25,9 @@ _ANY_OTHER: Final = "any other voter"
 _ANY_SERVER: Final = Server("ID", "")
 _MOST_OTHERS: Final = 2
 """More other voters than these are not listed."""
-_COMMAND: Final = re.compile(r"raft-exporter (doctor|health|status|safe-to-restart|recovery-plan)")
+_COMMAND: Final = re.compile(
+    r"raft-exporter (doctor|health|status|safe-to-restart|recovery-plan|setup(?= --replace))"
+)
 
 
 class TemplateContext(Struct, frozen=True):

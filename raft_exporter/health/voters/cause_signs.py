@@ -35,6 +35,9 @@ def own_signs(known: VoterInput, sidecar: SidecarStatus, trends: Trends) -> Iter
         trends.certificate_change,
         Sign.NO_NEW_CONNECTIONS if _ignores_probes(known) and not _lacks_entries(known, trends) else None,
         Sign.REQUESTS_FAIL if known.requests_fail else None,
+        Sign.DISK_WAS_FULL
+        if not sidecar.disk_is_full and _is_idle_since(known, trends.disk_full_at)
+        else None,
     )
     yield from ((known.own_id or "", sign) for sign in of_node if sign)
     yield from ((peer, Sign.NEEDS_SNAPSHOT) for peer in trends.log.needing_snapshot)
@@ -47,6 +50,12 @@ def own_signs(known: VoterInput, sidecar: SidecarStatus, trends: Trends) -> Iter
             yield peer, Sign.REMOVED
         if member.is_replaced:
             yield peer, Sign.REPLACED
+
+
+def _is_idle_since(known: VoterInput, at: float) -> bool:
+    """Return whether the node has run since a time, without storing an entry."""
+    own = known.own
+    return own is not None and own.log_grew_after < at and not (own.detected.down or own.failed_since(at))
 
 
 def _ignores_probes(known: VoterInput) -> bool:

@@ -656,7 +656,10 @@ def _claims_active(health: Health, leader: Leader | None) -> bool:
 
 def _hint(path: str, error: NodeError) -> str:
     """Return how to fix a failed request, or an empty text if the failure can be temporary."""
-    needs = f"needs a token (node.api.token_file) whose policy has read on {path.removeprefix('/v1/')}"
+    needs = (
+        f"needs a token (node.api.token_file) whose policy has read on {path.removeprefix('/v1/')}, "
+        "as from raft-exporter setup --replace token"
+    )
     match error.reason:
         case "permission":
             return OptionalHint(f"{needs}, to name a server at a new address") if path == HA_STATUS else needs

@@ -88,7 +88,9 @@ class _Layout:
         view, width = screen.view, options.max_width
         effect, found = EffectLine(view.health), problems(view.health)
         # The counts of a sidecar that is alone say little.
-        parts = (*found, _head(view)) if view.health.suspected else (_head(view), *found)
+        parts: tuple[RenderableType, ...] = (
+            (*found, _head(view)) if view.health.suspected else (_head(view), *found)
+        )
         head: list[RenderableType] = [effect, *parts, Text()]
         if not screen.details:
             self._members = self._lines(*head, short_table(view, width), *member_notes(view, names_of(view)))

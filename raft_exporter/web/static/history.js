@@ -14,7 +14,7 @@ const MIN_GAP = 2;
  */
 export function historyOf(view, events) {
   const end = view.at;
-  const isChange = ({ before, leads, sealed }) => before && !leads && !sealed;
+  const isChange = ({ before, leads, sealed, address }) => before && !leads && !sealed && !address;
   const changes = Map.groupBy(events.filter(isChange), ({ peer }) => peer);
   const all = view.members.map((member) => [member.id, spansOf(member, changes.get(member.id) ?? [], view)]);
   const first = Math.min(end - 1, events[0]?.at ?? end, view.recent_writes[0]?.start ?? end,

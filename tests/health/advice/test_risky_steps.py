@@ -17,7 +17,8 @@ RISKY = re.compile(
     r"\b(restart|kill|stop|remove|remove_peer|move|empty|wipe|delete|replace)\b", re.IGNORECASE
 )
 WARNINGS = re.compile(
-    r"(do not|never) [^.:]*|restart no server|\b(a|the next|if you) restart|a normal stop|OOM kill",
+    r"(do not|never) [^.:]*|restart no server|\b(a|the next|if you) restart|a normal stop|OOM kill"
+    r"|planned restarts|--replace",
     re.IGNORECASE,
 )
 
@@ -43,6 +44,9 @@ STEPS = {
     "moved": ("the operator can't restore the address", "If you can't"),
     "removed": ("the server itself reports its removal, and the quorum stays", ALLOWED),
     "replaced": ("the operator knows that the host is gone", "is gone for good. If so"),
+    "full_disk": ("it confirms no writes", "If a server then stores nothing"),
+    "disk_full": ("it confirms no writes", "If a server then stores nothing"),
+    "disk_was_full": ("its own sidecar sees that it confirms no writes", "If that continues"),
     "abandoned": ("a recovery has removed the member", "The cluster was recovered without"),
 }
 
@@ -78,7 +82,7 @@ def test_each_step_that_stops_a_member_asks_whether_the_cluster_needs_it():
         {"leader_stalled", "may_lead"},
         {"node_removed", "bootstrapped", "recovered"},
     )
-    assert unasked == blocking_leaders | non_members
+    assert unasked == blocking_leaders | non_members | {"full_disk", "disk_full", "disk_was_full"}
 
 
 def test_two_clusters_name_no_side_as_the_one_without_the_data():

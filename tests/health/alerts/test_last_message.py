@@ -76,22 +76,27 @@ def test_an_outage_that_returns_after_its_resolved_message_pages_again():
 @pytest.mark.slow
 def test_each_sidecar_says_how_long_the_outage_took_and_who_is_still_missing():
     sidecars = without(Watched(), "n2", "n3", seconds=115).restart("n2").run(8)
-    text = "Writes work again, after 2 minutes. n3 is still down."
+    text = "Writes work again, after about 140 seconds. n3 is still down."
     assert resolutions(without(sidecars, "n3", seconds=10), "quorum_lost") == {text}
     sidecars.run(50)
     for setup in (FASTEST, Setup(0, direct=True)):
         first, end, *_ = (each for each in sidecars.heard(setup) if each.name == LOST)
-        assert (first.resolution, end.firing, end.resolution, end.description) == ("", False, text, LAST_STEP)
+        assert (first.resolution, end.firing, end.resolution, end.description.endswith(LAST_STEP)) == (
+            "",
+            False,
+            text,
+            True,
+        )
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("seconds", "after"), [(30, ""), (80, ", after at least a minute")])
-def test_sidecars_that_have_all_missed_the_start_of_an_outage_claim_no_duration(seconds, after):
+@pytest.mark.parametrize("seconds", [30, 80])
+def test_sidecars_that_have_all_missed_the_start_of_an_outage_claim_no_duration(seconds):
     sidecars = without(Sidecars(), "n2", "n3", seconds=5)
     for node in sidecars.stories:
         sidecars.restart(node, store=True)
     without(sidecars.run(seconds), seconds=10)
-    assert resolutions(sidecars, "quorum_lost") == {f"Writes work again{after}. All voters work."}
+    assert resolutions(sidecars, "quorum_lost") == {"Writes work again. All voters work."}
 
 
 def test_an_outage_that_only_an_isolated_sidecar_has_seen_ends_with_its_text():
@@ -214,7 +219,7 @@ def test_only_a_leader_that_lasts_proves_the_repair():
     sidecars = Sidecars()
     sidecars.leader = ""
     sidecars.run(30).leader = "n2"
-    assert resolutions(sidecars.run(4), "no_leader") == {""}
+    assert resolutions(sidecars.run(4), "no_leader") == {"A new leader was just elected."}
     assert all(text.startswith("Writes work again") for text in resolutions(sidecars.run(4), "no_leader"))
 
 

@@ -7,7 +7,12 @@ from raft_exporter.health.inputs.signs import MEANINGS, Failure, signs_of
 
 
 def test_only_the_signs_that_need_more_evidence_have_no_row():
-    assert set(Sign) - MEANINGS.keys() == {Sign.REPLACED, Sign.NEEDS_SNAPSHOT, Sign.REQUESTS_FAIL}
+    assert set(Sign) - MEANINGS.keys() == {
+        Sign.REPLACED,
+        Sign.NEEDS_SNAPSHOT,
+        Sign.REQUESTS_FAIL,
+        Sign.DISK_WAS_FULL,
+    }
 
 
 @pytest.mark.parametrize(

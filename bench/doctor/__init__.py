@@ -1,0 +1,1 @@
+"""The time and the memory that ``doctor`` needs for a large journal."""

@@ -1,0 +1,5 @@
+"""``python -m bench.doctor``."""
+
+from bench.doctor.command import main
+
+main()

@@ -1,0 +1,45 @@
+"""Runs a program of the host for a limited time."""
+
+from __future__ import annotations
+
+import subprocess
+import threading
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import Final
+
+TIMEOUT: Final = 4.0
+"""Seconds."""
+_LONGEST_LINE: Final = 1 << 20
+
+
+class ProgramOutput:
+    """The lines that a program prints. There are none if it is missing."""
+
+    def __init__(self, *command: str) -> None:
+        self._command = command
+        self.timed_out = False
+
+    def __iter__(self) -> Iterator[bytes]:
+        """Run it. After the timeout, end with what it has printed."""
+        null, pipe = subprocess.DEVNULL, subprocess.PIPE
+        with (
+            suppress(OSError),
+            subprocess.Popen(self._command, stdin=null, stdout=pipe, stderr=null) as process,  # noqa: S603
+        ):
+            timer = threading.Timer(TIMEOUT, self._end, [process])
+            timer.start()
+            try:
+                while process.stdout and (line := process.stdout.readline(_LONGEST_LINE)):
+                    yield line
+            finally:
+                timer.cancel()
+                process.kill()
+
+    def text(self) -> str:
+        """Run it, and return all lines."""
+        return b"".join(self).decode(errors="replace")
+
+    def _end(self, process: subprocess.Popen[bytes]) -> None:
+        self.timed_out = True
+        process.kill()

@@ -1,0 +1,111 @@
+"""Finds the server on this host: its systemd units, and its process."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from raft_exporter.cli.diagnosis.programs import ProgramOutput
+from raft_exporter.cli.host_setup.processes import listens
+from raft_exporter.runtime.this_host import booted_at
+
+_PROC: Final = Path("/proc")
+_PROPERTIES: Final = "Id,ExecStart,MainPID,NRestarts,FragmentPath,DropInPaths,EnvironmentFiles"
+_ARGUMENTS: Final = re.compile(r"argv\[\]=(.*?) ; ")
+
+
+class ServerProcess(NamedTuple):
+    """A running server. ``listens`` is None if this user may not see its sockets."""
+
+    folder: Path
+    arguments: Sequence[str]
+    started_at: float
+    is_paused: bool
+    listens: bool | None
+
+
+class HostService(NamedTuple):
+    """A server with the properties of its units. It can lack both units and a process."""
+
+    program: str
+    units: Sequence[Mapping[str, str]] = ()
+    process: ServerProcess | None = None
+
+    @property
+    def arguments(self) -> Sequence[str]:
+        """Its command line. It can hold secrets."""
+        if self.process:
+            return self.process.arguments
+        return [word for unit in self.units for word in _command_of(unit).split()]
+
+    @property
+    def exists(self) -> bool:
+        """Whether this host has it."""
+        return bool(self.units or self.process)
+
+    @property
+    def in_journal(self) -> list[str]:
+        """The options that select its log. systemd forgets a unit that is stopped and disabled."""
+        by_name = [f"--identifier={self.program}"] if self.program else []
+        return [f"--unit={unit['Id']}" for unit in self.units] or by_name
+
+
+def find_services(commands: Sequence[str], unit: str | None) -> list[HostService]:
+    """Return the service of ``unit``, or else one for each beginning of a command line."""
+    known = _units(unit or "*.service")
+    if unit:
+        chosen = next((each for each in known if each["Id"].startswith(unit)), {"Id": unit})
+        return [HostService("", [chosen], _process(_PROC / chosen.get("MainPID", "0")))]
+    return [_service(command, known) if command else HostService("") for command in commands]
+
+
+def _service(command: str, known: Sequence[Mapping[str, str]]) -> HostService:
+    starts = re.compile(rf"(^|[/ '\"]){re.escape(command)}\b")
+    units = [unit for unit in known if starts.search(_command_of(unit))]
+    running = [*_processes(command.split())]
+    if len(running) > 1:  # such as a client agent beside the server
+        running = [each for each in running if any(unit.get("MainPID") == each.folder.name for unit in units)]
+    return HostService(command.split(maxsplit=1)[0], units, running[0] if len(running) == 1 else None)
+
+
+def _units(pattern: str) -> list[dict[str, str]]:
+    blocks = ProgramOutput("systemctl", "show", "--all", f"--property={_PROPERTIES}", "--", pattern).text()
+    units = (dict(re.findall(r"(?m)^(\w+)=(.*)", block)) for block in blocks.split("\n\n"))
+    return [unit for unit in units if "Id" in unit]
+
+
+def _command_of(unit: Mapping[str, str]) -> str:
+    return " ".join(_ARGUMENTS.findall(unit.get("ExecStart", "")))
+
+
+def _processes(command: Sequence[str]) -> Iterator[ServerProcess]:
+    for folder in _PROC.glob("[0-9]*"):
+        with suppress(OSError):  # it has ended
+            program, *rest = _arguments(folder)
+            is_server = [Path(program).name, *rest][: len(command)] == command
+            if is_server and _shares_network(folder) and (process := _process(folder)):
+                yield process
+
+
+def _arguments(folder: Path) -> list[str]:
+    return os.fsdecode((folder / "cmdline").read_bytes()).split("\0")
+
+
+def _shares_network(folder: Path) -> bool:
+    try:
+        return (folder / "ns/net").samefile(_PROC / "self/ns/net")
+    except PermissionError:
+        return True
+
+
+def _process(folder: Path) -> ServerProcess | None:
+    try:
+        state, *numbers = (folder / "stat").read_bytes().rpartition(b")")[2].split()
+        started_at = booted_at() + int(numbers[18]) / os.sysconf("SC_CLK_TCK")  # starttime in proc(5)
+        return ServerProcess(folder, _arguments(folder), started_at, state == b"T", listens(folder))
+    except OSError:
+        return None

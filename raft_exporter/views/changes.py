@@ -1,0 +1,63 @@
+"""The recent changes and problems in an event log, for ``doctor``."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from math import inf
+from typing import Final, NamedTuple
+
+from msgspec.structs import replace
+
+from raft_exporter.health.checks import ABOUT_WRITES, BY_NAME, importance, past_summary
+from raft_exporter.health.checks.node import DISK_FULL, TEST_ALERT
+from raft_exporter.storage.events import EntryKind
+from raft_exporter.views.api_responses import Event
+from raft_exporter.views.timeline import changes, timeline
+
+HOUR: Final = 3600.0
+NOW: Final = inf
+"""The time of a state whose beginning is unknown."""
+
+
+class Change(NamedTuple):
+    """A fact and its Unix time."""
+
+    at: float
+    text: str
+    is_fault: bool = False
+    """No routine work causes it."""
+
+
+def cluster_changes(events: Sequence[Event], since: float) -> Iterator[Change]:
+    """Yield the changes of members, leaders, addresses and full disks after a Unix time."""
+    yield from (Change(*each) for each in changes(timeline({"this node": events}, since)))
+    for event in events:
+        if event.at >= since and event.kind is EntryKind.CHECK_RAISED and event.check == DISK_FULL.name:
+            yield Change(event.at, f"{event.name or event.peer}'s disk became full", is_fault=True)
+
+
+def latest(found: Iterable[Change], limit: int) -> list[Change]:
+    """Return the last time of each change, with its count. Of too many, the faults and the newest stay."""
+    ordered = sorted(found)
+    counts = Counter(each.text for each in ordered)
+    last = {each.text: each for each in ordered}.values()
+    return [
+        each._replace(text=f"{each.text} ({counts[each.text]} times)") if counts[each.text] > 1 else each
+        for each in sorted(last, key=lambda each: (each.is_fault, each.at))[-limit:]
+    ]
+
+
+def past_problems(events: Sequence[Event], now: float) -> list[Event]:
+    """Return the ends of the last hour's outages and alerts, the worst first, in the past tense."""
+    ends = {
+        (event.check, event.peer or ""): event
+        for event in events
+        if event.kind is EntryKind.CHECK_CLEARED and now - event.at < HOUR
+        if event.check in BY_NAME and event.check != TEST_ALERT.name
+        if event.alerted_for is not None or (event.check in ABOUT_WRITES and event.replaced_by is None)
+    }
+    return [
+        replace(ends[key], text=past_summary(key[0], ends[key].name or key[1]))
+        for key in sorted(ends, key=importance)
+    ]

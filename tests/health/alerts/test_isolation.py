@@ -1,0 +1,90 @@
+"""The texts of a lost quorum: who is lost, how many must return, and how it has ended."""
+
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import Configuration
+from raft_exporter.health.alerts.prometheus_series import LAST_STEP, OUTAGE_HELD
+from raft_exporter.health.checks.quorum import enough_of
+from raft_exporter.health.inputs.durations import rounded_up
+from tests.cluster.story import N1, N2
+from tests.health.alerts.test_last_message import resolutions, without
+from tests.health.sidecars import Sidecars
+
+LOST = "quorum_lost", ""
+
+
+def survivor():
+    """n3 loses power, and then the leader n1."""
+    sidecars = Sidecars()
+    sidecars.dead = sidecars.stopped = {"n3"}
+    sidecars.run(25).dead = sidecars.stopped = {"n1", "n3"}
+    sidecars.leader = ""
+    return sidecars.run(15)
+
+
+def test_a_lone_sidecar_names_the_lost_voters_and_keeps_its_doubt():
+    sidecars = survivor()
+    health = sidecars.view("n2").health
+    (check,) = health.checks
+    assert (health.status, health.effect, check.check, check.severity) == (
+        "unknown",
+        "unknown",
+        "node_isolated",
+        "warning",
+    )
+    assert check.summary.startswith("n1 and n3 are unreachable from n2.")
+    assert check.title == "n2 can't reach a majority of the voters."
+    assert "It is enough if one returns." in health.suspected.text
+    assert all(words in health.suspected.action for words in ("network", "power", "recovery-plan"))
+    assert sidecars["n2"].health.ledger.resolved["quorum_at_risk", ""].notified_at is not None
+
+
+@pytest.mark.parametrize(
+    ("lost", "needed", "text"),
+    [(1, 1, ""), (2, 2, "All of them must return."), (4, 2, "It is enough if 2 voters return.")],
+)
+def test_it_says_how_many_must_return(lost, needed, text):
+    assert enough_of(lost, needed) == text
+
+
+def test_a_removed_server_cannot_restore_the_quorum():
+    sidecars = without(Sidecars(), "n3", seconds=6)
+    sidecars.evidence = {node: [Configuration((N1, N2), 2)] for node in ("n1", "n2", "n3")}
+    page = without(sidecars.run(3), "n2", "n3", seconds=8)["n1"].health.published.series[LOST].problem
+    assert "n3" not in page.title + page.step
+    assert "Before that, n3 left the cluster." in page.text
+
+
+def test_each_kind_of_lost_voter_gets_its_own_step():
+    sidecars = Sidecars()
+    sidecars.stopped = {"n3"}
+    step = without(sidecars, "n2", "n3", seconds=20)["n1"].health.published.series[LOST].problem.step
+    assert step.startswith("Check the service on n2")
+    assert "Check power and network of n3" in step
+    assert step.endswith("run raft-exporter recovery-plan.")
+
+
+def test_the_page_of_an_outage_keeps_its_step_and_awaits_the_election():
+    sidecars = without(Sidecars(), "n2", "n3", seconds=6)
+    sidecars.dead = set()
+    held = sidecars.run(16)["n1"].health.published.series[LOST]
+    assert ("doctor on n2" in held.problem.text, held.problem.step) == (True, LAST_STEP), held.problem.text
+    assert held.last_doubt == sidecars.now < held.at + OUTAGE_HELD
+    assert resolutions(without(sidecars, seconds=8), *LOST) == {
+        "Writes work again, after less than a minute. All voters work."
+    }
+    assert sidecars["n1"].health.published.series[LOST].weight > held.weight
+
+
+@pytest.mark.parametrize(
+    ("seconds", "text"), [(61, "about 70 seconds"), (254, "about 5 minutes"), (11_000, "about 3.1 hours")]
+)
+def test_a_duration_is_never_too_short(seconds, text):
+    assert rounded_up(seconds) == text
+
+
+def test_the_test_alert_ends_as_a_test():
+    sidecars = Sidecars()
+    sidecars["n1"].sidecar = replace(sidecars["n1"].sidecar, test_alert=True)
+    assert resolutions(sidecars.run(2), "test_alert", "n1") == {"The test alert has ended."}

@@ -1,0 +1,93 @@
+"""``doctor`` beside a secured Vault under a real systemd. Its first screen shows each cause."""
+
+import re
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+
+from lab.machines import booted
+from lab.waiting import require
+from tests.systems.test_getting_started import INSTALL, SETUP, clusters_on
+
+pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("namespaces")]
+
+ROWS, COLUMNS = 40, "160"
+
+
+def first_screen(host, *wanted):
+    """Wait until it has the first of these patterns. Then it must have the others too."""
+
+    def read():
+        screen = "\n".join(host.sh("raft-exporter doctor", COLUMNS=COLUMNS).stdout.splitlines()[:ROWS])
+        return re.search(wanted[0], screen) and screen
+
+    screen = require(f"doctor shows {wanted[0]}", read, 2)
+    assert all(re.search(each, screen) for each in wanted), screen
+    return screen
+
+
+@contextmanager
+def little_memory(host):
+    """Start Vault with a limit that it exceeds. With cgroup v1, the systemd of a container can't set one."""
+    own = re.search(r"(?m)^\d+:memory:(.*)", Path("/proc/self/cgroup").read_text())
+    if own is None:
+        host.run(
+            "systemctl set-property --runtime vault MemoryMax=4M MemorySwapMax=0; systemctl restart vault"
+        )
+        yield
+        host.run("systemctl set-property --runtime vault MemoryMax=")
+        return
+    waiting = "s|^ExecStart=|&/bin/sh -c 'kill -STOP $$$$; exec \"$$@\"' - |"
+    host.run('sed -i.saved "$EDIT" /etc/systemd/system/vault.service', EDIT=waiting)
+    host.run(
+        "systemctl daemon-reload; systemctl restart vault; mv /etc/systemd/system/vault.service{.saved,}"
+    )
+    require("the server waits", lambda: not host.sh("pgrep --runstates T").returncode, 0.2)
+    (pid,) = (
+        next(Path("/sys/fs/cgroup/systemd", host.namespace).rglob("vault.service/cgroup.procs"))
+        .read_text()
+        .split()
+    )
+    group = Path(f"/sys/fs/cgroup/memory{own[1]}", host.namespace)
+    group.mkdir()
+    try:
+        for name, value in {
+            "memory.limit_in_bytes": "4M",
+            "memory.swappiness": "0",
+            "cgroup.procs": pid,
+        }.items():
+            (group / name).write_text(value)
+        host.run("systemctl kill --signal CONT vault")
+        yield
+    finally:
+        host.run("systemctl stop vault; systemctl daemon-reload")
+        group.rmdir()
+
+
+def test_the_first_screen_shows_the_cause(tmp_path):
+    with booted(1, tmp_path, "vault") as (host,), clusters_on([host], tmp_path, "vault"):
+        host.run(INSTALL)
+        host.run(SETUP, "y\n")
+        assert "server log" not in first_screen(host, "^The sidecar works")
+
+        host.run("systemctl kill --signal SEGV vault")
+        first_screen(host, "the server exited with code 2", "The last crash, at .*\n +SIGSEGV")
+
+        with little_memory(host):
+            first_screen(host, "OOM kill")
+
+        config = Path(re.search(r"-config[= ](\S+)", host.run("systemctl cat vault"))[1])
+        config.write_text(config.read_text().replace('"raft"', '"rafft"'))
+        host.run("systemctl start vault")
+        first_screen(host, "the server exited with code 1", f"{config.name} changed", "rafft")
+
+        link = host.run(f"ip -brief address show to {host.address}").split()[0].partition("@")[0]
+        host.run(f"ip address flush dev {link}; ip address add 10.99.0.7/24 dev {link}")
+        moved = f"does not have the server's Raft address {host.address}. It has 10.99.0.7"
+        first_screen(host, moved)
+
+        host.run("systemctl stop raft-exporter")
+        first_screen(host, "The sidecar does not answer", moved, "OOM kill", "rafft")
+        result = host.sh("raft-exporter doctor --no-log")
+        assert (result.returncode, re.findall("rafft|SIGSEGV|exited", result.stdout)) == (1, [])
