@@ -19,12 +19,11 @@ from raft_exporter.cli.diagnosis.evidence import Diagnosis
 from raft_exporter.cli.diagnosis.log_file import file_log
 from raft_exporter.cli.diagnosis.log_lines import MAX_LINES, ServerLog
 from raft_exporter.cli.diagnosis.sections import log_section
-from raft_exporter.cli.diagnosis.service import HostService, find_services
+from raft_exporter.cli.diagnosis.service import HostService, find_service, known_services
 from raft_exporter.cli.host_sidecars import is_on_host
 from raft_exporter.cli.other_systems import other_systems
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal
-from raft_exporter.config.profiles import profile_of, server_commands
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.runtime.this_host import is_local_url, pod_namespace
@@ -66,7 +65,7 @@ def doctor(sidecars: SidecarChoice, *, no_log: bool, unit: str | None, log_file:
     diagnosis = Diagnosis(from_sidecar(client), is_troubled=checkup.troubled is not None)
     diagnosis.log, elsewhere = log, _log_elsewhere(server, client) if server else []
     if server and not elsewhere:
-        diagnosis.read_host(find_services([server.command], unit)[0], with_journal=not no_log)
+        diagnosis.read_host(_service(server, unit, client.system, checkup.checks), with_journal=not no_log)
     checks = [replace(each, hint=for_system(each.hint, client.system)) for each in checkup.checks]
     evidence: list[_Section] = [diagnosis.changes()]
     if log or (server and not no_log and (diagnosis.has_problem or sys.stdout.isatty())):
@@ -92,13 +91,23 @@ def _read(file: BinaryIO) -> ServerLog:
     return log
 
 
+def _service(server: TroubledServer, unit: str | None, system: str, checks: Sequence[Check]) -> HostService:
+    """A sidecar that starts beside a stopped server does not know its system. The host may have only one."""
+    if not (server.command or unit) and any(each.name == "API" and each.ok is False for each in checks):
+        found = known_services(system)
+        found = [each for each in found if not (each.process and each.process.listens)] or found
+        if len(found) == 1:
+            return found[0]
+    return find_service(server.command, unit)
+
+
 def _without_sidecar(
     sidecars: SidecarChoice, unit: str | None, log: ServerLog | None, *, no_log: bool
 ) -> Iterator[_Section]:
     """Yield the parts about each server on this host."""
-    commands = [profile_of(sidecars.system).command] if sidecars.system else server_commands()
-    is_here = sidecars.url is None or is_on_host(sidecars.url)
-    services = [each for each in find_services(commands, unit) if each.exists] if is_here else []
+    services = []
+    if sidecars.url is None or is_on_host(sidecars.url):
+        services = [find_service("", unit)] if unit else known_services(sidecars.system)
     for service in services or [HostService("")] * bool(log):
         diagnosis = Diagnosis(from_files(sidecars.system or service.program), is_troubled=True)
         diagnosis.log = log

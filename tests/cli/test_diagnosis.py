@@ -10,6 +10,7 @@ import time
 from types import SimpleNamespace
 
 import pytest
+import requests
 
 from raft_exporter.cli.diagnosis import log_file, programs, restarts, service
 from raft_exporter.storage.events import EntryKind
@@ -31,6 +32,7 @@ STACK = [
     "goroutine 1 gp=0x3f3 m=0 [running]:",
     "bufio.(*Reader).ReadByte(0x3f3889630a80)",
     "\tbufio/bufio.go:273 +0x27",
+    "rflags 0x286",
     "created by main.run in goroutine 50",
 ]
 WORDS = [
@@ -267,5 +269,17 @@ def test_a_process_without_a_port_is_not_called_stopped():
     ) as server:
         server.stdin.write(b"\n")
         server.stdout.readline()
-        (found,) = service.find_services([f"{name} -"], None)
+        found = service.find_service(f"{name} -", None)
     assert (found.process.listens, found.process.is_paused) == (False, False)
+
+
+def test_the_host_shows_the_system_that_a_new_or_stopped_sidecar_does_not_know(
+    doctor, requests_mock, tmp_path
+):
+    doctor("cause")
+    checks = [{"name": "API", "ok": False, "text": "no valid data"}]
+    answer(requests_mock, "checkup", {"checks": checks, "troubled": {"host": socket.gethostname()}})
+    assert log_in(run("doctor", PATH=str(tmp_path)).stdout.splitlines()) == ["cause"]
+    requests_mock.get(f"{API}/checkup", exc=requests.ConnectionError)
+    result = run("doctor", PATH=str(tmp_path))
+    assert (result.exit_code, log_in(result.stdout.splitlines())) == (1, ["cause"])

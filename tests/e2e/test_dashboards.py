@@ -204,7 +204,8 @@ def test_every_query_returns_data_but_not_too_many_series(recording, server):
         *(("Raft / Node", "Nodes", ref) for ref in "CI"),
         *(("Raft / Cluster", "Members", ref) for ref in "GI"),
         ("Raft / Cluster", "Member details", "H"),
-        ("Raft / Cluster", "Commits and disk latency", "B"),
+        ("Raft / Cluster", "Disk latency", "A"),
+        ("Raft / Cluster", "State of each member", "B"),
         ("Raft / Exporter", "Own health checks", "A"),
         # These rows need an alert of Prometheus, a restart time, or sidecars that can't tell.
         *((name, "Problems", ref) for name in ("Raft / Cluster", "Raft / Fleet") for ref in "BDFG"),

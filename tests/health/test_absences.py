@@ -284,7 +284,8 @@ def test_filling_a_seat_beside_a_dead_voter_does_not_page():
 @pytest.mark.slow
 def test_leader_churn_names_the_servers_that_have_stopped():
     sidecars = waiting()
-    for successor in ("n2", "n1") * 2:
+    for term, successor in enumerate(("n2", "n1") * 2, 10):
+        sidecars.status = {node: {"term": term} for node in sidecars.stories}
         sidecars.dead, sidecars.leader = {sidecars.leader}, successor
         sidecars.run(4).dead = set()
         sidecars.run(8)

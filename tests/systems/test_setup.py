@@ -244,7 +244,7 @@ def test_a_new_host_gets_the_restart_time_and_the_size(tmp_path):
         first, second = machines
         first.run(f"{INSTALL}{YES} --restart-time 20m")
         first.run(f"sed -i '/^cluster:/a\\  expected_voters: 2' /{CONFIG}")
-        assert "does not become 1m" in first.sh(f"{YES} --restart-time 1m --export /{JOIN_FILE}").stderr
+        assert "for a restart time of 1m" in first.sh(f"{YES} --restart-time 1m --export /{JOIN_FILE}").stderr
         shutil.copy(first.root / JOIN_FILE, second.root / JOIN_FILE)
         second.run(INSTALL + JOIN)
         settings = yaml.safe_load((second.root / CONFIG).read_text())["cluster"]

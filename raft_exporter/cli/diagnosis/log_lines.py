@@ -25,7 +25,7 @@ _LENGTH: Final = 1000
 
 _VARYING: Final = re.compile(r"\b(?:url|path)=\S+|\b[a-f]*+\d[\w-]*")
 """Requests, times, ports and ids, in which the repetitions of a line differ."""
-_OF_STACK: Final = re.compile(r"goroutine \d|created by |\S+\.(go|s):\d+( |$)|(?=.*\)$)\S+\(")
+_OF_STACK: Final = re.compile(r"goroutine \d|created by |\w{1,6} +0x\w+$|\S+\.(go|s):\d+( |$)|(?=.*\)$)\S+\(")
 _CONTINUATION: Final = re.compile(r"\s*\||\s*\w+=$|\s+\w+=")
 """hclog prints a value with line breaks like this, and each field after it."""
 _ERROR: Final = re.compile(r"\[(ERROR|ERR|FATAL)\]|\blevel=(error|fatal)", re.IGNORECASE)

@@ -9,11 +9,14 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from raft_exporter.cli.diagnosis.journal import entries, query
 from raft_exporter.cli.diagnosis.programs import ProgramOutput
 from raft_exporter.cli.host_setup.processes import listens
+from raft_exporter.config.profiles import profile_of, server_commands
 from raft_exporter.runtime.this_host import booted_at
 
 _PROC: Final = Path("/proc")
+_ALL: Final = "*.service"
 _PROPERTIES: Final = "Id,ExecStart,MainPID,NRestarts,FragmentPath,DropInPaths,EnvironmentFiles"
 _ARGUMENTS: Final = re.compile(r"argv\[\]=(.*?) ; ")
 
@@ -43,24 +46,26 @@ class HostService(NamedTuple):
         return [word for unit in self.units for word in _command_of(unit).split()]
 
     @property
-    def exists(self) -> bool:
-        """Whether this host has it."""
-        return bool(self.units or self.process)
-
-    @property
     def in_journal(self) -> list[str]:
         """The options that select its log. systemd forgets a unit that is stopped and disabled."""
         by_name = [f"--identifier={self.program}"] if self.program else []
         return [f"--unit={unit['Id']}" for unit in self.units] or by_name
 
 
-def find_services(commands: Sequence[str], unit: str | None) -> list[HostService]:
-    """Return the service of ``unit``, or else one for each beginning of a command line."""
-    known = _units(unit or "*.service")
+def find_service(command: str, unit: str | None) -> HostService:
+    """Return the service of ``unit``, or else the one whose command line begins with ``command``."""
     if unit:
-        chosen = next((each for each in known if each["Id"].startswith(unit)), {"Id": unit})
-        return [HostService("", [chosen], _process(_PROC / chosen.get("MainPID", "0")))]
-    return [_service(command, known) if command else HostService("") for command in commands]
+        chosen = next((each for each in _units(unit) if each["Id"].startswith(unit)), {"Id": unit})
+        return HostService("", [chosen], _process(_PROC / chosen.get("MainPID", "0")))
+    return _service(command, _units(_ALL)) if command else HostService("")
+
+
+def known_services(system: str | None) -> list[HostService]:
+    """Return the servers of a system, or of all known ones, that have a unit, a process or a log here."""
+    command, units = profile_of(system).command, _units(_ALL)
+    services = [_service(each, units) for each in ([command] if command else server_commands())]
+    logging = (each for each in services if [*entries(query(*each.in_journal, limit=1))])
+    return [each for each in services if each.units or each.process] or [*logging]
 
 
 def _service(command: str, known: Sequence[Mapping[str, str]]) -> HostService:

@@ -185,7 +185,7 @@ def _without_effect(plan: SidecarPlan, config: Config, options: SetupOptions) ->
         yield f"the cluster does not get the name {cluster}: to change it, set cluster.name in {file}"
     restart_time = options.restart_time_of(plan.system.name)
     if restart_time is not None and restart_time != (config.cluster.restart_time or 0.0):
-        yield f"the restart time does not become {format_duration(restart_time)}: set it in {file}"
+        yield f"for a restart time of {format_duration(restart_time)}, set cluster.restart_time in {file}"
     if joined and joined.expected_voters not in {None, config.cluster.expected_voters}:
         yield f"the join file expects {joined.expected_voters} voters: set cluster.expected_voters in {file}"
     if joined and joined.port != plan.port:

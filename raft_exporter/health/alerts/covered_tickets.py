@@ -29,7 +29,7 @@ _VAGUE: Final = {causes.NOT_FOLLOWING.name, leader.NO_ELECTION_OR_AUDIT.name, le
 
 AFTER_TICKET: Final = {
     quorum.QUORUM_AT_RISK.name: "Do not restart {others} until {member} {is} back.",
-    quorum.QUORUM_LOST.name: f"Start any voter that is down. {quorum.LAST_RESORT}",
+    quorum.QUORUM_LOST.name: f"Start any voter that is down. {{unseal_too}} {quorum.LAST_RESORT}",
     leader.NO_LEADER.name: leader.NO_LEADER.step,
 }
 """The pages that hide such tickets, each with what it adds to the step of a ticket."""

@@ -6,7 +6,7 @@ from typing import Final
 
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import Reason, State
+from raft_exporter.cluster.states import DOWN, Reason, State
 from raft_exporter.health.checks.check import Cause
 from raft_exporter.health.checks.quorum import LAST_RESORT, QUORUM_LOST, enough_of
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
@@ -16,7 +16,7 @@ from raft_exporter.health.problems.problem import Problem
 _NETWORK_OR_POWER: Final = Cause(
     "network_or_power",
     "Check network and power: open the console of {member}. If a host is off, {boot}. If it is running, "
-    f"repair the network between the servers. {LAST_RESORT}",
+    f"run raft-exporter doctor there, and repair the network. {LAST_RESORT}",
 )
 
 
@@ -44,12 +44,14 @@ def own_name(state: ClusterState) -> str:
 def implied_loss(state: ClusterState, sidecar: SidecarStatus, since: float) -> Problem:
     """Return the lost quorum that an isolation means, unless the other voters work."""
     lost, voters = lost_voters(state), len(state.members.voters)
+    is_down = state.own is not None and state.own.is_voter and state.own.detected.state in DOWN
+    here = f"The server on {own_name(state)} is unavailable too." if is_down else ""
     return Problem(
         check=QUORUM_LOST,
         since=since,
         cause=_NETWORK_OR_POWER,
         members=lost,
         missing=who_is_lost(state, sidecar),
-        detail=enough_of(len(lost), needed=majority(voters) - (voters - len(lost))),
+        detail=here or enough_of(len(lost), needed=majority(voters) - (voters - len(lost))),
         own=True,
     )

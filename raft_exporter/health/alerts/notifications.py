@@ -34,6 +34,8 @@ WRITES_WORK: Final = "Writes still work"
 _MAY_BE_BLOCKED: Final = "Writes may be blocked."
 _SUSPECTED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
 _ISOLATED: Final = "No sidecar that Prometheus scrapes can reach a majority of the voters."
+_LONG_STEP: Final = 300
+"""Characters after which the two labels of a step have no room for another sentence."""
 _RETURNING: Final = {None, Absence.RECOVERING, Absence.CATCHING_UP}
 _CANT_TELL: Final[dict[WhyCantTell | None, str]] = {
     WhyCantTell.SOURCE_LOST: "has lost the source that shows it",
@@ -129,7 +131,7 @@ def worded(
     if check is NODE_ISOLATED and state.isolated:
         history = f"{who_is_lost(state, sidecar)} {history}"
     if check in {PEER_OFFLINE, QUORUM_AT_RISK} and ACCEPT_SIZE not in step and _has_removed(problem, state):
-        step = f"{step} {ACCEPT_SIZE}"
+        step = f"{step} {ACCEPT_SIZE}" if len(step) <= _LONG_STEP else step
     effect, introduced = check.effect, _introduced(problem, sidecar)
     if problem.phase is Phase.UNVERIFIED:
         why, first = _why_unverified(problem, state, silent)

@@ -88,3 +88,10 @@ def test_the_test_alert_ends_as_a_test():
     sidecars = Sidecars()
     sidecars["n1"].sidecar = replace(sidecars["n1"].sidecar, test_alert=True)
     assert resolutions(sidecars.run(2), "test_alert", "n1") == {"The test alert has ended."}
+
+
+def test_one_voter_is_not_enough_if_the_survivors_server_is_down_too():
+    sidecars = survivor()
+    sidecars.dead = {"n1", "n2", "n3"}
+    text = sidecars.run(3).view("n2").health.suspected.text
+    assert ("The server on n2 is unavailable too." in text, "enough" in text) == (True, False)

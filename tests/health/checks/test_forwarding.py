@@ -76,7 +76,7 @@ def test_a_split_gossip_is_named_with_the_command_that_joins_it(followers, expec
     assert sidecars.run(35).answers() == {expected}
     for verdict in sidecars.verdicts():
         assert verdict.problems[0].step.startswith(
-            "On n1 (10.0.0.1), run nomad server join 10.0.0.2 10.0.0.3."
+            "On n1 (10.0.0.1), run nomad server join 10.0.0.2 10.0.0.3 with a token"
         )
 
 
