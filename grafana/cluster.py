@@ -14,7 +14,7 @@ _NO_SIDECAR = "no sidecar answers"
 
 
 def build() -> Dashboard:
-    """Build the dashboard. The effect, the past writes and the problems fit on a screen of 1366 x 768."""
+    """Build the dashboard. The effect, the past writes and the first problem fit on 1366 x 768 pixels."""
     begun = dashboard(
         "cluster",
         "One Raft cluster: its problems, failure tolerance, leader, writes, members and availability.",
@@ -23,7 +23,7 @@ def build() -> Dashboard:
     for panel in (
         *(_effect(), _writes(), _tolerance(), _voters(), _leader()),
         availability.writes_over_time(),
-        problems(Size(24, 9), one_cluster=True),
+        problems(Size(24, 10), one_cluster=True),
         _commits(),
         members.states_over_time(),
         members.overview(),

@@ -148,7 +148,19 @@ def test_only_a_resolved_message_has_the_resolution(receiver, handler, rest, sho
         assert "Writes work" not in sent([alert], f"{firing}a/vault: n2 is offline.")
         body = sent([alert | {"endsAt": "2020-01-01T00:01:00Z"}], resolved + text)
     assert shown in body
-    assert "does not confirm" not in body
+    assert "shows the present state" not in body
+
+
+@pytest.mark.lab
+@pytest.mark.parametrize(
+    ("name", "resolution"), [("RaftQuorumAtRisk", ""), ("RaftTestAlert", "a/vault: Over.")]
+)
+def test_an_end_without_news_is_neutral(name, resolution, tmp_path):
+    page = offline("n2", resolution=resolution) | {"labels": {"alertname": name, "severity": "critical"}}
+    with alertmanager("slack", Slack, tmp_path) as sent:
+        sent([page], "[critical] a/vault: n2 is offline.")
+        title = resolution or f"a/vault: {name}"
+        assert sent([page | {"endsAt": "2020-01-01T00:01:00Z"}], f"[resolved] {title}").endswith("(#808080)")
 
 
 @pytest.mark.lab
@@ -165,7 +177,12 @@ def test_the_title_of_an_incident_is_the_summary(receiver, tmp_path):
     with alertmanager(receiver, Pager, tmp_path) as sent:
         body = sent([offline("n2", runbook_url=RUNBOOK, dashboard_url=DASHBOARD)], "a/vault: n2 is offline.")
     links = [f"[Runbook]({RUNBOOK})[Dashboard]({DASHBOARD})"] if receiver == "pagerduty" else []
-    assert body.splitlines() == ["Start n2.", f"Runbook: {RUNBOOK}", f"Dashboard: {DASHBOARD}", *links]
+    assert body.removeprefix("What to do\n").splitlines() == [
+        "Start n2.",
+        f"Runbook: {RUNBOOK}",
+        f"Dashboard: {DASHBOARD}",
+        *links,
+    ]
 
 
 @pytest.mark.lab
@@ -175,7 +192,7 @@ def test_only_a_pager_that_renders_no_html_gets_angle_brackets(receiver, shown, 
     with alertmanager(receiver, Pager, tmp_path) as sent:
         alerts = [offline("<b>n2</b>"), offline("<b>n3</b>", dashboard_url="http://<b>n3</b>")]
         body = sent(alerts, f"a/vault: {first} is offline.", naming="n3")
-    assert body.splitlines() == [
+    assert body.removeprefix("What to do\n").splitlines() == [
         f"Start {first}.",
         f"a/vault: {second} is offline. Start {second}.",
         f"Dashboard: http://{second}",
