@@ -65,6 +65,18 @@ def test_a_short_outage_that_only_a_lone_sidecar_suspects_gives_no_new_time():
     assert sent(sidecars, 10) >= PAGE
 
 
+def test_the_pauses_between_short_outages_add_up_to_the_page_for_a_dead_voter():
+    sidecars, alerts = waiting(30.0), set()
+    sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
+    for _ in range(3):
+        alerts |= sent(sidecars, 15)
+        sidecars.block("n2", unreachable, reports=True)
+        sidecars.leader = ""
+        sidecars.run(13).blocked, sidecars.deaf = {}, set()
+        repair_n2(sidecars)
+    assert "quorum_at_risk" in alerts
+
+
 def cold_start(sidecars, *, store):
     """All hosts restart. Two servers have a leader before any sidecar finds an outage."""
     sidecars.dead, sidecars.leader = set(sidecars.stories), ""

@@ -10,7 +10,7 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import BY_NAME, CHECKS, importance
 from raft_exporter.health.checks.check import CheckInput, Finding, Key, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
-from raft_exporter.health.checks.quorum import TWO_CLUSTERS
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS
 from raft_exporter.health.problems.cant_tell import CantTell
 from raft_exporter.health.problems.cause_debounce import CauseDebounce
 from raft_exporter.health.problems.problem import Phase, Problem
@@ -18,6 +18,9 @@ from raft_exporter.health.voters.standing import Absence
 
 _START: Final = 60.0
 """Seconds after which a cluster is no longer starting, even if not all voters were online yet."""
+_AT_RISK: Final = QUORUM_AT_RISK.name, ""
+_SHORT_OUTAGE: Final = 30.0
+"""Seconds of an outage that may never page."""
 _OUTAGES: Final = {check.name for check in CHECKS if check.is_outage or check.affects_writes}
 """If one of these fires at another sidecar, that sidecar has already waited for the cluster to start."""
 
@@ -36,6 +39,8 @@ class Findings:
         """Whether the cluster has had time to start. Until then, problems stay pending."""
         self._true: dict[Key, tuple[Finding, float, float]] = {}
         """Each condition that was true lately, with the first and the last time."""
+        self._last_risk = Finding(), NEVER, NEVER
+        """The same for ``quorum_at_risk``, also after it has become false."""
         self._found: set[Key] = set()
         """The open problems that have fired at this sidecar."""
         self._debounce = CauseDebounce()
@@ -75,6 +80,8 @@ class Findings:
         improved = set()
         for key, finding in self._run_checks(seen):
             since = seen.now if finding.since is None else finding.since
+            if key == _AT_RISK and key not in self._true:
+                since -= self._time_at_risk(seen, finding)
             earlier, earlier_since, _ = self._true.get(key, (finding, since, NEVER))
             if finding.progress > earlier.progress:
                 self._true[key] = finding, since, seen.now
@@ -86,7 +93,16 @@ class Findings:
                     min(since, earlier_since),
                     seen.now,
                 )
+        self._last_risk = self._true.get(_AT_RISK, self._last_risk)
         return improved
+
+    def _time_at_risk(self, seen: CheckInput, finding: Finding) -> float:
+        """Return for how long the same dead voters were missing before a short outage interrupted that."""
+        earlier, since, true_at = self._last_risk
+        if earlier.members != finding.members or seen.now - true_at > _SHORT_OUTAGE:
+            return 0.0
+        members = map(seen.state.members.get, finding.members)
+        return true_at - since if all(each and each.evidence.contact_at < since for each in members) else 0.0
 
     def _drop_false_conditions(self, seen: CheckInput) -> None:
         """Forget each condition that has been false for one HeartbeatTimeout."""
