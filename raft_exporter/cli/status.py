@@ -16,7 +16,7 @@ from rich.text import Text
 
 from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.output import json_option, show_json
-from raft_exporter.cli.sidecar_options import with_client
+from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.api_responses import MAX_EVENTS
@@ -40,16 +40,31 @@ _BLOCKED_SIGNALS: Final = {signal.SIGWINCH, *_STOP_SIGNALS}
     "--interval", type=Duration(), default="1s", show_default=True, help="Refresh interval of --watch."
 )
 @json_option("RAFT_EXPORTER_STATUS_JSON")
-@with_client
-def status(client: SidecarClient, *, details: bool, watch: bool, interval: float, as_json: bool) -> None:
+@click.option(
+    "--node",
+    metavar="URL",
+    help="Ask the API of Vault, OpenBao, Consul or Nomad once, without a sidecar. The token and the TLS "
+    "settings come from the usual variables. The exit code is 1 if the members are unknown.",
+)
+@with_choice
+def status(
+    sidecars: SidecarChoice, *, node: str | None, details: bool, watch: bool, interval: float, as_json: bool
+) -> None:
     """Show the state of the cluster.
 
     Shows the failure tolerance, the problems and the members, as one sidecar sees them. lag: log entries that
     a member lacks.
     """
+    if node is not None:
+        if watch or as_json or details or sidecars.url or sidecars.system:
+            raise click.UsageError("--node can't be used with --json, --watch, --details, --url or --system")
+        from raft_exporter.cli.first_look.command import first_look  # noqa: PLC0415 - aiohttp loads slowly
+
+        first_look(node)
+        return
     if watch and as_json:
         raise click.UsageError("expected either --watch or --json")
-    console = Terminal()
+    client, console = sidecars.one(), Terminal()
     if watch:
         signal.signal(signal.SIGTERM, signal.default_int_handler)  # restore the terminal on SIGTERM too
         watcher = Watcher(client, details=details)

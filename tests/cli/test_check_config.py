@@ -116,3 +116,10 @@ def test_syntax_only_reads_no_other_file(path):
     assert printed("check-config", "--syntax-only", path) == f"{path}: ok\n"
     path.write_text("web: {token: x}")
     assert "web.token" in failure("check-config", "--syntax-only", path, code=2)
+
+
+@pytest.mark.parametrize("count", [256, 257])
+def test_more_peers_than_the_limit_are_a_warning(path, count):
+    path.write_text("peers:\n" + "".join(f"- {{id: n{n}, address: 'n{n}:8300'}}\n" for n in range(count)))
+    result = run("check-config", path)
+    assert (result.exit_code, "the limit is 256 members" in result.stderr) == (0, count > 256)

@@ -47,8 +47,12 @@ MAKE = [step for step in STEPS if step[0].startswith("make ")]
 SAMPLES = [step for step in MAKE if step[1]]
 RUN = [step for step in STEPS if re.match(r"raft-exporter run\b", step[0])]
 CLIENT_COMMANDS = (*("check-config", "status", "probe", "events", "override", "rehearse"),)
+FIRST_LOOK = [step for step in STEPS if step[0].startswith("raft-exporter status --node")]
+"""``tests/cli/test_first_look.py`` runs it."""
 CLIENT_STEPS = [
-    step for step in STEPS if re.match(rf"raft-exporter ({'|'.join(CLIENT_COMMANDS)})\b", step[0])
+    step
+    for step in STEPS
+    if step not in FIRST_LOOK and re.match(rf"raft-exporter ({'|'.join(CLIENT_COMMANDS)})\b", step[0])
 ]
 
 PROBLEMS = [step for step in STEPS if step[0] == "raft-exporter health"]
@@ -83,7 +87,7 @@ def commands(found):
 def test_every_code_block_is_tested():
     assert TEXT.count("```") == 2 * len(BLOCKS)
     assert {language for language, _ in BLOCKS} == {"console", "yaml"}
-    tested = [*INSTALL, *MAKE, *SETUP, *RUN, *CLIENT_STEPS, *PROBLEMS, *LOGS]
+    tested = [*INSTALL, *MAKE, *SETUP, *RUN, *CLIENT_STEPS, *PROBLEMS, *LOGS, *FIRST_LOOK]
     assert sorted(commands(tested)) == sorted(commands(STEPS))
     assert list(CONFIGS) == ["raft-exporter.yml"]
 

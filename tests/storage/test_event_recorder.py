@@ -49,3 +49,13 @@ def test_a_cleared_check_names_the_check_that_replaced_it(replacement, expected)
     sidecar = Sidecar()
     sidecar.recorder.cleared([replace(agreed(QUORUM_AT_RISK), resolved_at=1.0, replaced_by=replacement)])
     assert [each.replaced_by for each in sidecar.events()] == [expected]
+
+
+def test_a_new_address_is_one_event():
+    sidecar = Sidecar()
+    for now, address in enumerate(("old:1", "new:1", "new:1"), 1):
+        sidecar.state.adopt(sidecar.state.thresholds, [Server("n2", address)], now)
+        sidecar.recorder.record_addresses(sidecar.state, now)
+    (event,) = map(Event.of, sidecar.events())
+    assert (event.kind, event.peer) == ("state", "n2")
+    assert "new:1" in event.text

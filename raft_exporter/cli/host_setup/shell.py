@@ -66,7 +66,7 @@ def _connection(system: ServerSystem, identity: list[str]) -> ServerConnection:
     url = names.url_or(system.default_address)
     if url is None:
         raise SetupError(f"{names.address}: expected a URL such as {system.default_address}")
-    context = _context(system) if url.startswith("https:") else None
+    context = shell_context(system) if url.startswith("https:") else None
     api = ServerConnection(url, context, system.variables[0].tls.server_name)
     try:
         is_ours = bool(set(system.identity(api)) & set(identity))
@@ -94,7 +94,7 @@ def tls_files(system: ServerSystem) -> dict[str, Content]:
     return found
 
 
-def _context(system: ServerSystem) -> ssl.SSLContext:
+def shell_context(system: ServerSystem) -> ssl.SSLContext:
     """Return a context that trusts what the system's own command trusts."""
     authorities = tls_files(system).get(CA)
     return tls_context(

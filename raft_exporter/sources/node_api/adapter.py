@@ -334,7 +334,7 @@ async def read(api: Api, path: str, decoder: Decoder[_T], *, types: Collection[s
     return decode(name, successful(name, await api.get(path), types), decoder)
 
 
-def successful(name: str, answer: HttpAnswer, types: Collection[str]) -> HttpAnswer:
+def successful(name: str, answer: HttpAnswer, types: Collection[str] = _JSON) -> HttpAnswer:
     """Return a response. NodeError unless it has the status 200 and one of the content ``types``."""
     if answer.status != 200:
         reason = _REASONS.get(answer.status, "status")

@@ -7,7 +7,7 @@ from contextlib import suppress
 from http import HTTPStatus
 from typing import Annotated, Final
 
-from msgspec import Meta, Struct
+from msgspec import Meta, Struct, field
 from msgspec.json import Decoder
 
 from raft_exporter.cluster.states import NEVER
@@ -31,18 +31,23 @@ _UNCHANGED: Final = 3
 _NEEDS: Final = OptionalHint("a token with operator:read shows which servers the leader regards as healthy")
 
 
-class _Server(Struct, frozen=True, rename={"id": "ID", "healthy": "Healthy", "contact": "LastContact"}):
-    id: Id
+class _Server(Struct, frozen=True, rename="pascal"):
+    id: Id = field(name="ID")
     healthy: bool
-    contact: Annotated[str, Meta(max_length=64)] | None = None
+    contact: Annotated[str, Meta(max_length=64)] | None = field(name="LastContact", default=None)
     """The time since its last heartbeat, to the nanosecond, as the server last reported it."""
+    name: str | None = None
+    address: str | None = None
+    leader: bool | None = None
+    voter: bool | None = None
 
 
 class _Health(Struct, frozen=True, rename="pascal"):
     servers: Annotated[list[_Server], Meta(max_length=MAX_SERVERS)]
+    failure_tolerance: int | None = None
 
 
-_HEALTH: Final = Decoder(_Health)
+AGENT_HEALTH: Final = Decoder(_Health)
 
 
 def reports_unhealthy(answer: HttpAnswer) -> bool:
@@ -91,7 +96,7 @@ class AgentAutopilot:
             self._due, self.hint = sent_at + _REFUSED_PAUSE, _NEEDS
         elif answer.status == HTTPStatus.OK or reports_unhealthy(answer):
             with suppress(NodeError):
-                servers = decode(AUTOPILOT, answer, _HEALTH).servers
+                servers = decode(AUTOPILOT, answer, AGENT_HEALTH).servers
                 self._health = tuple(sorted((server.id, server.healthy) for server in servers))
                 contacts = ((server.id, server.contact or "0s") for server in servers)
                 self._contacts.append({peer: contact for peer, contact in contacts if contact != "0s"})

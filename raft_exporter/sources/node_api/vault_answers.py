@@ -15,7 +15,7 @@ from raft_exporter.cluster.addresses import differ
 from raft_exporter.cluster.evidence import Configuration, MemberLog, Role, Server, Suffrage
 from raft_exporter.runtime.errors import NodeError, SealedError
 from raft_exporter.sources.http import HttpAnswer
-from raft_exporter.sources.node_api.adapter import configuration, decode, read
+from raft_exporter.sources.node_api.adapter import configuration, decode, read, successful
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.raft_stats import GoDuration, Id, RaftAddress, parse_go_duration
 from raft_exporter.sources.telemetry.prometheus_parser import (
@@ -169,6 +169,8 @@ class _Log(Struct, frozen=True):
     last_term: _Index = 0
     node_type: str = ""
     healthy: bool | None = None
+    address: str | None = None
+    status: str | None = None
 
 
 class _Upgrade(Struct, frozen=True):
@@ -183,6 +185,7 @@ class Autopilot(Struct, frozen=True):
     leader: Id
     servers: dict[str, _Log]
     upgrade_info: _Upgrade | None = None
+    failure_tolerance: int | None = None
 
     @property
     def future_voters(self) -> tuple[str, ...]:
@@ -277,7 +280,12 @@ async def ask_leader(api: Api) -> Leader:
 
 async def ask_autopilot(api: Api) -> Autopilot | None:
     """Request the state of the autopilot."""
-    return (await read(api, AUTOPILOT, _AUTOPILOT)).data
+    return autopilot_in(await api.get(AUTOPILOT))
+
+
+def autopilot_in(answer: HttpAnswer) -> Autopilot | None:
+    """Return the state in a response. NodeError if it is not valid."""
+    return decode(AUTOPILOT, successful(AUTOPILOT, answer), _AUTOPILOT).data
 
 
 def member_logs(found: Autopilot, age: float) -> list[MemberLog]:

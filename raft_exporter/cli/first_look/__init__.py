@@ -1,0 +1,1 @@
+"""``status --node``: one look at a cluster through its API, without a sidecar. It judges nothing."""
