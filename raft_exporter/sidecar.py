@@ -379,6 +379,7 @@ class Sidecar:
             introduction=PresumedMember() if self.state.node.id else self._introductions.current(self._now()),
             booted_at=self._booted_at,
             uses_reports=self._config.reports.enabled,
+            is_remote=not self._node.is_on_this_host,
             api_may_wait=self._node.may_wait,
             node_failure=self._node.failure,
             clocks=dict(self._others.clocks),

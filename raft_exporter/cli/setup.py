@@ -19,6 +19,7 @@ from raft_exporter.cli.host_setup.next_steps import old_token, other_hosts, run_
 from raft_exporter.cli.host_setup.plan import plan_host, units_without_server
 from raft_exporter.cli.host_setup.processes import LocalServer, local_servers
 from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions, SidecarPlan
+from raft_exporter.cli.host_setup.systemd_version import systemd_warnings
 from raft_exporter.cli.host_setup.systems import POLICY, SERVER_SYSTEMS
 from raft_exporter.cli.output import show
 from raft_exporter.config.schema import MAX_RESTART_TIME
@@ -100,7 +101,7 @@ def setup(
         export = DEFAULT_JOIN_FILE
     changes = changes_for(plans, export)
     show(*(f"Found {plan.system.title} at {plan.api.url}, for the cluster {plan.cluster}." for plan in plans))
-    warn(*(text for plan in plans for text in _warnings(plan)))
+    warn(*systemd_warnings(), *(text for plan in plans for text in _warnings(plan)))
     show("Changes:" if changes else "Nothing to change.")
     for change in changes:
         show(f"- {change.text}", *(f"    {line}" for line in change.details))

@@ -259,6 +259,13 @@ class Member:
         if remembered.contact_age is not None:
             self.restored_contact_at = now - age - remembered.contact_age
 
+    @property
+    def was_never_reached(self) -> bool:
+        """Whether its probes have never got a connection, and its sidecar has never reported."""
+        return (
+            self._probe_failed and not self.port_answered and self._connected_at == self.sidecar_at == NEVER
+        )
+
     def trust_silence(self) -> None:
         """Record that its Raft port has answered. From now on, a probe without an answer counts."""
         if not self.port_answered:

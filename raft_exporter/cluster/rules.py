@@ -17,7 +17,7 @@ class Rule(NamedTuple):
     reason: Reason | None
     applies: Callable[[Facts], bool]
     text: str
-    """The condition for docs/development/architecture.md. T is HeartbeatTimeout, at most one second."""
+    """The condition for docs/development/architecture.md. T is HeartbeatTimeout, from 0.3 to 1 s."""
 
 
 RULES: Final = (

@@ -4,7 +4,7 @@ The configuration section ``policy``, its documentation and the metric ``raft_ex
 derived from this module.
 
 The time to detect a fault depends on how often the sidecar probes a member, not on Raft's own timeouts.
-Therefore, times are multiples of T: HeartbeatTimeout, but at most one second. Only the thresholds that depend
+Therefore, times are multiples of T: HeartbeatTimeout, but from 0.3 to 1 s. Only the thresholds that depend
 on a Raft election are multiples of HeartbeatTimeout (H) itself, which is 5 s on Consul and Vault.
 """
 
@@ -91,8 +91,9 @@ WITHOUT_EFFECT: Final = _TIMES_WITHOUT_EFFECT | {
 _DEFAULT_HEARTBEAT_TIMEOUT: Final = 1.0
 """Seconds: the default of hashicorp/raft."""
 
+_MIN_UNIT: Final = 0.3
 _MAX_UNIT: Final = 1.0
-"""Seconds: the upper limit of T."""
+"""Seconds: the limits of T. Below the lower one, a normal pause of a process would count as a fault."""
 
 _MIN_HOST_FRESH: Final = 2.5
 """Seconds. The kernel sends a TCP keepalive, which proves that the host is up, at most once per second."""
@@ -116,7 +117,7 @@ class Thresholds(Struct, frozen=True, kw_only=True):
     """How long a leader must be stalled before an alert: its followers can replace it until then."""
     heartbeat_timeout: float
     unit: float
-    """T: ``heartbeat_timeout``, at most one second."""
+    """T: ``heartbeat_timeout``, but from 0.3 to 1 s."""
     policy: Policy = msgspec.field(name="multiples")
     """The configured thresholds that these are made of."""
 
@@ -124,7 +125,7 @@ class Thresholds(Struct, frozen=True, kw_only=True):
     def of(cls, heartbeat_timeout: float | None, policy: Policy = DEFAULTS) -> Thresholds:
         """Return the thresholds for a HeartbeatTimeout in seconds. None stands for Raft's default."""
         h = _DEFAULT_HEARTBEAT_TIMEOUT if heartbeat_timeout is None else heartbeat_timeout
-        t = min(h, _MAX_UNIT)
+        t = min(max(h, _MIN_UNIT), _MAX_UNIT)
         seconds = {name: multiple * t for name, multiple in msgspec.structs.asdict(policy).items()}
         host_fresh = max(seconds["suspect_after"], _MIN_HOST_FRESH)
         # An isolated node must detect its isolation before it reports other members as offline.

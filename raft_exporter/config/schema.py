@@ -261,8 +261,8 @@ class NodeConfig(Struct, frozen=True):
     heartbeat_timeout: Annotated[
         Interval | None,
         Meta(
-            description="HeartbeatTimeout of hashicorp/raft. Default: as reported by the node, else the "
-            "default of its system."
+            description="HeartbeatTimeout of hashicorp/raft. It applies only if the node does not report its "
+            "own. Default: that of its system."
         ),
     ] = None
     data_dir: Annotated[

@@ -266,7 +266,7 @@ class HealthChecks:
         notices = self.notices(state, verdict, now)
         witness = self.witness(state, verdict)
         self.published.update(
-            notices, witness, self._loss_by_isolation(state), now, others=verdict.vote.covering
+            notices, witness, self._loss_by_isolation(state, now), now, others=verdict.vote.covering
         )
         self.published.conclude(seen, verdict)
         self.repairs.update(verdict, self.ledger.resolved, now)
@@ -291,11 +291,11 @@ class HealthChecks:
             for received in state.reports.latest().values()
         )
 
-    def _loss_by_isolation(self, state: ClusterState) -> Problem | None:
+    def _loss_by_isolation(self, state: ClusterState, now: float) -> Problem | None:
         isolation = self.findings.firing.get((NODE_ISOLATED.name, state.node.id or ""))
         if isolation is None or QUORUM_LOST.name in self.sidecar.disabled:
             return None
-        return loss_by_isolation(state, self.sidecar, isolation.since)
+        return loss_by_isolation(state, self.sidecar, isolation.since, now)
 
     def _report(self, state: ClusterState, voters: Mapping[str, Voter], now: float) -> Report:
         # A result from before an error would keep the problem firing at the other sidecars after a repair.

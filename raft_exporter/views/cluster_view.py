@@ -22,6 +22,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.config.schema import DEFAULT_LISTEN
 from raft_exporter.health.alerts.notifications import suspected_outage
+from raft_exporter.health.alerts.remote import ONLY_API
 from raft_exporter.health.alerts.status import OK, headline
 from raft_exporter.health.checks import past_summary
 from raft_exporter.health.checks.check import Need, Severity
@@ -423,7 +424,8 @@ def _health_view(
         )
         for need, checks in health.missing_sources.items()
     )
-    suspected = suspected_outage(state, health.sidecar, notices) if verdict.alone else None
+    suspects = verdict.alone and not status.doubt.text.startswith(ONLY_API)
+    suspected = suspected_outage(state, health.sidecar, notices) if suspects else None
     return HealthView(
         status=status.word,
         effect=status.effect,

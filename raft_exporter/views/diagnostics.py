@@ -17,6 +17,7 @@ from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config.durations import format_duration
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.config.programs import PROGRAMS
+from raft_exporter.health.alerts.remote import MOVE_SIDECAR, ONLY_API, reaches_only_api
 from raft_exporter.health.checks.check import HealthCheck, Need, Severity
 from raft_exporter.health.checks.leader import LEADER_STALLED
 from raft_exporter.health.checks.needs import (
@@ -272,6 +273,9 @@ def _rejected(state: ClusterState, source: str) -> str:
 
 
 def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Iterator[Check]:
+    if reaches_only_api(state, now, is_remote=around.server is None):
+        yield Check("Raft ports", False, ONLY_API, MOVE_SIDECAR)
+        return
     names = state.names()
     for peer, member in sorted(state.members.items(), key=lambda item: names[item[0]]):
         name = names[peer]

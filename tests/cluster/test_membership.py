@@ -229,8 +229,8 @@ def test_new_static_members_are_ignored_if_the_configuration_is_known(story):
 
 def test_new_thresholds_keep_the_reported_heartbeat_timeout():
     table = ClusterState(POLICY, (N1, N2), 0.0)
-    table.adopt(Thresholds.of(0.25, Policy(suspect_after=3.0)), (N1, N2), 1.0)
-    assert (table.thresholds.heartbeat_timeout, table.thresholds.suspect_after) == (0.25, 0.75)
+    table.adopt(Thresholds.of(0.75, Policy(suspect_after=3.0)), (N1, N2), 1.0)
+    assert (table.thresholds.heartbeat_timeout, table.thresholds.suspect_after) == (0.75, 2.25)
     table.take(NodeIdentity(id="n1", address=N1.address, heartbeat_timeout=0.5), 2.0)
     assert table.thresholds.suspect_after == 1.5
     table.adopt(Thresholds.of(9.0, Policy(suspect_after=5.0)), (N1, N2), 3.0)

@@ -90,9 +90,15 @@ def test_thresholds_can_be_configured():
     assert policy.policy.suspect_after == 6.0
 
 
-@pytest.mark.parametrize(("h", "gone", "alone"), [(1.0, 5.5, 15.0), (0.5, 3.0, 7.5), (0.1, 2.6, 2.6)])
+@pytest.mark.parametrize(("h", "gone", "alone"), [(1.0, 5.5, 15.0), (0.5, 3.0, 7.5), (0.1, 2.8, 4.5)])
 def test_isolation_is_detected_before_members_are_offline(h, gone, alone):
     policy = Thresholds.of(h)
     assert policy.gone_after == pytest.approx(gone)
     assert policy.alone_after == pytest.approx(alone)
     assert policy.gone_after >= policy.host_fresh + h
+
+
+@pytest.mark.parametrize(("timeout", "unit"), [(0.035, 0.3), (0.3, 0.3), (0.4, 0.4), (5.0, 1.0)])
+def test_the_unit_of_the_thresholds_has_two_limits(timeout, unit):
+    thresholds = Thresholds.of(timeout)
+    assert (thresholds.unit, thresholds.heartbeat_timeout) == (unit, timeout)

@@ -82,7 +82,10 @@ class Prometheus(HttpServer):
         needed = {TEST_ALERT.alert, *re.findall(r"\w+:\w+:\w+", rules.get(TEST_ALERT.alert, ""))}
         if needed <= rules.keys():
             return f"the rule does not fire. See {self.url}/rules"
-        return "a rule file is missing in Prometheus. Load all rules that 'raft-exporter rules' writes"
+        return (
+            "a rule file is missing in Prometheus. Load all rules that 'raft-exporter rules' writes, "
+            "and check that the user of Prometheus can read them and their folder"
+        )
 
     def alertmanagers(self) -> list[str]:
         """Return the base URLs of the Alertmanagers that it sends alerts to."""

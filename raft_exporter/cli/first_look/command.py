@@ -32,7 +32,9 @@ def first_look(node: str) -> None:
             table.add_row(*each, style="red" if each.autopilot == "failing" else "")
         terminal.print(table)
         terminal.show(
-            "", "This is the servers' own account. It can be late, and omits a dead server after its removal."
+            "",
+            "This is the servers' own account, so do not use it to decide on a restart.",
+            "A dead server can pass for about a minute, and is not listed after its removal.",
         )
     else:
         terminal.show(

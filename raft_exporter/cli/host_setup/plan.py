@@ -170,7 +170,7 @@ def _how_to_get(
         keys = " and ".join(f"node.api.tls.{_TLS_KEYS[each]} to {own_paths(unit)[each]}" for each in names)
         return f"set {keys} in {unit.config}, set {variables}, and run setup again"
     if system.name not in options.joined:
-        return f"set {variables}{', and add --replace tls' if config else ''}"
+        return f"set {variables}{', and add --replace tls' if config else ''} (sudo needs -E)"
     there = (
         f"on a host with a sidecar, set {variables}, and run raft-exporter setup --replace tls --export FILE"
     )

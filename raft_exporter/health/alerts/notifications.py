@@ -9,15 +9,16 @@ from collections.abc import Iterable, Sequence, Set
 from typing import Final
 
 from msgspec import Struct
-from msgspec.structs import replace
+from msgspec.structs import astuple, replace
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.absences import Absences
 from raft_exporter.health.alerts.covered_tickets import AFTER_TICKET, explaining_ticket
 from raft_exporter.health.alerts.isolation import implied_loss, own_name, who_is_lost
+from raft_exporter.health.alerts.remote import MOVE_SIDECAR, ONLY_API, reaches_only_api
 from raft_exporter.health.checks.causes import ACCEPT_SIZE, FULL_DISK, MAY_LEAD
 from raft_exporter.health.checks.check import NO_WRITES, Subject
-from raft_exporter.health.checks.leader import WRITES_UNKNOWN
+from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
 from raft_exporter.health.checks.members import PEER_OFFLINE, VOTERS_MISSING
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, enough_of
@@ -36,6 +37,7 @@ _SUSPECTED: Final = "No other sidecar confirms this. If only this node is cut of
 _ISOLATED: Final = "No sidecar that Prometheus scrapes can reach a majority of the voters."
 _LONG_STEP: Final = 300
 """Characters after which the two labels of a step have no room for another sentence."""
+_FROM_PROBES: Final = {NODE_ISOLATED, PEER_OFFLINE, QUORUM_AT_RISK, QUORUM_LOST, NO_LEADER, WRITES_UNKNOWN}
 _RETURNING: Final = {None, Absence.RECOVERING, Absence.CATCHING_UP}
 _CANT_TELL: Final[dict[WhyCantTell | None, str]] = {
     WhyCantTell.SOURCE_LOST: "has lost the source that shows it",
@@ -81,11 +83,21 @@ def notices_of(
         return found
 
     size = state.roster.size
-    return Notices(
+    notices = Notices(
         problems=_with_parts([with_writes(problem, verdict, size) for problem in finished(verdict.problems)]),
         pending=tuple(with_writes(problem, verdict, size) for problem in finished(verdict.pending)),
         suspected=_with_parts([*map(_as_suspicion, finished(verdict.suspected))]),
     )
+    if reaches_only_api(state, now, is_remote=sidecar.is_remote):
+        return Notices(*(tuple(map(_from_afar, problems)) for problems in astuple(notices)))
+    return notices
+
+
+def _from_afar(problem: Problem) -> Problem:
+    """Replace the texts that rest on the probes. They would blame a cluster that works."""
+    if problem.check not in _FROM_PROBES:
+        return problem
+    return replace(problem, title=ONLY_API, summary=ONLY_API, text="", effect="", step=MOVE_SIDECAR)
 
 
 def _with_count(problem: Problem, verdict: Verdict) -> Problem:
@@ -222,11 +234,12 @@ def if_no_writes(verdict: Verdict) -> str:
     return NO_WRITES if is_total else "Writes through most servers fail."
 
 
-def loss_by_isolation(state: ClusterState, sidecar: SidecarStatus, since: float) -> Problem:
+def loss_by_isolation(state: ClusterState, sidecar: SidecarStatus, since: float, now: float) -> Problem:
     """Return the page for an isolation. Prometheus sends it unless another sidecar knows better."""
     problem = worded(implied_loss(state, sidecar, since), state, sidecar)
     text = f"{_ISOLATED} {problem.text}".strip()
-    return replace(problem, text=text, cause=None)  # a text with a known cause weighs more
+    problem = replace(problem, text=text, cause=None)  # a text with a known cause weighs more
+    return _from_afar(problem) if reaches_only_api(state, now, is_remote=sidecar.is_remote) else problem
 
 
 def suspected_outage(state: ClusterState, sidecar: SidecarStatus, notices: Notices) -> Problem | None:

@@ -11,6 +11,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.alerts.effect import Effect, effect_of
 from raft_exporter.health.alerts.notifications import Notices
+from raft_exporter.health.alerts.remote import CANT_JUDGE, reaches_only_api
 from raft_exporter.health.checks.causes import MAY_LEAD, SEALED
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.leader import ALL_SEALED, WRITES_UNKNOWN
@@ -113,6 +114,8 @@ def _doubts_about_writes(
     state: ClusterState, sidecar: SidecarStatus, verdict: Verdict, notices: Notices, now: float
 ) -> Iterator[Doubt]:
     """Yield why the sidecar can't tell whether writes work, the best explanation first."""
+    if reaches_only_api(state, now, is_remote=sidecar.is_remote):
+        yield Doubt(CANT_JUDGE)
     if state.was_removed:
         yield _removed(state, sidecar)
     yield from (

@@ -61,6 +61,8 @@ class SidecarStatus(Struct, frozen=True):
     """The name by which ``--system`` selects this sidecar, if it is an instance of the template unit."""
     introduction: PresumedMember = PresumedMember()
     """Who the node is, while it does not report its id. Otherwise, it is empty."""
+    is_remote: bool = False
+    """The API of the node is on another host, or in another container."""
     api_may_wait: bool = False
     """The endpoint of the node can wait for other members before it answers."""
     node_failure: str = ""

@@ -502,7 +502,8 @@ class VaultAdapter(Adapter):
         self._has_raft = self._has_raft or has_index or servers is not None
         if not self._has_raft and (await ask_seal_status(api)).storage_type != "raft":
             needs = "or, if only ha_storage is Raft, a token that can read the members"
-            raise NodeError("not_found", f"{SEAL_STATUS}: expected the storage_type 'raft', {needs}")
+            hint = "A development server has no Raft: try raft-exporter demo"
+            raise NodeError("not_found", f"{SEAL_STATUS}: expected the storage_type 'raft', {needs}. {hint}")
         self._has_raft = True
         if servers is None and health.is_dr_secondary:
             hint = "a DR secondary does not report its members, whatever the token: list them with --peer"

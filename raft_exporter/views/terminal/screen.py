@@ -11,6 +11,7 @@ from rich.table import Table
 from rich.text import Text
 
 from raft_exporter.cluster.evidence import Role
+from raft_exporter.health.alerts.remote import ONLY_API
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import ClusterView, QuorumView
 from raft_exporter.views.terminal import COLOURS
@@ -200,7 +201,7 @@ def _head(view: ClusterView) -> Text:
     )
     if node.id is not None and view.members and not any(member.own for member in view.members):
         head.append("\nthis node was removed from the cluster", "bold red")
-    if node.isolated:
+    if node.isolated and not view.health.unknown.startswith(ONLY_API):
         head.append("\nthis node is isolated: it does not reach a majority of the voters", "bold red")
     if not node.up:
         head.append("\nno recent contact with this node", "bold yellow")

@@ -44,8 +44,8 @@ class StoppedClock:
         pytest.param(lambda state: state.take(members(10), 0.0), 1 / 1.2, id="ten members"),
         pytest.param(lambda state: state.adopt(Thresholds.of(0.4), (), 0.0), 0.2, id="reload"),
         pytest.param(
-            lambda state: state.take(NodeIdentity("n1", "127.0.0.1:1", heartbeat_timeout=0.2), 0.0),
-            0.1,
+            lambda state: state.take(NodeIdentity("n1", "127.0.0.1:1", heartbeat_timeout=0.6), 0.0),
+            0.3,
             id="the node reports its timeout",
         ),
     ],

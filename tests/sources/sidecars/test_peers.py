@@ -207,7 +207,7 @@ def test_a_cluster_of_nine_uses_all_reports():
 
 
 @pytest.mark.parametrize(
-    ("size", "limit", "gap"), [(9, None, 0.0), (10, None, 0.02), (256, None, 0.02), (10, 0.02, 0.005)]
+    ("size", "limit", "gap"), [(9, None, 0.0), (10, None, 0.06), (256, None, 0.06), (10, 0.02, 0.005)]
 )
 async def test_a_request_waits_only_in_a_large_cluster_and_well_within_its_timeout(n1, size, limit, gap):
     members = tuple(Server(f"n{each}", f"127.0.0.1:{7000 + each}") for each in range(1, size + 1))

@@ -1,0 +1,24 @@
+"""Whether the systemd of this host is one that the unit is made for."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+from collections.abc import Iterator
+from typing import Final
+
+_MINIMUM: Final = 250
+
+
+def systemd_warnings() -> Iterator[str]:
+    """Yield a warning for an old systemd. A missing one is an error later."""
+    command = ("systemctl", "--version")
+    try:
+        output = subprocess.run(command, capture_output=True, check=False).stdout  # noqa: S603
+    except OSError:
+        return
+    if (found := re.match(rb"systemd (\d+)", output)) and int(found[1]) < _MINIMUM:
+        yield (
+            f"systemd {int(found[1])} is older than {_MINIMUM}, and may ignore a part of the unit's "
+            "hardening. See 'Older systemd' in the page Installation of the docs"
+        )

@@ -1,0 +1,21 @@
+"""A sidecar that reaches only the API of a server, as from a bastion. This changes texts, but no alert."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from raft_exporter.cluster.state import ClusterState
+
+ONLY_API: Final = "The server is on another host, and this sidecar has never reached a Raft port."
+MOVE_SIDECAR: Final = (
+    "Run the sidecar next to the server, or let it reach the Raft ports. "
+    "To look through the API alone, run raft-exporter status --node URL."
+)
+CANT_JUDGE: Final = f"{ONLY_API} The API reports a leader. {MOVE_SIDECAR}"
+
+
+def reaches_only_api(state: ClusterState, now: float, *, is_remote: bool) -> bool:
+    """Return whether a server on another host has a leader, and no probe or other sidecar ever answered."""
+    if not (is_remote and state.members and state.node_up(now) and state.node.has_leader):
+        return False
+    return all(member.was_never_reached for member in state.members.values())

@@ -1,0 +1,42 @@
+"""A sidecar that reaches only the API of its server blames no member."""
+
+import pytest
+
+from raft_exporter.cluster.evidence import NodeStatus, Outcome, ProbeKind, ProbeResult, Role
+from raft_exporter.health.alerts.remote import CANT_JUDGE, MOVE_SIDECAR, ONLY_API
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from tests.cluster.story import Story, probe, unreachable
+
+
+def watched(*earlier, is_remote=True, leader="n1"):
+    """Return the doubt and the alerts of a sidecar whose probes get no answer."""
+    story = Story()
+    story.sidecar = SidecarStatus(is_remote=is_remote)
+    story.take(*earlier)
+    node = NodeStatus(Role.LEADER if leader else Role.FOLLOWER, leader_id=leader, heartbeats=False)
+    story.run(80, node, *map(unreachable, ("n1", "n2", "n3")), every=1.0)
+    health, state, now = story.health, story.table, story.now
+    verdict = health.verdict(state, now)
+    status = health.status(state, verdict, health.notices(state, verdict, now), now)
+    return status.doubt.text, {key: each.problem for key, each in health.published.series.items()}
+
+
+def test_each_text_names_the_cause_and_the_alerts_stay():
+    doubt, alerts = watched()
+    assert doubt == CANT_JUDGE
+    assert {(each.title, each.step) for each in alerts.values()} == {(ONLY_API, MOVE_SIDECAR)}
+    assert alerts.keys() == watched(is_remote=False)[1].keys()
+
+
+@pytest.mark.parametrize(
+    ("earlier", "options"),
+    [
+        ([], {"is_remote": False}),
+        ([], {"leader": ""}),
+        ([probe("n1")], {}),
+        ([ProbeResult("n2", ProbeKind.SIDECAR, Outcome.OK, round_trip=0.001)], {}),
+    ],
+    ids=["on the same host", "without a leader", "a port has answered", "a sidecar has reported"],
+)
+def test_any_other_sidecar_keeps_the_page(earlier, options):
+    assert "recovery-plan" in watched(*earlier, **options)[1]["quorum_lost", ""].step
