@@ -144,6 +144,9 @@ def check_all_places(sidecar, expected, alerts=None):
         shown = [each for each in lasting if not each.fold]
         related = [replace(each, title=each.summary, action="") for each in lasting if each.fold == "related"]
         places = {command: missing(texts[command], [*shown, *related]) for command in COMMANDS}
+        if suspected := sidecar.client.health().suspected:  # the live views show it in place of the isolation
+            live = [suspected, *(each for each in (*shown, *related) if each.check != "node_isolated")]
+            places |= {command: missing(texts[command], live) for command in COMMANDS if command != "report"}
         places["API"] = missing(texts["API"], lasting)
         places["alert"] = missing(" ".join(text for each in sent for text in alerts.texts(each)), sent)
         different.clear()

@@ -33,6 +33,11 @@ def help_of(program, *words):
     return done.stdout + done.stderr
 
 
+def _version(program):
+    printed = subprocess.check_output([find(program), "version"], text=True, timeout=120)
+    return tuple(map(int, re.search(r"v(\d+)\.(\d+)", printed).groups()))
+
+
 def subcommands(program, *words):
     listed = re.split(r"(?mi)^(?:\w+ )*(?:sub)?commands(?: are)?:$", help_of(program, *words), maxsplit=1)[1:]
     return set(re.findall(r"(?m)^    ([a-z][a-z-]*)  ", "".join(listed)))
@@ -62,6 +67,8 @@ def mistakes(program, command):
 def test_the_commands_of_the_servers_exist(program):
     advised = commands(program, ADVICE)
     documented = {each for each in commands(program, MANUAL) if each.split()[0] in subcommands(program)}
+    if program == "consul" and _version(program) < (1, 15):  # the manual names this version
+        documented.remove("operator raft transfer-leader")
     assert any("remove-peer" in each for each in advised)
     assert [mistake for each in sorted(advised | documented) for mistake in mistakes(program, each)] == []
 

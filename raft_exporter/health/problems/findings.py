@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
 from raft_exporter.cluster.state import ClusterState
@@ -40,7 +40,7 @@ class Findings:
         self._true: dict[Key, tuple[Finding, float, float]] = {}
         """Each condition that was true lately, with the first and the last time."""
         self._last_risk = Finding(), NEVER, NEVER
-        """The same for ``quorum_at_risk``, also after it has become false."""
+        """The same for ``quorum_at_risk`` with offline voters, also after it has become false."""
         self._found: set[Key] = set()
         """The open problems that have fired at this sidecar."""
         self._debounce = CauseDebounce()
@@ -93,7 +93,8 @@ class Findings:
                     min(since, earlier_since),
                     seen.now,
                 )
-        self._last_risk = self._true.get(_AT_RISK, self._last_risk)
+        if (risk := self._true.get(_AT_RISK)) and _are_offline(seen.state, risk[0].members):
+            self._last_risk = risk
         return improved
 
     def _time_at_risk(self, seen: CheckInput, finding: Finding) -> float:
@@ -152,6 +153,10 @@ def _problem(key: Key, finding: Finding, phase: Phase, since: float, raise_after
         own=True,
         blocks_writes=check.blocks_writes(finding.cause),
     )
+
+
+def _are_offline(state: ClusterState, peers: Sequence[str]) -> bool:
+    return all(each and each.detected.state is State.OFFLINE for each in map(state.members.get, peers))
 
 
 def _has_run(state: ClusterState) -> bool:
