@@ -9,7 +9,7 @@ vault: &vault
   has_seal: true
   raft_uses_api_certificate: false
   remove_peer: run vault operator raft remove-peer {id} on another server
-  rejoin: set a new node_id, start it, run vault operator raft join, and unseal it
+  rejoin: change node_id, start it, run vault operator raft join, and unseal it
   start: Start {member}, and unseal {it} if necessary. If that fails, run raft-exporter doctor there to see the log.
   start_if_down: Start and unseal {it} if necessary.
   boot: start it and unseal its server

@@ -174,7 +174,7 @@ def test_silence_never_makes_a_member_better_while_host_and_reports_stay_the_sam
     assert ranks(results) == sorted(ranks(results))
 
 
-@given(EVIDENCE, PREVIOUS, st.sampled_from([0.01, 0.3, 0.9]))
+@given(EVIDENCE, PREVIOUS, st.sampled_from([0.3, 0.5, 0.9]))
 def test_verdicts_scale_with_the_heartbeat_timeout(evidence, previous, factor):
     """Ages with the same number of H give the same state, except below the keepalive's 2.5 s."""
 

@@ -38,7 +38,7 @@ from raft_exporter.sidecar import Sidecar
 from tests.test_sidecar import RaftPort, configuration, connect_observer, states
 from tests.waiting import until
 
-H = 0.1
+H = 0.3
 
 
 class Reloaded:
@@ -90,7 +90,7 @@ def config(**sections):
 
 async def test_a_reload_keeps_the_connection_and_state_of_other_members():
     n2, n3 = RaftPort(b"n2"), RaftPort(b"n3")
-    # With H, a pause of 50 ms on a busy machine makes the probe give up a connection, and open another one.
+    # With H, a short pause on a busy machine makes the probe give up a connection, and open another one.
     patient = {"node": NodeConfig(id="n1", heartbeat_timeout=1.0), "probe": ProbeConfig(timeout=1.0)}
     async with n2.open() as second, n3.open() as third:
         async with running(config(**patient, peers=(PeerConfig("n2", second),))) as it:

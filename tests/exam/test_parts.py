@@ -45,7 +45,7 @@ def test_each_cell_of_the_table_has_a_step_or_the_page_calls_it_untested(system)
         for case, step in runs(system)
         for check in claimed.checks_of(step, system, case.shape.of(case.variant))
     }
-    untested = re.search(r"No test causes (.*)", PAGE.read_text())[1]
+    untested = re.search(r"not verified with a real fault: (.*)", PAGE.read_text())[1]
     named = {
         check for check, systems in re.findall(r"`(\w+)` on ([^`]+)", untested) if NAMES[system] in systems
     }

@@ -152,8 +152,8 @@ PEER_STALLED: Final = HealthCheck(
     raise_after=after(10),
     summary="{member} is running, but its Raft is stalled.",
     solved="{member} was stalled.",
-    step=f"{causes.SEE_LOG} If it is installing a snapshot, wait: a restart makes the transfer "
-    "start over. Otherwise, check for a hung disk with iostat -x 1.",
+    step="Run raft-exporter doctor on {member}. If it is installing a snapshot, do not restart it. "
+    "Otherwise, look for a hung disk: iostat -x 1.",
     condition=_peer_stalled,
     subject=Subject.MEMBER,
     show_pending=True,

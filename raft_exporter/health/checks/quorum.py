@@ -86,7 +86,11 @@ _SHORT_STEPS: Final[dict[Cause | None, str]] = {
     causes.REFUSED: "Check the service on {member}. {start_if_down}",
     causes.HOST_SILENT: "Check power and network of {member}.",
 }
-_UNTIL: Final = {causes.REPLACED: "Do not restart {others} until that is done."} | dict.fromkeys(
+_UNTIL: Final = {
+    causes.REPLACED: "Do not restart {others} until that is done.",
+    causes.REMOVED: "Do not restart {others}.",
+    causes.SNAPSHOT_LOOP: "Do not restart {others} during the transfers.",
+} | dict.fromkeys(
     (causes.BEHIND, causes.RETURNING), "Do not restart {others} until {member} {has} caught up."
 )
 _AT_RISK: Final[dict[Cause | None, Cause]] = {
