@@ -8,10 +8,10 @@ from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import Story, probe, unreachable
 
 
-def watched(*earlier, is_remote=True, leader="n1"):
+def watched(*earlier, is_remote=True, leader="n1", **facts):
     """Return the doubt and the alerts of a sidecar whose probes get no answer."""
     story = Story()
-    story.sidecar = SidecarStatus(is_remote=is_remote)
+    story.sidecar = SidecarStatus(is_remote=is_remote, **facts)
     story.take(*earlier)
     node = NodeStatus(Role.LEADER if leader else Role.FOLLOWER, leader_id=leader, heartbeats=False)
     story.run(80, node, *map(unreachable, ("n1", "n2", "n3")), every=1.0)
@@ -40,3 +40,8 @@ def test_each_text_names_the_cause_and_the_alerts_stay():
 )
 def test_any_other_sidecar_keeps_the_page(earlier, options):
     assert "recovery-plan" in watched(*earlier, **options)[1]["quorum_lost", ""].step
+
+
+def test_an_alert_that_needs_no_probe_keeps_its_text():
+    here, remote = (watched(is_remote=each, test_alert=True)[1]["test_alert", "n1"] for each in (False, True))
+    assert (remote.title, remote.step) == (here.title, here.step)
