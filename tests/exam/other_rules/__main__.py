@@ -7,9 +7,7 @@ from pathlib import Path
 
 import click
 import msgspec
-from msgspec.structs import replace
 
-from lab.judges.history import SCRAPE_INTERVAL
 from lab.programs import ENDS_WITH_PARENT
 from tests.exam.other_rules import score
 from tests.exam.other_rules.cases import INCIDENTS, ROUTINE
@@ -21,10 +19,7 @@ def _result(system, step, published, home):
     """Run a step, unless it has logs already. Return None if it has no result."""
     if not home.exists():
         options = [f"--system={system}", f"--steps={step}", f"--against={published}", f"--logs={home}"]
-        options += [
-            f"--restart-time={RESTART_TIME}",
-            f"--shape={replace(usual(system), scrape_interval=SCRAPE_INTERVAL)}",
-        ]
+        options += [f"--restart-time={RESTART_TIME}", f"--shape={usual(system)}"]
         command = [*ENDS_WITH_PARENT, sys.executable, "-m", "tests.exam", *options]
         code = subprocess.run(command, stdout=subprocess.DEVNULL, check=False).returncode
         click.echo(f"{step}: the examination ends with exit code {code}", err=True)

@@ -3,7 +3,7 @@
 import yaml
 from msgspec.structs import asdict
 
-from lab.judges.history import SCRAPE_INTERVAL
+from lab.guide import GUIDE
 from lab.monitoring import Monitoring
 from lab.programs import ENDS_WITH_PARENT, find
 from lab.servers.agent import MANAGEMENT_TOKEN
@@ -17,8 +17,8 @@ from tests.exam.other_rules.score import Page
 
 CONSUL_EXPORTER = "consul_exporter"
 """The published rules for Consul read the metrics of this program."""
-_INTERVAL = f"{SCRAPE_INTERVAL}s"
-"""The same as for the sidecars."""
+_INTERVALS = {"scrape_interval": f"{GUIDE.scrape_interval}s", "evaluation_interval": "5s"}
+"""The same as for the sidecars and our pages."""
 _JOBS = {
     # openbao-observability selects this job name.
     "vault": {"job_name": "openbao", "metrics_path": "/v1/sys/metrics"},
@@ -48,12 +48,9 @@ class ServerMetrics(Monitoring):
             self._exporters = [
                 _consul_exporter(*each) for each in zip(cluster.servers, addresses, strict=True)
             ]
-            # It needs almost 5 s to report a server that does not answer.
-            slow = {"scrape_interval": "10s", "scrape_timeout": "10s"}
-            jobs.append({"job_name": CONSUL_EXPORTER, "static_configs": [{"targets": addresses}], **slow})
+            jobs.append({"job_name": CONSUL_EXPORTER, "static_configs": [{"targets": addresses}]})
         (home / "rules.yml").write_text(rule_file(sets))
-        intervals = {"scrape_interval": _INTERVAL, "evaluation_interval": _INTERVAL}
-        config = {"global": intervals, "rule_files": ["rules.yml"], "scrape_configs": jobs}
+        config = {"global": _INTERVALS, "rule_files": ["rules.yml"], "scrape_configs": jobs}
         (home / "prometheus.yml").write_text(yaml.safe_dump(config))
 
     @property
