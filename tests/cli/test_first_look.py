@@ -50,7 +50,8 @@ def nomad():
 
 
 @pytest.fixture(autouse=True)
-def _patience(monkeypatch):
+def _patience_and_empty_home(monkeypatch, tmp_path):
+    monkeypatch.setenv("HOME", str(tmp_path))
     monkeypatch.setattr(request, "_TIMEOUT", PATIENCE)
 
 
@@ -107,6 +108,21 @@ async def test_a_token_goes_only_to_the_address_in_its_own_variable(variables, i
 def test_without_that_variable_no_other_host_gets_the_token(monkeypatch, host):
     monkeypatch.setenv("VAULT_TOKEN", TOKEN)
     assert request.token_for(request.SERVER_SYSTEMS["vault"], f"https://{host}:8200") is None
+
+
+@pytest.mark.parametrize(("address", "is_sent"), [("{url}", True), ("https://vault.invalid:8200", False)])
+async def test_the_token_of_a_login_follows_the_same_rule(tmp_path, address, is_sent):
+    (tmp_path / ".vault-token").write_text(f"{TOKEN}\r\n")
+    await look(node := vault(), VAULT_ADDR=address)
+    assert paths_with_token(node) == [STATE] * is_sent
+
+
+async def test_the_address_in_consuls_variable_needs_no_scheme():
+    async with served(node := consul()) as url:
+        address = url.removeprefix("http://")
+        variables = {"CONSUL_HTTP_ADDR": address, "CONSUL_HTTP_TOKEN": TOKEN}
+        result = await asyncio.to_thread(run, "status", "--node", address, **variables)
+    assert (result.exit_code, paths_with_token(node)) == (0, [HEALTH])
 
 
 async def test_it_follows_no_redirect():

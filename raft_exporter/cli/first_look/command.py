@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import sys
 
 import click
 from rich.styled import Styled
 
 from raft_exporter.cli.first_look.request import look_at
+from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS
 from raft_exporter.cli.terminal import Terminal, plain_table
 from raft_exporter.config.urls import parse_api_url
 from raft_exporter.runtime.errors import ConfigError
@@ -49,6 +51,9 @@ def first_look(node: str) -> None:
 
 
 def _url(text: str) -> str:
+    consul = SERVER_SYSTEMS["consul"].variables[0]
+    if text == os.environ.get(consul.address):  # it may lack the scheme
+        text = consul.url or text
     if text.startswith(("http://", "https://")):
         try:
             return parse_api_url(text)

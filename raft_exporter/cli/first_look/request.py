@@ -13,11 +13,12 @@ from urllib.parse import urlsplit
 import aiohttp
 
 from raft_exporter.cli.first_look.account import Account, of_agent, of_vault
-from raft_exporter.cli.host_setup.shell import shell_context
+from raft_exporter.cli.host_setup.shell import address_variables, shell_context, stored_token
 from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS, ServerSystem
 from raft_exporter.runtime.errors import ClientError, NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.node_api.client import Api
+from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.registry import detect_system
 from raft_exporter.sources.node_api.vault_answers import ask_health, ask_seal_status
 
@@ -89,10 +90,14 @@ async def _identify(api: Api) -> tuple[ServerSystem, str]:
 
 def token_for(system: ServerSystem, url: str) -> Secret | None:
     """A token goes only to the address in its own variable, or to loopback if that is not set."""
-    for names in system.variables:
-        if names.secret and (names.url == url if os.environ.get(names.address) else _is_loopback(url)):
-            return names.secret
-    return None
+    if with_token := [names for names in system.variables if names.secret]:
+        return next((names.secret for names in with_token if _is_address_of(names, url)), None)
+    stored = stored_token(system) if _is_address_of(address_variables(system), url) else None
+    return stored.token if stored else None
+
+
+def _is_address_of(names: Variables, url: str) -> bool:
+    return names.url == url if os.environ.get(names.address) else _is_loopback(url)
 
 
 def _is_loopback(url: str) -> bool:

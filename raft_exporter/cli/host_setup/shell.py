@@ -13,6 +13,7 @@ from raft_exporter.cli.host_setup.connection import ServerConnection
 from raft_exporter.cli.host_setup.files import CA, CERT, KEY, Content, read_pem, read_secret
 from raft_exporter.cli.host_setup.systems import POLICY, ServerSystem
 from raft_exporter.runtime.errors import SetupError
+from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.tls import tls_context
 
 
@@ -61,8 +62,13 @@ def administrator(system: ServerSystem, identity: list[str]) -> Administrator:
         ) from error
 
 
+def address_variables(system: ServerSystem) -> Variables:
+    """Return the variables with the address that the system's own command uses."""
+    return next((each for each in system.variables if os.environ.get(each.address)), system.variables[0])
+
+
 def _connection(system: ServerSystem, identity: list[str]) -> ServerConnection:
-    names = next((each for each in system.variables if os.environ.get(each.address)), system.variables[0])
+    names = address_variables(system)
     url = names.url_or(system.default_address)
     if url is None:
         raise SetupError(f"{names.address}: expected a URL such as {system.default_address}")
@@ -106,6 +112,11 @@ def _token(system: ServerSystem) -> Content | None:
     for names in system.variables:
         if secret := names.secret:
             return Content(secret.reveal(), names.token)
+    return stored_token(system)
+
+
+def stored_token(system: ServerSystem) -> Content | None:
+    """Return the token in the file that the system's own command reads, as after ``vault login``."""
     if system.name == "consul" and (path := os.environ.get("CONSUL_HTTP_TOKEN_FILE")):
         return read_secret(Path(path))
     after_login = Path(os.path.expanduser("~/.vault-token"))
