@@ -32,6 +32,11 @@ class Certificates:
         self._names[host] = (name, host, "127.0.0.1")
         return self._write(host)
 
+    def issue_without_loopback(self, host: str, name: str) -> None:
+        """Replace the certificate of a server with one that lacks the loopback address."""
+        self._names[host] = (name, host)
+        self._write(host)
+
     def add_authority(self) -> None:
         """Trust one more authority. It issues all further certificates."""
         self._authorities.append(trustme.CA())

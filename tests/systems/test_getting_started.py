@@ -70,7 +70,7 @@ def monitoring(machine, job):
     with inside(machine.namespace):
         receiver = Receiver(lambda: socket.create_server(("127.0.0.1", 9099)))
     with receiver:
-        machine.run(RULES + RELOAD)
+        machine.run(f"umask 027\n{RULES}{RELOAD}")
         yield receiver
 
 

@@ -99,6 +99,21 @@ def test_a_second_run_repairs_the_files_and_replaces_them_only_if_asked(system, 
         assert host.run(f"find {FOLDER} -name '*setup*'") == ""
 
 
+def test_the_advice_for_a_renewed_certificate_without_loopback_works(tmp_path):
+    with booted(1, tmp_path, "vault") as (host,), clusters_on([host], tmp_path, "vault") as (cluster,):
+        host.run(INSTALL + YES)
+        cluster.certificates.issue_without_loopback(cluster.servers[0].host, "*.vault.example")
+        cluster.reload_on(host)
+        require("the server has the new certificate", lambda: host.sh(YES).returncode)
+        authorities, renew = add_authority(host, "VAULT", cluster.certificates), f"{YES} --replace tls"
+        assert "set node.api.tls.server_name to any.vault.example in" in refusal(host, renew)
+        settings = yaml.safe_load((host.root / CONFIG).read_text())
+        settings["node"]["api"]["tls"]["server_name"] = "any.vault.example"
+        (host.root / CONFIG).write_text(yaml.safe_dump(settings))
+        host.run(f"{RESTART}; {renew}")
+        assert copy_of(host, "ca.pem") == authorities
+
+
 def test_the_sidecar_can_start_wherever_a_renewal_is_interrupted(tmp_path):
     with booted(1, tmp_path, "nomad") as (host,), clusters_on([host], tmp_path, "nomad") as (cluster,):
         (server,), client = cluster.servers, cluster.certificates.client

@@ -114,7 +114,7 @@ def with_tls(
     except SetupError as error:
         cause = error.__cause__
         if isinstance(cause, ssl.SSLCertVerificationError):
-            raise _untrusted(api.url, files.get(CA), cause) from error
+            raise _untrusted(api.url, files, cause) from error
         if isinstance(cause, ssl.SSLError | ConnectionError) and not isinstance(
             cause, ConnectionRefusedError
         ):
@@ -123,11 +123,17 @@ def with_tls(
     return api
 
 
-def _untrusted(url: str, authorities: Content | None, cause: ssl.SSLCertVerificationError) -> SetupError:
-    trusted = authorities.origin if authorities else "this system"
+def _untrusted(url: str, files: Mapping[str, Content], cause: ssl.SSLCertVerificationError) -> SetupError:
+    trusted = files[CA].origin if CA in files else "this system"
     what = f"{trusted} does not verify the certificate of {url} ({cause.verify_message})"
     if sign_of(cause) is Sign.CERTIFICATE_LACKS_NAME:
-        return SetupError(f"{what}: set node.api.tls.server_name to a name in that certificate")
+        certificate = _certificate_at(url, files)
+        names = names_in(certificate) if certificate else []
+        name = (_server_name(names, url) or urlsplit(url).hostname) if names else "a name in that certificate"
+        return SetupError(
+            f"{what}: set node.api.tls.server_name to {name} in the sidecar's configuration, "
+            "restart the sidecar, and run setup again"
+        )
     if sign_of(cause) is Sign.EXPIRED:
         what += ". Renew the server's certificate. Or, if the CA has expired"
     return TlsFilesError(what, CA)
