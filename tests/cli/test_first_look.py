@@ -30,7 +30,7 @@ def vault(state=None, *, sealed=False, storage="raft"):
     )
 
 
-def consul(health=None):
+def consul(health=None, leader="10.0.0.1:8300"):
     servers = [
         {
             "ID": f"id-{name}",
@@ -42,7 +42,7 @@ def consul(health=None):
         for name, (role, ok) in MEMBERS.items()
     ]
     account = returns({"Healthy": False, "FailureTolerance": 0, "Servers": servers}, 429)
-    return Node({"/v1/status/leader": returns(""), HEALTH: health or account})
+    return Node({"/v1/status/leader": returns(leader), HEALTH: health or account})
 
 
 def nomad():
@@ -122,7 +122,7 @@ async def test_the_address_in_consuls_variable_needs_no_scheme():
         address = url.removeprefix("http://")
         variables = {"CONSUL_HTTP_ADDR": address, "CONSUL_HTTP_TOKEN": TOKEN}
         result = await asyncio.to_thread(run, "status", "--node", address, **variables)
-    assert (result.exit_code, paths_with_token(node)) == (0, [HEALTH])
+    assert (result.exit_code, paths_with_token(node)) == (0, ["/v1/status/leader", HEALTH])
 
 
 async def test_it_follows_no_redirect():
@@ -159,6 +159,7 @@ async def test_it_trusts_the_ca_of_the_shell(tmp_path):
 @pytest.mark.parametrize(
     "node",
     [
+        consul(hangs, leader=""),
         consul(returns(b"No cluster leader", 500, "text/plain")),
         vault(returns({"errors": ["local node not active but active cluster node not found"]}, 500)),
     ],

@@ -11,6 +11,7 @@ from raft_exporter.sources.node_api import vault_answers
 from raft_exporter.sources.node_api.adapter import decode
 from raft_exporter.sources.node_api.agent_autopilot import AGENT_HEALTH, AUTOPILOT, reports_unhealthy
 from raft_exporter.sources.node_api.client import Api
+from raft_exporter.sources.node_api.hashicorp_agent import LEADER
 
 
 class ListedServer(NamedTuple):
@@ -50,6 +51,9 @@ async def of_vault(api: Api) -> Account:
 
 async def of_agent(api: Api) -> Account:
     """Ask Consul or Nomad. NodeError if that fails."""
+    # Without a leader, the request for the autopilot takes up to eight seconds.
+    if (await api.get(LEADER)).body.strip() == b'""':
+        return _NO_LEADER
     answer = await api.get(AUTOPILOT)
     if answer.status != HTTPStatus.OK and not reports_unhealthy(answer):
         if b"No cluster leader" in answer.body:

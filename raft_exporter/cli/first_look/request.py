@@ -22,8 +22,8 @@ from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.registry import detect_system
 from raft_exporter.sources.node_api.vault_answers import ask_health, ask_seal_status
 
-_TIMEOUT: Final = 8.0
-"""Seconds for all requests. Consul holds one for seven while it has no leader."""
+_TIMEOUT: Final = 7.0
+"""Seconds for all requests. With the start on a busy host, the command then ends within ten."""
 _SETTINGS: Final = {
     "ca_file": "CACERT",
     "server_name": "TLS_SERVER_NAME",
