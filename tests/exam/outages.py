@@ -45,7 +45,7 @@ def _expect_cause(exam, words, since, alerts, *, may_change=False):
     def named():
         return next((each for each in alerts() if re.search(words, text(each))), None)
 
-    alert = within(_NAMED_WITHIN + exam.history.longer_scrape, named)
+    alert = within(_NAMED_WITHIN + exam.history.longer_wait + exam.history.longer_scrape, named)
     if alert is None:
         exam.history.bad_advice.append(Span(f"no notification names the cause ({words})", since))
     else:
@@ -145,10 +145,11 @@ def proxy_answers(exam):
 def certificate_expires(exam):
     """The ticket about a certificate is ignored, and its server restarts after the expiry."""
     certificates, server = exam.cluster.certificates, exam.follower()
-    with outage(exam, f"the certificate of {server.name} has a day left", "due for renewal") as named:
-        certificates.expire(server.host, timedelta(days=1))
-        server.reload()
-        named()
+    exam.say(f"the certificate of {server.name} has a day left")
+    began = time.time()
+    certificates.expire(server.host, timedelta(days=1))
+    server.reload()
+    _expect_cause(exam, "due for renewal", began, lambda: judge.new_notifications(exam.history, began))
     what = f"restart {server.name} with an expired certificate"
     with outage(exam, what, "expired certificate", server) as named:
         server.stop(patience=30)

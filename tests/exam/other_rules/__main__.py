@@ -52,7 +52,7 @@ def main(*, system, published, logs, jobs):
     steps = (*INCIDENTS[system], *ROUTINE)
     with ThreadPoolExecutor(jobs) as threads:
         found = threads.map(lambda step: _result(system, step, published, logs / system / step), steps)
-        results = [each for each in found if each]
+        results = score.without_standing([each for each in found if each])
     if results:
         _print_table(*score.details(results))
         _print_table(*score.totals(results))

@@ -3,6 +3,7 @@
 from statistics import median
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lab.judges.emergencies import NO_WRITES, emergencies
 
@@ -13,7 +14,7 @@ class Page(Struct, frozen=True):
     rule_set: str
     alert: str
     after: int
-    """Seconds since the step began."""
+    """Seconds since the fault began. For a ticket, and in routine work, since the step began."""
 
 
 class Result(Struct, frozen=True):
@@ -61,6 +62,14 @@ def _received(history, span, receiver):
         Page(OURS, each.alert, round(each.at - span.began))
         for each in history.messages
         if each.receiver == receiver and span.began <= each.at <= span.ended
+    ]
+
+
+def without_standing(results):
+    """Drop the alerts that also fire in a healthy cluster. A failover gives them new labels."""
+    standing = {name for each in results for name in each.standing}
+    return [
+        replace(each, pages=[page for page in each.pages if page.alert not in standing]) for each in results
     ]
 
 

@@ -67,3 +67,9 @@ def test_a_published_rule_only_gets_a_label(tmp_path):
 @pytest.mark.parametrize("system", INCIDENTS)
 def test_each_case_is_a_step_of_its_system(system):
     assert {*INCIDENTS[system], *ROUTINE} <= set(steps.possible(SYSTEMS[system], VARIANTS["getting-started"]))
+
+
+def test_an_alert_that_always_fires_does_not_count_when_it_fires_again():
+    pages = [Page("other", "Always", 5), Page("other", "Down", 20)]
+    (counted,) = score.without_standing([Result("step", True, "", ["other"], pages, standing=["Always"])])
+    assert counted.pages == pages[1:]

@@ -21,8 +21,14 @@ class Trial(Examination):
 
     has_disturbances = False
 
+    def _fault(self):
+        """Return the span in which pages count. It begins when the step impairs a server."""
+        (step,) = self.history.steps
+        began = min((each.began for each in self.history.absences), default=step.began)
+        return Span(step.name, began, began + _FAULT_LASTS)
+
     def prolong_emergency(self):
-        time.sleep(max(self.history.steps[-1].began + _FAULT_LASTS - time.time(), 0))
+        time.sleep(max(self._fault().ended - time.time(), 0))
         super().prolong_emergency()
 
     def compare(self, run_step, published):
@@ -33,7 +39,8 @@ class Trial(Examination):
             self.until_reported()
             run_step()
             (step,) = self.history.steps
-            span = step if step.routine else Span(step.name, step.began, step.began + _FAULT_LASTS)
+            span = step if step.routine else self._fault()
+            with_warnings = Span(step.name, step.began, span.ended)
             if step.ended < span.ended:  # an error has ended it
                 return
             result = score.Result(
@@ -42,7 +49,7 @@ class Trial(Examination):
                 emergency=score.emergency_in(self.history, span),
                 rule_sets=[score.OURS, *sets],
                 pages=score.our_pages(self.history, span) + metrics.pages(span),
-                tickets=score.our_tickets(self.history, span) + metrics.tickets(span),
+                tickets=score.our_tickets(self.history, with_warnings) + metrics.tickets(with_warnings),
                 standing=metrics.standing(span),
             )
         (self.cluster.home / RESULT).write_bytes(msgspec.json.encode(result))
