@@ -48,6 +48,6 @@ def test_html_in_the_text_stays_text():
     assert "&lt;script&gt;" in runbook_page("# <script>alert(1)</script>")
 
 
-def test_the_anchor_that_a_released_test_alert_links_to_leads_to_its_new_place():
+def test_the_anchor_of_a_section_that_has_moved_leads_to_its_new_place():
     page = runbook_page(manual_text(RUNBOOK_PAGE))
-    assert 'href="alerting.html#load-the-rules"' in page.partition('<h2 id="load-the-rules">')[2]
+    assert '<h4 id="load-the-rules"><a href="alerting.html#load-the-rules">' in page
