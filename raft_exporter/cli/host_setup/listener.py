@@ -127,9 +127,7 @@ def _untrusted(url: str, files: Mapping[str, Content], cause: ssl.SSLCertVerific
     trusted = files[CA].origin if CA in files else "this system"
     what = f"{trusted} does not verify the certificate of {url} ({cause.verify_message})"
     if sign_of(cause) is Sign.CERTIFICATE_LACKS_NAME:
-        certificate = _certificate_at(url, files)
-        names = names_in(certificate) if certificate else []
-        name = (_server_name(names, url) or urlsplit(url).hostname) if names else "a name in that certificate"
+        name = _name_to_verify(url, files) or "a name in that certificate"
         return SetupError(
             f"{what}: set node.api.tls.server_name to {name} in the sidecar's configuration, "
             "restart the sidecar, and run setup again"
@@ -137,6 +135,14 @@ def _untrusted(url: str, files: Mapping[str, Content], cause: ssl.SSLCertVerific
     if sign_of(cause) is Sign.EXPIRED:
         what += ". Renew the server's certificate. Or, if the CA has expired"
     return TlsFilesError(what, CA)
+
+
+def _name_to_verify(url: str, files: Mapping[str, Content]) -> str | None:
+    """Return a name in the listener's certificate, or None if it has none."""
+    certificate = _certificate_at(url, files)
+    if not certificate or not (names := names_in(certificate)):
+        return None
+    return _server_name(names, url) or urlsplit(url).hostname
 
 
 def _certificate_at(url: str, files: Mapping[str, Content]) -> bytes | None:
