@@ -150,6 +150,7 @@ def certificate_expires(exam):
     certificates.expire(server.host, timedelta(days=1))
     server.reload()
     _expect_cause(exam, "due for renewal", began, lambda: judge.new_notifications(exam.history, began))
+    exam.cluster.until_healthy()
     what = f"restart {server.name} with an expired certificate"
     with outage(exam, what, "expired certificate", server) as named:
         server.stop(patience=30)
