@@ -33,10 +33,11 @@ while True:
 """
 
 
-def _expect_cause(exam, words, since, alerts, *, may_change=False):
+def _expect_cause(exam, words, since, alerts, *, may_change=False, is_missing=False):
     """Wait until one of the ``alerts`` has these words, a regular expression. Return whether it has.
 
     With ``may_change``, the words need not be in its first notification.
+    With ``is_missing``, the alert is about a stopped member, and first waits for the restart time.
     """
 
     def text(alert):
@@ -45,7 +46,8 @@ def _expect_cause(exam, words, since, alerts, *, may_change=False):
     def named():
         return next((each for each in alerts() if re.search(words, text(each))), None)
 
-    alert = within(_NAMED_WITHIN + exam.history.longer_wait + exam.history.longer_scrape, named)
+    wait = exam.history.longer_wait if is_missing else 0.0
+    alert = within(_NAMED_WITHIN + wait + exam.history.longer_scrape, named)
     if alert is None:
         exam.history.bad_advice.append(Span(f"no notification names the cause ({words})", since))
     else:
@@ -156,7 +158,7 @@ def certificate_expires(exam):
         server.stop(patience=30)
         certificates.expire(server.host)
         server.start()
-        named()
+        named(is_missing=True)
         server.stop(patience=30)
         certificates.issue(server.host, server.tls_name)
         exam.start(server)
