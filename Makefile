@@ -43,7 +43,7 @@ WHOLE_LAB = $(SECURED) $(call with,git vmalert browser systemd) build/raftnode b
 ON_ALL_CORES = -m pytest --numprocesses auto --dist worksteal
 # For tests that also wait. Those of one file run in one process.
 BY_FILE = -m pytest --numprocesses 4 --dist loadfile --no-loadscope-reorder
-# A step of the examination mostly waits, and the steps take different times. Two cores hold about 20 servers.
+# A step of the examination mostly waits, and the steps take different times. Two cores hold four clusters.
 EXAMINE = $(PYTHON_BIN) -m pytest tests/exam --maxschedchunk 1
 
 # The tier of each change: .ci/run.
@@ -100,7 +100,7 @@ test-exam: $(SECURED)
 	$(EXAMINE) --numprocesses 4 --part exam $(ARGS)
 
 test-vault test-openbao test-nomad test-consul test-rqlite: test-%: $(SECURED) $(call conda,oldest)
-	$(EXAMINE) --numprocesses 6 --part $* $(ARGS)
+	$(EXAMINE) --numprocesses 4 --part $* $(ARGS)
 
 # The image and the packages contain this version.
 SHIPPED_PYTHON := $(shell sed -n 's/^ARG BASE=python:\([0-9.]*\).*/\1/p' Dockerfile)
