@@ -322,6 +322,27 @@ def test_servers_that_are_each_alone_page_if_the_cluster_should_be_larger(scenar
     run(scenario.ignore_links())
 
 
+def test_that_page_outlasts_the_last_samples_of_replaced_sidecars(run):
+    """Otherwise, Alertmanager sends the alerts that it has inhibited."""
+    scenario = Scenario()
+    cluster = scenario.cluster()
+    for node in cluster.nodes:
+        cluster.set(node, "raft_cluster_alone", {60: 3, 300: None}, raft_id=node)
+    cluster.report("quorum_at_risk", n1={60: 1, 300: None})
+    scenario.firing(500, "RaftSplitBrain", "RaftQuorumAtRisk")
+    scenario.firing(520, "RaftSplitBrain")
+    scenario.firing(570)
+    run(scenario)
+
+
+def test_a_single_server_that_gets_a_new_id_does_not_page(scenario, run):
+    cluster = scenario.cluster(size=1)
+    cluster.set("n1", "raft_cluster_alone", {0: 3, 120: None}, raft_id="a")
+    cluster.set("n1", "raft_cluster_alone", {120: 3}, raft_id="b")
+    scenario.firing(240)
+    run(scenario)
+
+
 def test_without_an_expected_size_they_are_a_ticket_that_says_so(scenario, run):
     each_alone(scenario, 1, "abc")
     text = (

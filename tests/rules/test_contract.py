@@ -24,7 +24,7 @@ from tests.rules.rulebook import ALERTS, GROUPS, RECORDS, RULES, every, selector
 
 DOCS = Path(__file__).parents[2] / "docs"
 LABELS = {metric.name: {*metric.labels} for metric in METRICS} | {"up": {"name"}}
-LABELS["ALERTS"] = {"alertname", "alertstate"}
+LABELS["ALERTS"] = {"alertname", "alertstate", "term"}
 
 every_rule = pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.name)
 every_alert = pytest.mark.parametrize("rule", ALERTS.values(), ids=lambda rule: rule.name)

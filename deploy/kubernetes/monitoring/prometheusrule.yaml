@@ -383,6 +383,12 @@ spec:
         )
         * on (cluster, namespace) group_left (raft_url)
         topk by (cluster, namespace) (1, group by (cluster, namespace, raft_url) (raft_cluster_witness))
+        or on (cluster, namespace)
+        (
+          # The range keeps the page while sidecars restart. It must outlast the alerts that it inhibits.
+          count by (cluster, namespace) (group by (cluster, namespace, raft_id) (last_over_time(raft_cluster_alone[210s]))) > 1
+          and on (cluster, namespace) ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""}
+        )
       for: 10s
       keep_firing_for: 30s
       labels:
