@@ -282,13 +282,15 @@ def test_filling_a_seat_beside_a_dead_voter_does_not_page():
 
 
 @pytest.mark.slow
-def test_leader_churn_names_the_servers_that_have_stopped():
+@pytest.mark.parametrize(("fault", "cause"), [("dead", "panic"), ("frozen", "CPU")])
+def test_leader_churn_names_the_servers_that_went_offline(fault, cause):
     sidecars = waiting()
     for term, successor in enumerate(("n2", "n1") * 2, 10):
         sidecars.status = {node: {"term": term} for node in sidecars.stories}
-        sidecars.dead, sidecars.leader = {sidecars.leader}, successor
-        sidecars.run(4).dead = set()
+        getattr(sidecars, fault).add(sidecars.leader)
+        sidecars.leader = successor
+        getattr(sidecars.run(12), fault).clear()
         sidecars.run(8)
     ticket = sidecars["n3"].health.published.series["leader_unstable", ""].problem
-    assert ticket.title == "The leader keeps changing, and servers keep stopping."
-    assert all(words in ticket.step for words in ("doctor on n1", "n2", "Planned restarts"))
+    assert ticket.title == "The leader keeps changing, and servers keep going offline."
+    assert all(words in ticket.step for words in ("doctor on n1", "n2", cause, "Planned restarts"))

@@ -291,10 +291,11 @@ def _crashes_daily(seen: CheckInput, member: Member) -> bool:
     return member.fails_daily(seen.now) and not is_rolling_restart(seen.known, member)
 
 
-_WHY_STOPPED: Final = (
+_WHY_OFFLINE: Final = (
     "Run raft-exporter doctor on {member} to look for a panic or an OOM kill. "
-    "Planned restarts need no action."
+    "Otherwise, check the CPU, disk and network. Planned restarts need no action."
 )
+"""A member also goes offline if it hangs, or is cut off."""
 PEER_FLAPPING: Final = HealthCheck(
     name="peer_flapping",
     alert="RaftPeerFlapping",
@@ -302,7 +303,7 @@ PEER_FLAPPING: Final = HealthCheck(
     raise_after=seconds(0),
     summary="{member} keeps going offline.",
     solved="{member} kept going offline.",
-    step=_WHY_STOPPED,
+    step=_WHY_OFFLINE,
     condition=_flapping,
     subject=Subject.MEMBER,
     lowers_tolerance=True,
@@ -422,7 +423,7 @@ TERM_TOO_HIGH: Final = HealthCheck(
 
 
 _LEADERS_STOP: Final = Cause(
-    "leaders_stop", _WHY_STOPPED, "The leader keeps changing, and servers keep stopping."
+    "leaders_stop", _WHY_OFFLINE, "The leader keeps changing, and servers keep going offline."
 )
 
 
