@@ -59,6 +59,8 @@ class Counters:
             if entered:
                 self._telemetry.state(_current(entered), at)
             if any(received.values()):
+                if entered == {Role.CANDIDATE, Role.FOLLOWER}:  # it has lost the election
+                    self._telemetry.state(Role.FOLLOWER, at)
                 self._telemetry.leader_heard(at)
             increases = received | {key: count for key, (count, _) in answered.items()}
             self._increased = {key: counts[key] for key, count in increases.items() if count}

@@ -98,6 +98,11 @@ ROLES = {
         (9, "other", CANDIDATE),
         (9.5, "heartbeat", FOLLOWER),
     ],
+    "a candidate rejects the heartbeats that have waited during its pause": [
+        (1, "candidate heartbeat", CANDIDATE),
+        (1.4, "heartbeat heartbeat", CANDIDATE),
+        (1.5, "follower", FOLLOWER),
+    ],
     "late answers do not make a former leader the leader": [
         (1, "n2", LEADER),
         (2, "follower", FOLLOWER),

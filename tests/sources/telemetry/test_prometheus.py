@@ -412,6 +412,14 @@ def test_the_latest_state_is_the_role(before, after, role):
     assert scrapes.role_after(*ALIVE, *states(**after)) is role
 
 
+@pytest.mark.parametrize(("follower", "role"), [(1, Role.CANDIDATE), (2, Role.FOLLOWER)])
+def test_heartbeats_in_the_scrape_of_a_candidacy_can_be_from_before_it(follower, role):
+    name = "consul_raft_rpc_processHeartbeat_count"
+    scrapes = Scrapes()
+    scrapes.take(f"{name} 53", *states(follower=1))
+    assert scrapes.role_after(f"{name} 55", *states(follower=follower, candidate=1)) is role
+
+
 def test_an_expired_state_counter_begins_again_at_1():
     scrapes = Scrapes()
     scrapes.take(*ALIVE, *states(follower=1))
