@@ -438,6 +438,24 @@ def test_all_sidecars_record_the_same_problems():
         assert sorted(began) == [("peer_offline", "n3"), ("peer_unreachable", "n3"), ("quorum_at_risk", "")]
 
 
+def test_the_cause_of_a_page_that_ends_does_not_pass_to_another_voter():
+    """After the return of a hung voter, an election can let the old leader seem missing for a moment."""
+
+    def late(report):
+        if report.reporter == "n3":
+            return report
+        voters = (ReportedVoter("n2", "at_risk", "not_following"),)
+        assessment = replace(report.assessment, at_risk=("n3",), voters=voters)
+        checks, causes = (("quorum_at_risk", ""),), (("quorum_at_risk", "", "frozen"),)
+        return replace(report, assessment=assessment, checks=checks, causes=causes)
+
+    sidecars = Sidecars()
+    sidecars.frozen = {"n3"}
+    sidecars.run(20).frozen, sidecars.rewrite = set(), late
+    (page,) = sidecars.run(10)["n3"].verdict().problems
+    assert page.title == "One more failure stops writes. n3 is hung."
+
+
 def test_values_of_a_later_version_are_ignored():
     def later(report):
         assessment = replace(report.assessment, leader="n9", voters=(ReportedVoter("n1", "new", "new"),))
