@@ -82,7 +82,7 @@ def test_a_second_run_repairs_the_files_and_replaces_them_only_if_asked(system, 
         other = {f"{prefix}_CACERT": "/root/other.pem"}
         assert "/root/other.pem does not verify" in refusal(host, f"{YES} --replace tls", **other)
         host.run(f"cp /root/other.pem {FOLDER}/ca.pem")
-        assert refusal(host).endswith("add --replace tls")
+        assert refusal(host).endswith("add --replace tls (sudo needs -E)")
         host.run(f"{YES} --replace tls")
 
         old, before = copy_of(host, "node.token").strip(), tokens(server)
