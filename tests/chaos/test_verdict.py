@@ -181,6 +181,30 @@ def test_a_page_about_the_leader_needs_a_failed_write() -> None:
     assert rules(wrong_pages(killed(1, 20.0), [page("RaftNoLeader")], [(10.0, 14.0)])) == []
 
 
+def about(peer: str, message: Heard, summary: str = "") -> Heard:
+    return message._replace(labels={**message.labels, "peer": peer}, summary=summary)
+
+
+@pytest.mark.parametrize(
+    ("peer", "summary", "broken"),
+    [
+        ("n1", "Writes may be blocked.", []),
+        ("n1", "No writes are possible.", [Rule.LAST_MESSAGE_IS_TRUE]),
+        ("n2", "Writes may be blocked.", [Rule.LAST_MESSAGE_IS_TRUE]),
+    ],
+)
+def test_a_closed_port_justifies_only_a_doubt_about_that_leader(peer, summary, broken) -> None:
+    closed = Fault(Kind.REJECTED_PORT, "n1", "", 2.0, 14.0)
+    assert rules(wrong_pages([closed], [about(peer, page("RaftLeaderUnresponsive"), summary)])) == broken
+
+
+def test_an_open_page_in_the_resolved_message_of_an_earlier_leader_is_no_new_one() -> None:
+    twice = [about("n1", page("RaftLeaderStalled", at)) for at in (15, 25)]
+    earlier = about("n3", page("RaftLeaderStalled", 25, firing=False))
+    assert rules(wrong_pages(killed(1, 20.0), twice, [(10.0, 30.0)])) == [Rule.ONLY_ONCE]
+    assert rules(wrong_pages(killed(1, 20.0), [*twice, earlier], [(10.0, 30.0)])) == []
+
+
 def test_a_page_without_its_cause_is_false() -> None:
     assert rules(wrong_pages(killed(1, 20.0), [page("RaftQuorumLost")])) == [Rule.LAST_MESSAGE_IS_TRUE]
     assert rules(wrong_pages(killed(2, 20.0), [page("RaftQuorumAtRisk")])) == []
