@@ -282,14 +282,14 @@ def test_filling_a_seat_beside_a_dead_voter_does_not_page():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("fault", "cause"), [("dead", "panic"), ("frozen", "CPU")])
-def test_leader_churn_names_the_servers_that_went_offline(fault, cause):
+@pytest.mark.parametrize(("fault", "seconds", "cause"), [("dead", 4, "panic"), ("frozen", 12, "CPU")])
+def test_leader_churn_names_the_servers_that_went_offline(fault, seconds, cause):
     sidecars = waiting()
     for term, successor in enumerate(("n2", "n1") * 2, 10):
         sidecars.status = {node: {"term": term} for node in sidecars.stories}
         getattr(sidecars, fault).add(sidecars.leader)
         sidecars.leader = successor
-        getattr(sidecars.run(12), fault).clear()
+        getattr(sidecars.run(seconds), fault).clear()
         sidecars.run(8)
     ticket = sidecars["n3"].health.published.series["leader_unstable", ""].problem
     assert ticket.title == "The leader keeps changing, and servers keep going offline."
