@@ -322,7 +322,7 @@ def test_servers_that_are_each_alone_page_if_the_cluster_should_be_larger(scenar
     run(scenario.ignore_links())
 
 
-def test_that_page_outlasts_the_last_samples_of_replaced_sidecars(run):
+def test_split_brain_outlasts_the_last_samples_of_replaced_sidecars(run):
     """Otherwise, Alertmanager sends the alerts that it has inhibited."""
     scenario = Scenario()
     cluster = scenario.cluster()

@@ -286,7 +286,7 @@ class Vote:
         causes = (cause for cause in check.causes if named[cause.name])
         members = self._missing(check, voters) if check.subject is Subject.CLUSTER else [peer]
         if check is QUORUM_AT_RISK and (at_risk := self._at_risk(sidecars)):
-            members = [member for member in members if member in at_risk]  # the cause is about no other
+            members = [member for member in members if member in at_risk]  # the cause applies only to these
         cause = max(causes, key=lambda cause: named[cause.name], default=None)
         if check is QUORUM_AT_RISK and not members and self._miss_former_member(sidecars):
             cause = DEPARTED  # the cluster may have been recovered without it, so do not advise to start it

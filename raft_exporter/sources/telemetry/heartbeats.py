@@ -37,7 +37,7 @@ _LEADER_HEARTBEATS: Final = 3
 
 A former leader that comes back sends one or two heartbeats to its successor.
 """
-_OLD_HEARTBEATS: Final = 1.0
+_OLD_HEARTBEAT_SECONDS: Final = 1.0
 """Seconds in which a new candidate still gets heartbeats of the last term, such as after a pause."""
 _MAX_CHANGES: Final = 16
 """The maximum number of state changes per turn. Of more changes, the latest are kept."""
@@ -135,7 +135,7 @@ class Telemetry:
         if self._role is Role.FOLLOWER:
             self._role_at, self._contradictions = at, 0
             return
-        if self._role is Role.CANDIDATE and at - self._role_at < _OLD_HEARTBEATS:
+        if self._role is Role.CANDIDATE and at - self._role_at < _OLD_HEARTBEAT_SECONDS:
             return
         self._contradictions += 1
         if self._role is not Role.LEADER or self._contradictions >= _LEADER_HEARTBEATS:
