@@ -492,7 +492,7 @@ def rebuild_server(exam):
     server = exam.follower()
     with outage(exam, f"{server.name} dies with its data", "Start ", server) as named:
         server.kill()
-        named()
+        named(is_missing=True)
         rejoin(exam, server)
 
 
@@ -520,7 +520,7 @@ def non_voter_dies(exam):
     (server,) = exam.cluster.bystanders
     with outage(exam, f"kill the non-voter {server.name}", "is down.*Writes still work", server) as named:
         server.kill()
-        named()
+        named(is_missing=True)
         exam.start(server)
 
 
