@@ -17,6 +17,12 @@ alertmanager:
         - matchers: [alertname = Watchdog]
           receiver: "null"
         # For raft-exporter.
+        - matchers: [alertname =~ "RaftLeaderStalled|RaftLeaderUnresponsive|RaftLeaderDeposed|RaftApplyStalled", severity = critical]
+          receiver: pager
+          group_by: [cluster, namespace, external_cluster, alertname, peer]
+          group_wait: 1s
+          group_interval: 10s
+          repeat_interval: 4h
         - matchers: [alertname =~ "Raft.+", severity = critical]
           receiver: pager
           group_by: [cluster, namespace, external_cluster, alertname, missing]

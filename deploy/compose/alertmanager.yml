@@ -6,6 +6,13 @@ route:
   receiver: none
   group_by: [cluster, namespace, external_cluster]
   routes:
+    # One page per leader. In a shared group, the resolved alert of an earlier leader would make it repeat.
+    - matchers: [alertname =~ "RaftLeaderStalled|RaftLeaderUnresponsive|RaftLeaderDeposed|RaftApplyStalled", severity = critical]
+      receiver: pager
+      group_by: [cluster, namespace, external_cluster, alertname, peer]
+      group_wait: 1s
+      group_interval: 10s
+      repeat_interval: 4h
     # One notification per cluster and alert, and a new one if another voter is missing.
     # group_wait gives inhibiting alerts time to arrive.
     - matchers: [alertname =~ "Raft.+", severity = critical]

@@ -8,7 +8,7 @@ from itertools import groupby, pairwise
 from math import inf
 from typing import Final
 
-from lab.judges.belief import Effect, Heard, Times, first_messages, too_hopeful, untrue
+from lab.judges.belief import Effect, Heard, Times, too_hopeful, untrue
 from lab.judges.history import Alert, History, Rule, Step
 from lab.judges.needed import needless
 from lab.raftnodes.expected_states import World, changes, expected
@@ -36,7 +36,7 @@ def wrong_pages(
     for message, why in _untrue(faults, heard, failed_writes):
         yield Violation(Rule.LAST_MESSAGE_IS_TRUE, message.at, f"{why}: {message}")
     away = [Span(each.host, each.began, each.ended) for each in faults]
-    alerts = [_alert(message, heard) for message in _without_updates(heard)]
+    alerts = [_alert(message, heard) for message in heard if message.firing]
     history = History(steps=[Step("round", -inf, routine=False)], absences=away, alerts=alerts)
     for rule, alert, why in needless(history, away):
         yield Violation(rule, alert.notified, f"{alert.name}, but {why}")
@@ -55,12 +55,6 @@ def _untrue(
     closed = [(f.began, f.ended) for f in faults if f.kind is Kind.REJECTED_PORT and f.host in unresponsive]
     yield from untrue(others, [*lost, *failed_writes], closed, _DELAY)
     yield from ((each, "no fault causes that") for each in others if each.firing and each.name in _NEVER)
-
-
-def _without_updates(heard: Sequence[Heard]) -> list[Heard]:
-    """Return the firing messages. With a resolved alert, Alertmanager lists the open ones of its group."""
-    first, updates = list(first_messages(heard)), {each.at for each in heard if not each.firing}
-    return [each for each in heard if each.firing and (each in first or each.at not in updates)]
 
 
 def _alert(message: Heard, heard: Sequence[Heard]) -> Alert:

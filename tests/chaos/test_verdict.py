@@ -198,11 +198,10 @@ def test_a_closed_port_justifies_only_a_doubt_about_that_leader(peer, summary, b
     assert rules(wrong_pages([closed], [about(peer, page("RaftLeaderUnresponsive"), summary)])) == broken
 
 
-def test_an_open_page_in_the_resolved_message_of_an_earlier_leader_is_no_new_one() -> None:
+def test_an_open_page_in_the_resolved_message_of_an_earlier_leader_is_a_repetition() -> None:
     twice = [about("n1", page("RaftLeaderStalled", at)) for at in (15, 25)]
     earlier = about("n3", page("RaftLeaderStalled", 25, firing=False))
-    assert rules(wrong_pages(killed(1, 20.0), twice, [(10.0, 30.0)])) == [Rule.ONLY_ONCE]
-    assert rules(wrong_pages(killed(1, 20.0), [*twice, earlier], [(10.0, 30.0)])) == []
+    assert rules(wrong_pages(killed(1, 20.0), [*twice, earlier], [(10.0, 30.0)])) == [Rule.ONLY_ONCE]
 
 
 def test_a_page_without_its_cause_is_false() -> None:

@@ -155,7 +155,8 @@ def test_the_sidecar_knows_what_alertmanager_inhibits(peer):
 
 
 def test_another_missing_voter_pages_again():
-    (route,) = (each for each in SETTINGS["route"]["routes"] if each["receiver"] == "pager")
+    page = labels_of("RaftQuorumAtRisk")
+    (route,) = (each for each in SETTINGS["route"]["routes"] if matches(each["matchers"], page))
     assert "missing" in ALERTS["RaftQuorumAtRisk"]["labels"].keys() & route["group_by"]
 
 

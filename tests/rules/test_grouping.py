@@ -1,0 +1,51 @@
+"""The groups of the example configuration, in a real Alertmanager."""
+
+import pytest
+import requests
+
+from lab.acceleration import accelerated
+from lab.monitoring import Monitoring
+from lab.programs import find
+from raft_exporter.demo.cluster import until
+from raft_exporter.demo.monitoring import Watch
+from raft_exporter.demo.receiver import Receiver
+from raft_exporter.runtime.packaged_files import alertmanager_text
+
+pytestmark = pytest.mark.lab
+
+PATIENCE = 120.0
+ABOUT_A_LEADER = ["RaftLeaderStalled", "RaftLeaderUnresponsive", "RaftLeaderDeposed", "RaftApplyStalled"]
+
+
+@pytest.fixture(scope="module")
+def message(tmp_path_factory):
+    """Yield a function that sends an alert, and returns the status of each member in the next message."""
+    find("alertmanager")
+    with Receiver() as receiver:
+        config = accelerated(alertmanager_text(), 10).replace("http://127.0.0.1:9099", receiver.url)
+        monitoring = Monitoring(tmp_path_factory.mktemp("grouping"), Watch({}, alertmanager=config))
+        monitoring.prometheus = None
+
+        def send(name, peer, **times):
+            labels = {"alertname": name, "severity": "critical", "cluster": name, "peer": peer}
+            alert = {"labels": labels, "startsAt": "2020-01-01T00:00:00Z", **times}
+            url, before = f"{monitoring.alertmanager_url}/api/v2/alerts", len(receiver.notifications)
+            requests.post(url, json=[alert], timeout=PATIENCE).raise_for_status()
+            until("a message", lambda: len(receiver.notifications) > before, PATIENCE)
+            return {each.labels["peer"]: each.status for each in receiver.notifications[before].alerts}
+
+        with monitoring:
+            until("Alertmanager answers", lambda: monitoring.alerts() is not None, PATIENCE)
+            yield send
+
+
+@pytest.mark.parametrize("name", ABOUT_A_LEADER)
+def test_the_resolved_alert_of_an_earlier_leader_does_not_repeat_a_page(message, name):
+    assert message(name, "n1") == {"n1": "firing"}
+    assert message(name, "n2") == {"n2": "firing"}
+    assert message(name, "n1", endsAt="2020-01-01T00:01:00Z") == {"n1": "resolved"}
+
+
+def test_the_servers_of_a_second_cluster_share_one_page(message):
+    message("RaftTwoClusters", "n1")
+    assert message("RaftTwoClusters", "n2") == {"n1": "firing", "n2": "firing"}
