@@ -243,7 +243,10 @@ _API_FAILURES: Final = {
 
 
 _BAD_CERTIFICATES: Final[dict[Sign | None, Cause]] = {
-    sign: replace(causes.BY_SIGN[sign], step=_API_FAILURES["tls"].step)
+    sign: replace(
+        causes.BY_SIGN[sign],
+        step=f"{_API_FAILURES['tls'].step} If the certificate is wrong, replace it, and reload the server.",
+    )
     for sign in signs_of(Failure.UNTRUSTED_CERTIFICATE)
 }
 
@@ -376,6 +379,17 @@ def _is_unexplained(seen: CheckInput, peer: str) -> bool:
         and member.probe_sign is not Sign.UNRESOLVED
         and peer not in seen.state.identities.at_loopback
         and not (peer in seen.voters and seen.voters[peer].absence is Absence.NOT_FOLLOWING)
+        and not _reports_api_down(seen, peer)
+    )
+
+
+def _reports_api_down(seen: CheckInput, peer: str) -> bool:
+    """Return whether the member's own sidecar has a ticket about its API, or is confirming one."""
+    received = seen.state.reports.own_report(peer, seen.state.thresholds, seen.now)
+    return (
+        received is not None
+        and received.report.api_down
+        and (SOURCE_DOWN.name, peer) in {*received.report.checks, *received.assessment.confirming}
     )
 
 

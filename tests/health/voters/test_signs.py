@@ -107,6 +107,25 @@ def test_a_voter_that_returns_with_a_bad_certificate_stays_missing_while_nothing
     assert ("quorum_at_risk" in story.names()) is pages
 
 
+NO_SOURCE = (("source_down", "n3"),)
+
+
+@examples(
+    "says, opens_ticket",
+    {
+        "its ticket fires": ({"api_down": True, "checks": NO_SOURCE}, False),
+        "its ticket is pending": ({"api_down": True, "assessment": Assessment(confirming=NO_SOURCE)}, False),
+        "its check is disabled": ({"api_down": True}, True),
+        "its ticket is about another source": ({"checks": NO_SOURCE}, True),
+    },
+)
+def test_a_sidecar_without_its_api_is_not_blamed_on_the_settings_of_the_others(says, opens_ticket):
+    story, others = Story(), (leading(), probe("n1"), probe("n2"))
+    story.run(65, *others, probe("n3", Outcome.BAD_ANSWER), Report("n3", (), **says))
+    assert ("state_unknown n1" in story.names()) is opens_ticket
+    assert story.verdict().status != "ok"
+
+
 def test_a_name_that_does_not_resolve_is_named_with_the_host_that_asked():
     sidecars = Sidecars()
     sidecars.blocked = {("n2", "n1"): unresolved}
