@@ -159,7 +159,8 @@ def dead_host_is_replaced(exam):
     """A host is terminated, and a new one joins. The dead voter stays in the configuration."""
     cluster, dead, began = exam.cluster, exam.follower(), time.time()
     exam.monitor.keep_a_seed([server for server in cluster.servers if server is not dead])
-    with outage(exam, f"terminate {dead.name}, and add a server", "is unreachable", dead) as named:
+    words = "is unreachable|may have been replaced"  # the new server can vote before the page
+    with outage(exam, f"terminate {dead.name}, and add a server", words, dead) as named:
         cluster.power_off(dead)
         exam.drop(dead)
         time.sleep(judge.GRACE)
