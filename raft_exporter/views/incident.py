@@ -16,6 +16,7 @@ from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
 from raft_exporter.health.verdict.write_history import (
     MAX_GAP,
+    SAMPLE_INTERVAL,
     Impact,
     Span,
     WritePeriod,
@@ -73,7 +74,8 @@ def report(
         WritePeriod(start, min(end, recorded_since), work=False) for start, end in blocked(events, periods)
     )
     start = max(since, min([recorded_since, *(own[0].at for own in events.values() if own)]))
-    found = _with_proof(impact([*earlier, *writes], start, until, measured), without_majority(events))
+    known = [*earlier, *_between_leaders(writes, events)]
+    found = _with_proof(impact(known, start, until, measured), without_majority(events))
     pauses = [span for span in union([*found.blocked, *found.unknown]) if span[0] > start]
     recent = [_dated(period, pauses) for own in periods.values() for period in own if period.span[1] >= since]
     problems = merged(recent)
@@ -106,6 +108,17 @@ def report(
         history,
     )
     return "\n\n".join(paragraphs) + "\n"
+
+
+def _between_leaders(
+    writes: Sequence[WritePeriod], events: Mapping[str, Sequence[Event]]
+) -> list[WritePeriod]:
+    """Interrupt the blocked periods around each new leader. Even one that fails at once can accept writes."""
+    elected = (event.at for own in events.values() for event in own if event.leads)
+    led = union((at - SAMPLE_INTERVAL, at + SAMPLE_INTERVAL) for at in elected)
+    failing = union((period.start, period.end) for period in writes if not period.work)
+    working = (period for period in writes if period.work)
+    return [*working, *(WritePeriod(*span, work=False) for span in without(failing, led))]
 
 
 def _with_proof(found: Impact, proven: Sequence[Span]) -> Impact:

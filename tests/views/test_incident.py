@@ -57,6 +57,13 @@ def test_the_verdict_in_an_event_needs_no_vote(name, blocks):
     assert ("Writes were blocked for at least 20s, " in written({"n1": events, "n2": [], "n3": []})) is blocks
 
 
+def test_a_leader_that_any_sidecar_saw_may_have_accepted_writes():
+    elected = [replace(offline(at), before=State.OFFLINE, leads=True) for at in (120.0, 123.0)]
+    writes = [WritePeriod(0.0, 100.0, True), WritePeriod(100.0, 150.0, False)]
+    text = report({"n1": [], "n2": elected}, [], 0.0, 150.0, writes)
+    assert "blocked for at least 43s, and for up to 50s" in text
+
+
 def test_only_the_sidecar_of_the_leader_detects_that_it_commits_nothing():
     stalled = [check(100.0, RAISED, "commit_stalled"), check(120.0, CLEARED, "commit_stalled")]
     assert "Writes were blocked for at least 20s, " in written({"n1": stalled, "n2": [], "n3": []})
