@@ -9,7 +9,7 @@ from typing import Final, NamedTuple, TypeAlias
 from msgspec import Struct
 
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE
+from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE, SHORT_LIVED
 from raft_exporter.health.checks.needs import unheard_main_loops
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict
@@ -54,6 +54,9 @@ def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader:
     problems = (*verdict.problems, *verdict.pending)
     outages = (problem for problem in problems if problem.check.affects_writes)
     doubt = max((now - _earliest_start(outage, problems) for outage in outages), default=0.0)
+    if verdict.vote.leader and any(problem.cause is SHORT_LIVED for problem in problems):
+        # The page stays until this leader has lasted, but it may already accept writes.
+        return WriteSample(now, None, doubt=doubt)
     if verdict.has_leader is False:
         return WriteSample(now, False, limits.suspect_after, doubt)
     if verdict.writes is False:

@@ -29,6 +29,15 @@ def test_they_page_until_a_leader_lasts(system, every):
     assert {verdict.writes for verdict in sidecars.run(8).verdicts()} == {True}
 
 
+def test_the_history_has_blocked_writes_only_between_them():
+    sidecars = waiting()
+    hand_over(sidecars, 7, 4)
+    assert {verdict.has_leader for verdict in sidecars.verdicts()} == {False}
+    assert {story.health.writes.work for story in sidecars.stories.values()} == {None}
+    sidecars.leader = ""
+    assert {story.health.writes.work for story in sidecars.run(5).stories.values()} == {False}
+
+
 @pytest.mark.parametrize(("times", "every"), [(5, 5), (10, 1), (7, 7)])
 def test_a_few_handovers_and_leaders_that_last_do_not_page(times, every):
     sidecars = waiting()
