@@ -314,6 +314,10 @@ class Cluster(RaftCluster):
         for server in servers:
             server.hosts = tuple(each.host for each in servers)
 
+    def followers(self):
+        """Return the running voters except the leader."""
+        return [server for server in super().followers() if server not in self.bystanders]
+
     def serves(self, server):
         """Return whether a server knows a leader, and that leader has it as a member."""
         host = server.leader()
