@@ -260,8 +260,9 @@ def _untrue_messages(history, now):
 
     away, blocked = times(_away(history, now)), times(failing_writes(history))
     behind = [(each.at, each.at) for each in history.replication if each.missing]
+    too_small = [(each.at, each.at) for each in history.replication if len(each.members) in {1, 2}]
     flapping = times(each for each in history.alerts if each.name == FLAPPING)
-    at_risk = [*away, *behind, *flapping, *times(history.broken_links)]
+    at_risk = [*away, *behind, *too_small, *flapping, *times(history.broken_links)]
     delay = history.scrape_interval + _TO_RECEIVER
     without_fault = [message for message, _ in untrue(history.heard, away, at_risk, delay)]
     for message, why in untrue(history.heard, blocked, at_risk, delay):

@@ -193,6 +193,12 @@ def test_the_messages_at_the_receiver_must_be_true(messages, is_true):
     assert rules == (set() if is_true else {Rule.LAST_MESSAGE_IS_TRUE})
 
 
+@pytest.mark.parametrize(("size", "rules"), [(1, []), (2, []), (3, [Rule.LAST_MESSAGE_IS_TRUE])])
+def test_one_more_failure_stops_a_cluster_that_has_shrunk(size, rules):
+    healthy = readings(missing=(), members=SERVERS[:size])
+    assert broken(history(replication=healthy, heard=[heard("RaftQuorumAtRisk", 120)])) == rules
+
+
 def test_a_leader_that_refuses_its_own_clients_may_page_while_the_others_write():
     messages = [heard("RaftLeaderUnresponsive", 120)]
     assert broken(history((("n1",), 100, 200), heard=messages)) == []
