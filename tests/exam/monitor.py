@@ -170,6 +170,7 @@ class Monitor:
         found = self._session.get(f"{self._programs.alertmanager_url}/api/v2/alerts", timeout=10).json()
         found = {frozenset(each["labels"].items()): each for each in found}
         self._read_notifications()
+        now = time.time()  # one time, so that a page does not overlap the alert whose end releases it
         active = {key: self._active.get(key) or self._begin(each) for key, each in found.items()}
         for key, alert in active.items():
             texts = found[key]["annotations"]
@@ -178,12 +179,12 @@ class Monitor:
             alert.is_resumed = self._open.get(key, inf) < alert.began
             if alert.notified == inf and key in self._open:
                 alert.description = found[key]["annotations"].get("description", "")
-                alert.notified = time.time()
+                alert.notified = now
                 kind = "TICKET" if "ticket" in receivers else "PAGE"
                 self._timeline.say(f"  {kind} {alert.name}: {alert.summary}")
                 self._timeline.note(f"  {alert.description}")
         for key in self._active.keys() - active.keys():
-            self._active[key].ended = time.time()
+            self._active[key].ended = now
             self._timeline.say(f"  alert ends: {self._active[key].name}")
         self._active = active
 
