@@ -393,7 +393,7 @@ def loopback_address(exam):
     """The first server has a loopback address in the configuration, as after a migration. Others join it."""
     cluster, server = exam.cluster, shrink_to_one(exam)
     what = f"{server.name} gets a loopback address in the configuration"
-    with outage(exam, what, "loopback address.*transfer leadership.*rejoin", server) as named:
+    with outage(exam, what, "loopback address.*not the leader.*safe-to-restart.*rejoin", server) as named:
         server.stop(patience=30)
         peers = [{"id": server.raft_id, "address": f"127.0.0.1:{server.raft_port}", "non_voter": False}]
         (server.data / "raft" / "peers.json").write_text(json.dumps(peers))
