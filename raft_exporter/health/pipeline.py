@@ -317,7 +317,7 @@ class HealthChecks:
         fresh = {known.own_id or "", *known.reports_within(state.thresholds.suspect_after)}
         return Assessment(
             leader=known.leader.id or "",
-            leaderless=known.leader.exists is False,
+            leaderless=known.is_leaderless,
             voters=tuple(
                 ReportedVoter(peer, voter.standing, voter.absence or "", voter.takes_part)
                 for peer, voter in voters.items()

@@ -51,9 +51,8 @@ def _own_claims(leader: str, known: VoterInput) -> dict[str, bool]:
         for peer, received in known.reports_within(known.thresholds.suspect_after).items()
         if received.assessment.leaderless or received.report.leader == leader
     }
-    is_leaderless = known.leader.exists is False
-    if is_leaderless or (known.node_up and known.node_leader == leader):
-        claims[known.own_id or ""] = not is_leaderless
+    if known.is_leaderless or (known.node_up and known.node_leader == leader):
+        claims[known.own_id or ""] = not known.is_leaderless
     return claims
 
 

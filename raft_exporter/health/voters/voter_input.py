@@ -6,6 +6,7 @@ from collections.abc import Mapping
 
 from msgspec import Struct
 
+from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.leadership import Leadership, leadership
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.membership import Members
@@ -36,6 +37,7 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     requests_fail: bool
     """The requests of the node's clients do not reach the leader."""
     leader: Leadership
+    role: Role
 
     reports: Mapping[str, ReceivedReport]
     """The last report of each other sidecar, of any age."""
@@ -61,10 +63,16 @@ class VoterInput(Struct, frozen=True, kw_only=True):
             autopilot=dict(opinion.autopilot) | dict.fromkeys(opinion.unreached, False),
             requests_fail=opinion.requests_fail,
             leader=leadership(state, now),
+            role=state.role(now),
             reports=state.reports.latest(),
             credible=state.reports.credible(state.thresholds, now),
             reported_leader=state.reports.leader(state.thresholds, now),
         )
+
+    @property
+    def is_leaderless(self) -> bool:
+        """Whether this node runs without a leader. A candidate has none, even if a report names one."""
+        return self.leader.exists is False or self.role is Role.CANDIDATE
 
     @property
     def own(self) -> Member | None:

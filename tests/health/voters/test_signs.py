@@ -8,11 +8,13 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import (
     Assessment,
     Configuration,
+    NodeStatus,
     Outcome,
     ProbeKind,
     Report,
     ReportedLog,
     ReportedRoster,
+    Role,
     Server,
     ServerOpinion,
     Sign,
@@ -105,6 +107,15 @@ def test_a_voter_that_returns_with_a_bad_certificate_stays_missing_while_nothing
     opinion = ServerOpinion(autopilot=(("n3", True),) * is_healthy)
     story.run(65, *others, probe("n3", Outcome.BAD_ANSWER), blind, opinion)
     assert ("quorum_at_risk" in story.names()) is pages
+
+
+@pytest.mark.parametrize(("role", "is_missing"), [(Role.CANDIDATE, True), (Role.FOLLOWER, False)])
+def test_without_the_api_the_role_in_the_telemetry_shows_that_a_voter_has_no_leader(role, is_missing):
+    sidecars = Sidecars()
+    sidecars["n3"].sidecar = SidecarStatus(api_sign=Sign.OTHER_CA)
+    sidecars.status["n3"], sidecars.evidence["n3"] = None, [NodeStatus(role=role, heartbeats=False)]
+    assert agreed(sidecars.run(55)).get("quorum_at_risk") == ("other_ca" if is_missing else None)
+    assert {verdict.quorum.failure_tolerance == 0 for verdict in sidecars.verdicts()} == {is_missing}
 
 
 NO_SOURCE = (("source_down", "n3"),)
