@@ -156,7 +156,8 @@ def test_the_commands_for_a_maintenance_that_ends_in_an_incident(sh, cluster, tm
         lambda: "quorum_lost" in {each.check for each in client.cluster().health.checks},
         PATIENCE,
     )
-    assert "peers.json" in sh(block("operations", "recovery-plan"))
+    command, _output = block("operations", "recovery-plan").split("\n", 1)
+    assert "peers.json" in sh(command)
     assert "offline" in sh(block("operations", "incident.md"))
     assert "quorum is lost" in (tmp_path / "incident.md").read_text()
 
