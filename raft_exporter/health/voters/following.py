@@ -80,10 +80,15 @@ def _returned_with_bad_certificate(known: VoterInput, member: Member) -> bool:
     peer, last_seen_at = member.server.id, member.evidence.reported_at
     if member.detected.state is not State.UNKNOWN or not member.failed_since(last_seen_at - _OPINION_AGE):
         return False
+    signs = certificate_signs(known, peer)
+    return not signs.isdisjoint(_INVALID) or (bool(signs) and not known.autopilot.get(peer, False))
+
+
+def certificate_signs(known: VoterInput, peer: str) -> set[str]:
+    """Return what another member's own sidecar reports to be wrong with its certificate."""
     received = known.reports_within(known.thresholds.suspect_after).get(peer)
     signs = {sign for about, sign in (received.assessment.signs if received else ()) if about == peer}
-    is_healthy = known.autopilot.get(peer, False)
-    return not signs.isdisjoint(_INVALID) or (not is_healthy and not signs.isdisjoint(_UNTRUSTED))
+    return signs & {*_INVALID, *_UNTRUSTED}
 
 
 def _has_just_returned(member: Member, now: float) -> bool:

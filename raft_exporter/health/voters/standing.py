@@ -17,7 +17,7 @@ from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.history.log_lag import CAUGHT_UP, LogHistory, has_recent_log
 from raft_exporter.health.history.trends import Trends
 from raft_exporter.health.voters import participation
-from raft_exporter.health.voters.following import following
+from raft_exporter.health.voters.following import certificate_signs, following
 from raft_exporter.health.voters.voter_input import VoterInput
 
 REJOIN_TIME: Final = 25.0
@@ -109,7 +109,9 @@ def _cannot_return(known: VoterInput, member: Member, absence: Absence, faults: 
     """Return whether a voter seems to be on its way back, but is still cut off."""
     if absence is Absence.RECOVERING:
         return member.unconnected_for(known.thresholds, known.now) is not None
-    return absence is Absence.CATCHING_UP and member.server.id in faults.partitioned
+    peer = member.server.id
+    is_cut_off = peer in faults.partitioned or bool(certificate_signs(known, peer))
+    return absence is Absence.CATCHING_UP and is_cut_off
 
 
 def applies_nothing(known: VoterInput, trends: Trends) -> bool:

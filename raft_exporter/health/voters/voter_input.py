@@ -12,7 +12,7 @@ from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.membership import Members
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.reports import ReceivedReport
-from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.state import TELEMETRY_GAP, ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 
 
@@ -37,7 +37,7 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     requests_fail: bool
     """The requests of the node's clients do not reach the leader."""
     leader: Leadership
-    role: Role
+    is_candidate: bool
 
     reports: Mapping[str, ReceivedReport]
     """The last report of each other sidecar, of any age."""
@@ -49,6 +49,8 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     def of(cls, state: ClusterState, now: float) -> VoterInput:
         """Read the state."""
         opinion = state.recent_opinion(now)
+        # The telemetry of a candidate can be silent until its next election.
+        election = 2 * state.thresholds.heartbeat_timeout + TELEMETRY_GAP
         return cls(
             now=now,
             thresholds=state.thresholds,
@@ -63,7 +65,7 @@ class VoterInput(Struct, frozen=True, kw_only=True):
             autopilot=dict(opinion.autopilot) | dict.fromkeys(opinion.unreached, False),
             requests_fail=opinion.requests_fail,
             leader=leadership(state, now),
-            role=state.role(now),
+            is_candidate=state.node.role is Role.CANDIDATE and now - state.node.status_at < election,
             reports=state.reports.latest(),
             credible=state.reports.credible(state.thresholds, now),
             reported_leader=state.reports.leader(state.thresholds, now),
@@ -72,7 +74,7 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     @property
     def is_leaderless(self) -> bool:
         """Whether this node runs without a leader. A candidate has none, even if a report names one."""
-        return self.leader.exists is False or self.role is Role.CANDIDATE
+        return self.leader.exists is False or self.is_candidate
 
     @property
     def own(self) -> Member | None:

@@ -26,6 +26,7 @@ from raft_exporter.health.history.disk_space import DiskHistory
 from raft_exporter.health.inputs.certificates import Certificate
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
+from raft_exporter.health.voters.voter_input import VoterInput
 from raft_exporter.views.cluster_view import member_view
 from tests.cluster.story import (
     FIVE,
@@ -116,6 +117,26 @@ def test_without_the_api_the_role_in_the_telemetry_shows_that_a_voter_has_no_lea
     sidecars.status["n3"], sidecars.evidence["n3"] = None, [NodeStatus(role=role, heartbeats=False)]
     assert agreed(sidecars.run(55)).get("quorum_at_risk") == ("other_ca" if is_missing else None)
     assert {verdict.quorum.failure_tolerance == 0 for verdict in sidecars.verdicts()} == {is_missing}
+
+
+@pytest.mark.parametrize(("silence", "is_leaderless"), [(4, True), (6, False)])
+def test_a_silent_candidate_has_no_leader_until_its_next_election_is_overdue(silence, is_leaderless):
+    story = Story()
+    story.run(5, NodeStatus(role=Role.CANDIDATE, heartbeats=False))
+    story.run(5 + silence)
+    assert VoterInput.of(story.table, story.now).is_leaderless is is_leaderless
+
+
+def test_a_voter_that_returns_with_a_bad_certificate_and_no_leader_is_not_catching_up():
+    sidecars = Sidecars(writes=True)
+    sidecars.dead = {"n3"}
+    sidecars.run(2).dead, sidecars.not_following = set(), {"n3"}
+    sidecars["n3"].sidecar = SidecarStatus(api_sign=Sign.OTHER_CA)
+    sidecars.status["n3"], sidecars.evidence["n3"] = None, [NodeStatus(role=Role.CANDIDATE, heartbeats=False)]
+    assert agreed(sidecars.run(65))["quorum_at_risk"] == "other_ca"
+    for story in sidecars.stories.values():
+        series = story.health.published.series
+        assert [key for key, each in series.items() if each.is_delivered] == [("quorum_at_risk", "")]
 
 
 NO_SOURCE = (("source_down", "n3"),)
