@@ -47,6 +47,8 @@ STEPS = {
     "full_disk": ("it confirms no writes", "If a server then stores nothing"),
     "disk_full": ("it confirms no writes", "If a server then stores nothing"),
     "disk_was_full": ("its own sidecar sees that it confirms no writes", "If that continues"),
+    "other_ca": ("the operator has checked the certificate", "If the certificate is wrong"),
+    "certificate_lacks_name": ("the operator has checked the certificate", "If the certificate is wrong"),
     "abandoned": ("a recovery has removed the member", "The cluster was recovered without"),
 }
 
