@@ -46,6 +46,14 @@ def leadership(state: ClusterState, now: float) -> Leadership:
     )
 
 
+def is_leaderless(state: ClusterState, leader: Leadership, now: float) -> bool:
+    """Return whether this node runs without a leader. A candidate has none, even if a report names one."""
+    # The telemetry of a candidate can be silent until its next election.
+    longest_silence = 2 * state.thresholds.heartbeat_timeout + TELEMETRY_GAP
+    is_candidate = state.node.role is Role.CANDIDATE and now - state.node.status_at < longest_silence
+    return leader.exists is False or is_candidate
+
+
 def may_have_restarted(state: ClusterState, leader: str | None, now: float) -> bool:
     """Return whether a leader has just been down, and its own sidecar does not report that it leads.
 

@@ -6,7 +6,7 @@ from collections import deque
 from typing import Final
 
 from raft_exporter.cluster.evidence import Sign, Timer
-from raft_exporter.cluster.leadership import leadership, may_have_restarted
+from raft_exporter.cluster.leadership import is_leaderless, leadership, may_have_restarted
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.history.commit_times import CommitTimes
@@ -112,7 +112,9 @@ class Trends:
         self.elections.update(leader, node.leader_since, now, may_have_restarted=restarted)
         reports = state.reports.credible(state.thresholds, now)
         named = (received.leader for received in reports.values())
-        self.rejoin.update(now, is_leaderless=leader.exists is False, others_have_leader=any(named))
+        self.rejoin.update(
+            now, is_leaderless=is_leaderless(state, leader, now), others_have_leader=any(named)
+        )
         # After a late heartbeat, a node names a former leader, whose last entries will never arrive.
         has_stepped_down = leader.id in reports and reports[leader.id].denies_leading
         logs = LogPositions(

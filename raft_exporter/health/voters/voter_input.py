@@ -6,13 +6,12 @@ from collections.abc import Mapping
 
 from msgspec import Struct
 
-from raft_exporter.cluster.evidence import Role
-from raft_exporter.cluster.leadership import Leadership, leadership
+from raft_exporter.cluster.leadership import Leadership, is_leaderless, leadership
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.membership import Members
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.reports import ReceivedReport
-from raft_exporter.cluster.state import TELEMETRY_GAP, ClusterState
+from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 
 
@@ -37,7 +36,7 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     requests_fail: bool
     """The requests of the node's clients do not reach the leader."""
     leader: Leadership
-    is_candidate: bool
+    is_leaderless: bool
 
     reports: Mapping[str, ReceivedReport]
     """The last report of each other sidecar, of any age."""
@@ -48,9 +47,7 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     @classmethod
     def of(cls, state: ClusterState, now: float) -> VoterInput:
         """Read the state."""
-        opinion = state.recent_opinion(now)
-        # The telemetry of a candidate can be silent until its next election.
-        election = 2 * state.thresholds.heartbeat_timeout + TELEMETRY_GAP
+        opinion, leader = state.recent_opinion(now), leadership(state, now)
         return cls(
             now=now,
             thresholds=state.thresholds,
@@ -64,17 +61,12 @@ class VoterInput(Struct, frozen=True, kw_only=True):
             node_leader=state.node.leader_id,
             autopilot=dict(opinion.autopilot) | dict.fromkeys(opinion.unreached, False),
             requests_fail=opinion.requests_fail,
-            leader=leadership(state, now),
-            is_candidate=state.node.role is Role.CANDIDATE and now - state.node.status_at < election,
+            leader=leader,
+            is_leaderless=is_leaderless(state, leader, now),
             reports=state.reports.latest(),
             credible=state.reports.credible(state.thresholds, now),
             reported_leader=state.reports.leader(state.thresholds, now),
         )
-
-    @property
-    def is_leaderless(self) -> bool:
-        """Whether this node runs without a leader. A candidate has none, even if a report names one."""
-        return self.leader.exists is False or self.is_candidate
 
     @property
     def own(self) -> Member | None:
