@@ -36,6 +36,7 @@ from raft_exporter.health.verdict.vote import Vote
 from raft_exporter.health.verdict.write_history import SAMPLE_INTERVAL, WriteSample, sample_of
 from raft_exporter.health.verdict.write_meter import Measurement, WriteMeter
 from raft_exporter.health.voters.cause_signs import ObservedSigns, all_signs, own_signs
+from raft_exporter.health.voters.following import certificate_signs
 from raft_exporter.health.voters.standing import (
     MemberFaults,
     Standing,
@@ -245,6 +246,11 @@ class HealthChecks:
             without_entries=members(REPLICATION_STALLED),
             full_disk=members(DISK_FULL),
             partitioned=members(PEER_UNREACHABLE),
+            bad_certificate={
+                peer
+                for peer in known.reports
+                if self.sidecar.profile.raft_uses_api_certificate and certificate_signs(known, peer)
+            },
             not_applying=not_applying(known, self._trends),
             unverified={
                 problem.peer

@@ -139,6 +139,18 @@ def test_a_voter_that_returns_with_a_bad_certificate_and_no_leader_is_not_catchi
         assert [key for key, each in series.items() if each.is_delivered] == [("quorum_at_risk", "")]
 
 
+@pytest.mark.parametrize(("system", "absence"), [("vault", "catching_up"), ("nomad", "not_following")])
+def test_a_certificate_that_raft_does_not_use_leaves_a_voter_its_time_to_catch_up(system, absence):
+    sidecars = Sidecars(writes=True)
+    sidecars.dead = {"n3"}
+    sidecars.run(2).dead, sidecars.not_following = set(), {"n3"}
+    for name, story in sidecars.stories.items():
+        sign = Sign.OTHER_CA if name == "n3" else None
+        story.sidecar = SidecarStatus(profile=profile_of(system), api_sign=sign)
+    sidecars.status["n3"], sidecars.evidence["n3"] = None, [NodeStatus(role=Role.CANDIDATE, heartbeats=False)]
+    assert sidecars.run(40)["n1"].health.findings.absent == {"n3": absence}
+
+
 NO_SOURCE = (("source_down", "n3"),)
 
 
