@@ -92,7 +92,8 @@ class DiagnosticsInput(Struct, frozen=True):
 
 
 _ADD_OBSERVER = "if it is your own Go service, embed the observer (observer/README.md)"
-_NO_ANSWER = "no answer"
+NO_ANSWER = "no answer"
+REFUSES = "refuses connections"
 _TITLES = ", ".join(program.title for program in PROGRAMS.values())
 _ADD_API = (
     f"add --node URL for {NAMES}, or --system NAME for {_TITLES}; for any other program, describe its status "
@@ -288,7 +289,7 @@ def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Itera
             yield Check(f"Raft port of {name}", False, text, "another node has the address of this member")
             continue
         port = _raft_port(name, member, around, state.thresholds, now)
-        yield _lost_address(port, member) if member is state.own and port.text == _NO_ANSWER else port
+        yield _lost_address(port, member) if member is state.own and port.text == NO_ANSWER else port
         if peer == state.node.id or member.removed:
             continue
         report_age = age(member.sidecar_at, now)
@@ -363,10 +364,10 @@ def _raft_port(
         return Check(name, None, "is not probed", "remove probe.enabled: false")
     if not member.is_probed and "node" in around.sources and around.kind is None:
         return Check(name, None, "is not probed until the API of the node answers")
-    answer_age = age(member.answered_at, now)
-    if answer_age is not None and answer_age < _MAX_PROBE_AGE:
+    answer_age, has_closed = age(member.answered_at, now), member.evidence.refusals > 0
+    if answer_age is not None and answer_age < _MAX_PROBE_AGE and not has_closed:
         return Check(name, True, f"last answer {duration(answer_age)} ago")
-    if now - member.evidence.vouched_at < _MAX_PROBE_AGE:
+    if now - member.evidence.vouched_at < _MAX_PROBE_AGE and not has_closed:
         return Check(name, True, "open for members only; its own sidecar reports its state")
     if member.probe_sign in _PROBE_SIGNS:
         text, hint = _PROBE_SIGNS[member.probe_sign]
@@ -407,7 +408,7 @@ def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds
         return Check(name, False, "answers with another protocol", hint)
     if known.refusals and not known.unanswered:  # a later timeout keeps the refusals
         cause = "starting, stopped or sealed" if profile_of(around.kind).has_seal else "starting or stopped"
-        return Check(name, False, "refuses connections", f"the server is {cause}, or a firewall rejects it")
+        return Check(name, False, REFUSES, f"the server is {cause}, or a firewall rejects it")
     if probe_unanswered(known, thresholds):
         return Check(
             name,
@@ -415,7 +416,7 @@ def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds
             "its host answers, but Raft does not",
             "read its log: it may be hung, or have too many open files",
         )
-    return Check(name, False, _NO_ANSWER, "check that its host is up, and reachable from here")
+    return Check(name, False, NO_ANSWER, "check that its host is up, and reachable from here")
 
 
 def _missing_sources(

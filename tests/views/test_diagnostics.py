@@ -187,6 +187,17 @@ def test_the_latest_answer_of_a_raft_port_counts():
     assert checks(made)["Raft port of n2"].text == "no answer"
 
 
+@pytest.mark.parametrize("outcome", [Outcome.OK, Outcome.BAD_ANSWER], ids=["answered", "for members only"])
+def test_a_port_that_has_just_closed_is_not_ok(outcome):
+    made = table("n1", "n2")
+    made.take(NodeStatus(role=Role.FOLLOWER), NOW - 0.6)
+    probed(made, "n1", outcome, ProbeKind.RAFT)
+    assert checks(made)["Raft port of n1"].ok
+    probed(made, "n1", Outcome.REFUSED, ProbeKind.RAFT)
+    port = checks(made)["Raft port of n1"]
+    assert (port.ok, port.text) == (False, "refuses connections")
+
+
 def test_a_member_that_answers_with_another_id_is_named():
     made = table("n1", "node2")
     made.take(ProbeResult("node2", ProbeKind.RAFT, Outcome.BAD_ANSWER, host_age=0.0, other_id="n2"), 2.0)
