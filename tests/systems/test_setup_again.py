@@ -169,7 +169,9 @@ def test_a_new_host_needs_the_secrets_of_the_others_and_can_join_during_an_incid
         exported = first.sh("raft-exporter setup --export raft-exporter.join")
         assert (exported.returncode, "warning: Raft port of n2" in exported.stderr) == (0, True)
         shutil.copy(first.root / JOIN_FILE, third.root / JOIN_FILE)
-        third.run(JOIN)
+        second.run("systemctl stop raft-exporter")
+        joined = third.sh(JOIN)
+        assert (joined.returncode, "warning: Raft port of n2: refuses" in joined.stderr) == (0, True)
 
 
 def test_a_token_that_may_only_write_policies_and_create_tokens_is_enough(tmp_path):

@@ -21,6 +21,7 @@ from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.sources.sidecars.refusals import HINTS
 from raft_exporter.views.api_responses import Check
+from raft_exporter.views.diagnostics import NO_ANSWER, REFUSES
 from raft_exporter.web.client import SidecarClient
 
 _INTERVAL: Final = 0.5
@@ -50,8 +51,8 @@ def run_doctor(plan: SidecarPlan) -> bool:
             "secrets on the others."
         )
         return False
-    # With TLS, only a member's own sidecar can confirm its Raft port.
-    others = [each for each in failed if _member_of(each) not in absent]
+    # With TLS, only a member's own sidecar can confirm a Raft port that accepts connections.
+    others = [each for each in failed if _member_of(each) not in absent or each.text in {REFUSES, NO_ANSWER}]
     warn(*(f"{each.name}: {each.text}: {each.hint}" for each in others))
     warn(
         *(f"{name} can't see {each.text}: {each.hint}" for each in checks if each.text.startswith(DISK.text))
