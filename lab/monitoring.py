@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import socket
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -141,3 +141,15 @@ class Alerting(Monitoring):
         """Return whether the rules find all voters of these clusters online, and can fire alerts."""
         whole = self.query(WHOLE) if self.ready() else ()
         return {sample.labels.get("cluster", "") for sample in whole} >= set(clusters)
+
+
+@contextlib.contextmanager
+def alertmanager_alone(directory: Path, config: str, patience: float) -> Iterator[Callable[[object], None]]:
+    """Run an Alertmanager without Prometheus. Yield a function that sends it a list of alerts."""
+    find("alertmanager")
+    monitoring = Monitoring(directory, Watch({}, alertmanager=config))
+    monitoring.prometheus = None
+    url = f"{monitoring.alertmanager_url}/api/v2/alerts"
+    with monitoring:
+        until("Alertmanager answers", lambda: monitoring.alerts() is not None, patience)
+        yield lambda alerts: requests.post(url, json=alerts, timeout=patience).raise_for_status()

@@ -1,13 +1,10 @@
 """The groups of the example configuration, in a real Alertmanager."""
 
 import pytest
-import requests
 
 from lab.acceleration import accelerated
-from lab.monitoring import Monitoring
-from lab.programs import find
+from lab.monitoring import alertmanager_alone
 from raft_exporter.demo.cluster import until
-from raft_exporter.demo.monitoring import Watch
 from raft_exporter.demo.receiver import Receiver
 from raft_exporter.runtime.packaged_files import alertmanager_text
 
@@ -20,22 +17,18 @@ ABOUT_A_LEADER = ["RaftLeaderStalled", "RaftLeaderUnresponsive", "RaftLeaderDepo
 @pytest.fixture(scope="module")
 def message(tmp_path_factory):
     """Yield a function that sends an alert, and returns the status of each member in the next message."""
-    find("alertmanager")
     with Receiver() as receiver:
         config = accelerated(alertmanager_text(), 10).replace("http://127.0.0.1:9099", receiver.url)
-        monitoring = Monitoring(tmp_path_factory.mktemp("grouping"), Watch({}, alertmanager=config))
-        monitoring.prometheus = None
 
         def send(name, peer, **times):
             labels = {"alertname": name, "severity": "critical", "cluster": name, "peer": peer}
             alert = {"labels": labels, "startsAt": "2020-01-01T00:00:00Z", **times}
-            url, before = f"{monitoring.alertmanager_url}/api/v2/alerts", len(receiver.notifications)
-            requests.post(url, json=[alert], timeout=PATIENCE).raise_for_status()
+            before = len(receiver.notifications)
+            post([alert])
             until("a message", lambda: len(receiver.notifications) > before, PATIENCE)
             return {each.labels["peer"]: each.status for each in receiver.notifications[before].alerts}
 
-        with monitoring:
-            until("Alertmanager answers", lambda: monitoring.alerts() is not None, PATIENCE)
+        with alertmanager_alone(tmp_path_factory.mktemp("grouping"), config, PATIENCE) as post:
             yield send
 
 

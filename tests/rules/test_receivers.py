@@ -9,13 +9,10 @@ from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler
 
 import pytest
-import requests
 import yaml
 
-from lab.monitoring import Monitoring
-from lab.programs import find
+from lab.monitoring import alertmanager_alone
 from raft_exporter.demo.cluster import until
-from raft_exporter.demo.monitoring import Watch
 from raft_exporter.health.alerts.resolution import ALL_WELL
 from raft_exporter.runtime.packaged_files import alertmanager_text
 
@@ -84,23 +81,18 @@ def offline(name, **links):
 @contextmanager
 def alertmanager(receiver, handler, tmp_path):
     """Yield a function that sends alerts, and returns the text of the message with a title."""
-    find("alertmanager")
     with serving(handler) as (address, messages):
         text = alertmanager_text().replace("127.0.0.1:9099", address).replace("127.0.0.1:25", address)
         route = {"receiver": receiver, "group_wait": "0s", "group_interval": "1s"}
         config = yaml.safe_load(text) | {"route": route, "global": {"smtp_require_tls": False}}
-        monitoring = Monitoring(tmp_path, Watch({}, alertmanager=json.dumps(config)))
-        monitoring.prometheus = None
 
         def sent(alerts, title, naming=""):
             """A new group can be sent with only its first alert. Then wait for a text ``naming`` the last."""
-            url = f"{monitoring.alertmanager_url}/api/v2/alerts"
-            requests.post(url, json=alerts, timeout=PATIENCE).raise_for_status()
+            post(alerts)
             until(title, lambda: title in dict(messages) and naming in dict(messages)[title], PATIENCE)
             return dict(messages)[title]
 
-        with monitoring:
-            until("Alertmanager answers", lambda: monitoring.alerts() is not None, PATIENCE)
+        with alertmanager_alone(tmp_path, json.dumps(config), PATIENCE) as post:
             yield sent
 
 
