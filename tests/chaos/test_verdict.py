@@ -200,6 +200,7 @@ def test_a_closed_port_justifies_only_a_doubt_about_that_leader(peer, summary, b
 
 def test_an_open_page_in_the_resolved_message_of_an_earlier_leader_is_a_repetition() -> None:
     twice = [about("n1", page("RaftLeaderStalled", at)) for at in (15, 25)]
+    assert rules(wrong_pages(killed(1, 20.0), twice, [(10.0, 30.0)])) == [Rule.ONLY_ONCE]
     earlier = about("n3", page("RaftLeaderStalled", 25, firing=False))
     assert rules(wrong_pages(killed(1, 20.0), [*twice, earlier], [(10.0, 30.0)])) == [Rule.ONLY_ONCE]
 
