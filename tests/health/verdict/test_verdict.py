@@ -194,6 +194,19 @@ def test_writes_fail_if_most_servers_can_not_forward_to_the_leader(writes, resul
     assert not sidecars.advice("n2", "n1").urgent
 
 
+@pytest.mark.parametrize("result", [unreachable, refused], ids=["drops", "rejects"])
+@pytest.mark.parametrize("size", [3, 5])
+def test_a_cut_off_leader_whose_reports_return_before_its_probes_has_no_closed_port(result, size):
+    """All nodes of a Vault can name the old leader until the next one is active."""
+    sidecars = Sidecars(size)
+    sidecars.block("n1", result, reports=True)
+    sidecars._follows, sidecars.heartbeat_age = lambda _: True, None
+    sidecars.run(30).deaf = set()
+    for _ in range(4):
+        firing = {node: story.health.findings.firing for node, story in sidecars.run(0.5).stories.items()}
+        assert [node for node in firing if ("leader_unresponsive", "n1") in firing[node]] == []
+
+
 def test_a_leader_that_refuses_its_followers_keeps_its_quorum_while_they_follow_it():
     sidecars = Sidecars(5)
     sidecars.dead = {"n3", "n4"}
