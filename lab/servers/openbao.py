@@ -31,8 +31,9 @@ class OpenBaoServer(Server, OpenBaoNode):
     election_timeout = 5.0
     no_promotions: ClassVar[dict[str, Any]] = {
         "last_contact_threshold": "1s",
-        "server_stabilization_time": "20s",
+        "server_stabilization_time": "1h",
     }
+    """The threshold alone is not enough: the autopilot can happen to look just after each heartbeat."""
     cleanup_settings: ClassVar[dict[bool, dict[str, Any]]] = {
         True: {"cleanup_dead_servers": True, "dead_server_last_contact_threshold": "1m", "min_quorum": 3},
         False: {"cleanup_dead_servers": False},

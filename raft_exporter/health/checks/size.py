@@ -16,7 +16,7 @@ _PROMOTION: Final = 60.0
 _NOT_PROMOTED: Final = Cause(
     "not_promoted",
     "Check the autopilot state for the reason. A promotion needs recent contact (last_contact_threshold) and "
-    "little lag (max_trailing_logs).",
+    "little lag (max_trailing_logs) for the whole server_stabilization_time.",
     "Autopilot is not promoting a server to voter.",
     settles_in=_PROMOTION,
 )
