@@ -29,9 +29,10 @@ class OpenBaoServer(Server, OpenBaoNode):
     reports_raft_stats = False
     requires_client_certificate = False
     election_timeout = 5.0
+    no_promotions_after = 240
     no_promotions: ClassVar[dict[str, Any]] = {
         "last_contact_threshold": "1s",
-        "server_stabilization_time": "1h",
+        "server_stabilization_time": f"{no_promotions_after}s",
     }
     """The threshold alone is not enough: the autopilot can happen to look just after each heartbeat."""
     cleanup_settings: ClassVar[dict[bool, dict[str, Any]]] = {

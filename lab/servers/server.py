@@ -74,6 +74,8 @@ class Server(RaftNode):
     election_timeout: ClassVar[float] = 1.0
     no_promotions: ClassVar[dict[str, Any]] = {}
     """Settings with which the autopilot regards no follower as stable. Empty without an autopilot."""
+    no_promotions_after: ClassVar[int] = 0
+    """Seconds until these work: an autopilot ignores a stabilization time that is longer than it has run."""
     has_short_lease: ClassVar[bool] = False
     """A leader steps down if its followers need over a second to answer."""
     has_regions: ClassVar[bool] = False

@@ -221,6 +221,7 @@ def slow_commits(exam):
 
 def never_promoted(exam):
     cluster = exam.cluster
+    time.sleep(cluster.kind.no_promotions_after)
     with outage(exam, "the autopilot promotes no new server", "not promoting.*autopilot") as named:
         before = cluster.leader().set_autopilot(cluster.kind.no_promotions)
         server = cluster.add()
