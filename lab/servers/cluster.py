@@ -19,7 +19,7 @@ from lab.servers.sidecar import Sidecar
 from lab.servers.systems import SYSTEMS, server_class
 from lab.servers.transit import Transit
 from lab.timeline import Timeline
-from lab.waiting import PATIENCE, require
+from lab.waiting import PATIENCE, require, within
 from raft_exporter.demo.cluster import RaftCluster
 from raft_exporter.runtime.errors import DemoError
 from raft_exporter.runtime.unix_socket import SOCKET
@@ -140,8 +140,15 @@ class Cluster(RaftCluster):
         require("a healthy cluster", lambda: self.supervise() or self._healthy())
         self._joined = set(self.servers)
         index = require("the index of the leader", lambda: self.leader().applied_index())
+
+        def is_decided(server):
+            """An autopilot can remove a dead server in the seconds after its return."""
+            return server.applied_index() >= index or self._was_cleaned_up(server)
+
         for server in self.servers:
-            require(f"{server.name} catches up", lambda server=server: server.applied_index() >= index)
+            require(f"{server.name} catches up", lambda server=server: is_decided(server))
+        if within(0, lambda: any(map(self._was_cleaned_up, self.servers))):
+            self.until_healthy()
 
     def supervise(self):
         """Start the members that have ended by themselves, and repeat a join that has failed."""
