@@ -93,6 +93,7 @@ NODE_REMOVED: Final = HealthCheck(
     causes=(_NOT_FORMED,),
     ends_with_sidecar=True,
     caused_by_restart=True,
+    is_held=False,  # /sd lists only members, so its alert would begin when the node has rejoined
 )
 
 

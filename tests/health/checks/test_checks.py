@@ -185,6 +185,16 @@ def test_a_node_that_was_removed_is_a_problem(story):
     assert names_all(story.summaries()[1], "n1", "not a member")
 
 
+def test_a_node_that_has_rejoined_exports_no_old_ticket_when_it_is_a_target_again(story):
+    running = status(leader="n2"), probe("n2"), probe("n3")
+    story.take(Configuration(servers=(N2, N3, N4), index=2))
+    story.run(150.0, *running, probe("n4"))
+    assert story.health.published.series["node_removed", "n1"].is_delivered
+    story.take(Configuration(servers=(N1, N2, N3, N4), index=3))
+    story.run(155.0, *running, probe("n4"))
+    assert ("node_removed", "n1") not in story.health.published.series
+
+
 @pytest.mark.slow
 def test_a_node_that_is_down_is_no_missing_leader_and_no_source_that_is_down(story):
     story.table.inputs.up = {"observer": False}
