@@ -510,6 +510,8 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     restart_time: float | None = None
     expected_voters: int | None = None
     """Its settings in the section ``cluster``. 0: not set. None: its version does not report them."""
+    departed: tuple[str, ...] = ()
+    """The ids in the label of its page about voters that have left, even if some seats are filled again."""
 
 
 class Report(Struct, frozen=True, tag=True):

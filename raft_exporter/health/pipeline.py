@@ -347,6 +347,7 @@ class HealthChecks:
             at_risk=tuple(at_risk.members) if at_risk else (),
             absences=self.absences.report(now),
             covering=self.published.covering(now),
+            departed=self.published.departed(state),
             outage_age=self.published.resolutions.outage_age(now),
             restart_time=self.sidecar.restart_time,
             expected_voters=state.roster.configured or 0,

@@ -113,3 +113,29 @@ def test_two_voters_leave_and_only_one_returns_without_a_vote():
     story.take(Configuration((SERVERS[0], replace(SERVERS[1], suffrage=Suffrage.NONVOTER))))
     story.run(90, leading(), probe("n2"), every=1.0)
     assert story.health.findings.firing["quorum_at_risk", ""].missing == "n2 and n3 left the cluster."
+
+
+def labels_with(sidecars, seconds, *numbers):
+    """Let only these voters and their sidecars run. Return the labels of the page at each one."""
+    servers = tuple(SERVERS[number - 1] for number in numbers)
+    running = {server.id for server in servers}
+    for server in servers:
+        if server.id in sidecars.stopped:
+            sidecars.stories[server.id] = Story(*servers, node=server, now=sidecars.now)
+    sidecars.evidence = {node: [Configuration(servers)] for node in sidecars.stories}
+    sidecars.stopped = sidecars.stories.keys() - running
+    sidecars.run(seconds)
+    return {
+        node: sidecars[node].health.published.series["quorum_at_risk", ""].problem.missing_ids
+        for node in running
+    }
+
+
+@pytest.mark.parametrize("size", [3, 5])
+def test_a_sidecar_that_starts_after_a_seat_was_filled_does_not_page_again(size):
+    sidecars = Sidecars(size).run(20)
+    departed = tuple(server.id for server in SERVERS[1:size])
+    assert labels_with(sidecars, 90, 1) == {"n1": departed}
+    assert labels_with(sidecars, 90, 1, 2) == {"n1": departed, "n2": departed}
+    sidecars.stopped.add("n1")
+    assert labels_with(sidecars, 90, 1, 2) == {"n1": departed, "n2": departed}

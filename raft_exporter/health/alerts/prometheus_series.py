@@ -144,8 +144,11 @@ class Published:
             self._outage_at = now
 
     def conclude(self, seen: CheckInput, verdict: Verdict) -> None:
-        """Add what the verdict says about the writes to each series."""
-        series = {key: _with_doubt(each, verdict, seen.now) for key, each in self.series.items()}
+        """Add what the verdict says about the writes, and about an earlier page, to each series."""
+        series = {
+            key: _with_doubt(_with_earlier_label(each, verdict, seen.now), verdict, seen.now)
+            for key, each in self.series.items()
+        }
         outages = [each.problem for each in series.values() if each.problem.check.is_about_writes]
         self.resolutions.update(verdict, outages)
         self.series = {key: self._with_texts(each, seen, verdict) for key, each in series.items()}
@@ -159,6 +162,14 @@ class Published:
         """Return the alerts that can hide others, and that fire because of this sidecar."""
         firing = (key for key, until in self.fires_until.items() if until > now or key in self.series)
         return tuple(key for key in firing if key[0] in COVERING)
+
+    def departed(self, state: ClusterState) -> tuple[str, ...]:
+        """Return the ids in the label of RaftQuorumAtRisk, if any of them is no longer a voter."""
+        page = self.series.get((QUORUM_AT_RISK.name, ""))
+        if page is None or page.is_suspicion:
+            return ()
+        voters = {member.server.id for member in state.members.voters}
+        return () if voters.issuperset(page.problem.missing_ids) else page.problem.missing_ids
 
     def for_alertmanager(self, state: ClusterState) -> list[AlertSeries]:
         """Return the series that this sidecar sends by itself."""
@@ -204,6 +215,16 @@ def _with_covers(series: AlertSeries, firing: Set[Key], now: float) -> AlertSeri
         return series._replace(covered_at=now, has_lasted=series.has_lasted and series.problem.pages)
     has_lasted = series.at - max(series.since, series.covered_at) >= GROUP_WAIT
     return series._replace(has_lasted=True) if has_lasted else series
+
+
+def _with_earlier_label(series: AlertSeries, verdict: Verdict, now: float) -> AlertSeries:
+    """A new sidecar knows only the seats that are still vacant. With that label, it would page again."""
+    problem = series.problem
+    if problem.check is not QUORUM_AT_RISK or series.since < now:
+        return series
+    reported = (received.assessment.departed for received in verdict.vote.recent.values())
+    earlier = (ids for ids in reported if set(problem.missing_ids) < set(ids))
+    return series._replace(problem=replace(problem, missing_ids=min(earlier, default=problem.missing_ids)))
 
 
 def _with_doubt(series: AlertSeries, verdict: Verdict, now: float) -> AlertSeries:

@@ -214,8 +214,9 @@ class _Assessment(
     """Sidecars before version 0.6.0 send neither this nor the following field."""
     outage_age: _Age | None = None
     restart_time: _Age | None = None
-    """Sidecars before version 0.7.0 send neither this nor the following field."""
+    """Sidecars before version 0.7.0 send neither this nor the following fields."""
     expected_voters: Annotated[int, Meta(ge=0, le=MAX_VOTERS)] | None = None
+    departed: _Ids = []
 
 
 class _Seat(Struct):
@@ -435,6 +436,7 @@ def _encode_assessment(known: Assessment, reporter: str) -> _Assessment:
         restart_time=known.restart_time,
         expected_voters=known.expected_voters,
         waiting=list(known.waiting[:MAX_ENTRIES]),
+        departed=[peer for peer in known.departed[:MAX_ENTRIES] if is_text(peer, _MAX_ID)],
         at_risk=[peer for peer in known.at_risk[:MAX_ENTRIES] if is_text(peer, _MAX_ID)],
     )
 

@@ -92,6 +92,7 @@ REPORT = Report(
         outage_age=12.5,
         restart_time=300.0,
         expected_voters=3,
+        departed=("n4",),
     ),
     host_names=(("n1", "vault1"),),
     roster=ReportedRoster(3, (Seat("n4", "n4.global", abandoned=True, failed=True),)),
@@ -198,6 +199,7 @@ BODY = {
         "outage_age_seconds": 12.5,
         "restart_time_seconds": 300.0,
         "expected_voters": 3,
+        "departed": ["n4"],
     },
     "roster": {
         "size": 3,
