@@ -164,7 +164,7 @@ class Published:
         return tuple(key for key in firing if key[0] in COVERING)
 
     def departed(self, state: ClusterState) -> tuple[str, ...]:
-        """Return the ids in the label of RaftQuorumAtRisk, if any of them is no longer a voter."""
+        """Return the ids in the label of RaftQuorumAtRisk, unless all of them are voters."""
         page = self.series.get((QUORUM_AT_RISK.name, ""))
         if page is None or page.is_suspicion:
             return ()

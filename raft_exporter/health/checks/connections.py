@@ -234,7 +234,7 @@ def unreachable_leader(seen: CheckInput) -> Iterator[Finding]:
     if seen.quorum is not None and len(failing.keys() | down) >= seen.quorum.quorum:
         # A leader that can't send either is replaced within this time.
         wait = max(_UNREACHABLE_AFTER, 4 * thresholds.heartbeat_timeout)
-        # When a partition ends, the reports can return before the probes. So its time alone raises nothing.
+        # Earlier failures count for half the wait at most: after a partition, reports can precede the probes.
         since = max(seen.now - min(*failing.values(), wait / 2), state.node.leader_since)
         yield Finding(peer=leader, since=since, raise_after=wait, cause=PORT_OF_LEADER)
 
