@@ -36,7 +36,6 @@ from raft_exporter.health.verdict.vote import Vote
 from raft_exporter.health.verdict.write_history import SAMPLE_INTERVAL, WriteSample, sample_of
 from raft_exporter.health.verdict.write_meter import Measurement, WriteMeter
 from raft_exporter.health.voters.cause_signs import ObservedSigns, all_signs, own_signs
-from raft_exporter.health.voters.following import certificate_signs
 from raft_exporter.health.voters.standing import (
     MemberFaults,
     Standing,
@@ -246,11 +245,7 @@ class HealthChecks:
             without_entries=members(REPLICATION_STALLED),
             full_disk=members(DISK_FULL),
             partitioned=members(PEER_UNREACHABLE),
-            bad_certificate={
-                peer
-                for peer in known.reports
-                if self.sidecar.profile.raft_uses_api_certificate and certificate_signs(known, peer)
-            },
+            raft_uses_api_certificate=self.sidecar.profile.raft_uses_api_certificate,
             not_applying=not_applying(known, self._trends),
             unverified={
                 problem.peer
@@ -271,9 +266,9 @@ class HealthChecks:
         self.writes = sample_of(state, verdict, now, sees_leader=sees_leader)
         notices = self.notices(state, verdict, now)
         witness = self.witness(state, verdict)
-        self.published.update(
-            notices, witness, self._loss_by_isolation(state, now), now, others=verdict.vote.covering
-        )
+        lost = self._loss_by_isolation(state, now)
+        departed = [received.assessment.departed for received in verdict.vote.recent.values()]
+        self.published.update(notices, witness, lost, now, others=verdict.vote.covering, departed=departed)
         self.published.conclude(seen, verdict)
         self.repairs.update(verdict, self.ledger.resolved, now)
         if any(problem.pages for problem in (*notices.problems, *notices.suspected)):

@@ -7,7 +7,7 @@ while the others answer, and reports a lost quorum if they don't.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Set
+from collections.abc import Iterator, Mapping, Sequence, Set
 from typing import Final, NamedTuple
 
 from msgspec.structs import replace
@@ -109,12 +109,19 @@ class Published:
         """The covers of other sidecars that began while this one was blind. It has or overrules any other."""
 
     def update(
-        self, notices: Notices, witness: Witness, lost: Problem | None, now: float, *, others: Set[Key]
+        self,
+        notices: Notices,
+        witness: Witness,
+        lost: Problem | None,
+        now: float,
+        *,
+        others: Set[Key],
+        departed: Sequence[tuple[str, ...]] = (),
     ) -> None:
         """Take the present problems.
 
         ``lost`` is the lost quorum that an isolated node suspects. ``others`` are the :meth:`covering` alerts
-        of the other sidecars.
+        of the other sidecars, and ``departed`` has the :meth:`departed` voters of each.
         """
         if self._blind_at is None or witness < Witness.MOST_REPORTS:
             self._blind_at = now
@@ -128,7 +135,7 @@ class Published:
                 kept.pop(problem.key, None)
                 kept |= self._still_covering(problem.key, now)
                 self._muted_at[problem.key] = now
-            elif series := self._series(problem, level, now):
+            elif series := self._series(problem, level, departed, now):
                 kept[problem.key] = series
         present = {key: series for key, series in kept.items() if not _is_new_part(key, kept)}
         firing = {*present, *self.covering(now), *self._missed}
@@ -144,11 +151,8 @@ class Published:
             self._outage_at = now
 
     def conclude(self, seen: CheckInput, verdict: Verdict) -> None:
-        """Add what the verdict says about the writes, and about an earlier page, to each series."""
-        series = {
-            key: _with_doubt(_with_earlier_label(each, verdict, seen.now), verdict, seen.now)
-            for key, each in self.series.items()
-        }
+        """Add what the verdict says about the writes to each series."""
+        series = {key: _with_doubt(each, verdict, seen.now) for key, each in self.series.items()}
         outages = [each.problem for each in series.values() if each.problem.check.is_about_writes]
         self.resolutions.update(verdict, outages)
         self.series = {key: self._with_texts(each, seen, verdict) for key, each in series.items()}
@@ -192,7 +196,9 @@ class Published:
         stays = known and known.is_delivered and muted[0] in COVERING and now - known.at < MUTED_HELD
         return {muted: known} if known and stays else {}
 
-    def _series(self, problem: Problem, level: Witness, now: float) -> AlertSeries | None:
+    def _series(
+        self, problem: Problem, level: Witness, departed: Sequence[tuple[str, ...]], now: float
+    ) -> AlertSeries | None:
         """Return the series of a problem that goes on, or that begins to notify."""
         # The tenths let the rules take the text of the sidecar that knows most about the cause.
         weight = level + (1 + 2 * problem.own + (problem.cause is not None)) / 10
@@ -205,7 +211,7 @@ class Published:
             return known._replace(problem=_with_labels_of(known.problem, problem), weight=weight, at=now)
         is_due = now - self._relayed_since.get(problem.key, NEVER) >= SHORTEST
         if problem.notifies and is_due and problem.key not in self._muted_at:
-            return AlertSeries(problem, weight, now, now)
+            return AlertSeries(_with_earlier_label(problem, departed), weight, now, now)
         return None
 
 
@@ -217,14 +223,12 @@ def _with_covers(series: AlertSeries, firing: Set[Key], now: float) -> AlertSeri
     return series._replace(has_lasted=True) if has_lasted else series
 
 
-def _with_earlier_label(series: AlertSeries, verdict: Verdict, now: float) -> AlertSeries:
+def _with_earlier_label(problem: Problem, departed: Sequence[tuple[str, ...]]) -> Problem:
     """A new sidecar knows only the seats that are still vacant. With that label, it would page again."""
-    problem = series.problem
-    if problem.check is not QUORUM_AT_RISK or series.since < now:
-        return series
-    reported = (received.assessment.departed for received in verdict.vote.recent.values())
-    earlier = (ids for ids in reported if set(problem.missing_ids) < set(ids))
-    return series._replace(problem=replace(problem, missing_ids=min(earlier, default=problem.missing_ids)))
+    if problem.check is not QUORUM_AT_RISK:
+        return problem
+    earlier = (ids for ids in departed if set(problem.missing_ids) < set(ids))
+    return replace(problem, missing_ids=min(earlier, default=problem.missing_ids))
 
 
 def _with_doubt(series: AlertSeries, verdict: Verdict, now: float) -> AlertSeries:

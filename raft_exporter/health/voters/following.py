@@ -86,8 +86,8 @@ def _returned_with_bad_certificate(known: VoterInput, member: Member) -> bool:
 
 def certificate_signs(known: VoterInput, peer: str) -> set[str]:
     """Return what another member's own sidecar reports to be wrong with its certificate."""
-    received = known.reports.get(peer)
-    if received is None or known.now - received.at >= known.thresholds.suspect_after:
+    received = known.reports_within(known.thresholds.suspect_after).get(peer)
+    if received is None:
         return set()
     return {sign for about, sign in received.assessment.signs if about == peer} & {*_INVALID, *_UNTRUSTED}
 

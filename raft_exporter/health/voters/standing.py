@@ -17,7 +17,7 @@ from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.history.log_lag import CAUGHT_UP, LogHistory, has_recent_log
 from raft_exporter.health.history.trends import Trends
 from raft_exporter.health.voters import participation
-from raft_exporter.health.voters.following import following
+from raft_exporter.health.voters.following import certificate_signs, following
 from raft_exporter.health.voters.voter_input import VoterInput
 
 REJOIN_TIME: Final = 25.0
@@ -72,8 +72,8 @@ class MemberFaults(Struct, frozen=True):
     full_disk: Collection[str] = ()
     partitioned: Collection[str] = ()
     """The members that another node can't reach."""
-    bad_certificate: Collection[str] = ()
-    """The members whose own sidecar rejects the certificate that their Raft port uses."""
+    raft_uses_api_certificate: bool = False
+    """A certificate that a member's own sidecar rejects also cuts that member off."""
     absent: Mapping[str, Absence] = {}
     """The voters that were missing at the last update."""
     not_applying: Collection[str] = ()
@@ -112,8 +112,10 @@ def _cannot_return(known: VoterInput, member: Member, absence: Absence, faults: 
     if absence is Absence.RECOVERING:
         return member.unconnected_for(known.thresholds, known.now) is not None
     peer = member.server.id
-    is_cut_off = peer in faults.partitioned or peer in faults.bad_certificate
-    return absence is Absence.CATCHING_UP and is_cut_off
+    return absence is Absence.CATCHING_UP and (
+        peer in faults.partitioned
+        or (faults.raft_uses_api_certificate and bool(certificate_signs(known, peer)))
+    )
 
 
 def applies_nothing(known: VoterInput, trends: Trends) -> bool:
