@@ -92,8 +92,11 @@ test-release: with-git ## Run or continue the release tier (root, hours); PART=i
 
 .PHONY: test-lab test-other test-alone test-year
 test-other: $(call conda,oldest seaweedfs)
-test-lab test-other test-alone test-year: test-%: $(WHOLE_LAB)
+test-lab test-other test-year: test-%: $(WHOLE_LAB)
 	$(PYTHON_BIN) $(BY_FILE) --part $* tests $(ARGS)
+
+test-alone: $(WHOLE_LAB)
+	$(PYTHON_BIN) -m pytest --part alone tests $(ARGS)
 
 .PHONY: test-exam test-vault test-openbao test-nomad test-consul test-rqlite
 test-exam: $(SECURED)

@@ -92,6 +92,12 @@ def host_loses_packets(exam):
     leader, follower = exam.cluster.leader(), exam.follower()
     loss = "-m statistic --mode random --probability 0.3 -j DROP"
     rules = [f"INPUT -s {other.host} {loss}" for other in exam.cluster.followers()]
+    require(
+        "no late answers before the fault, which needs an idle machine",
+        lambda: not any(_doctor_says(exam, each, "for packet loss") for each in (leader, follower)),
+        interval=10,
+        seconds=200,
+    )
     exam.say(f"the leader {leader.name} loses 30 % of the packets from the other servers")
     with exam.away(*exam.cluster.servers), firewall(exam.cluster, leader, *rules):
         for server, words in (

@@ -58,7 +58,9 @@ NIGHTLY = [
     _short("nomad", "refresh-beside-dead-voter", voters=5),
     _short("vault", "new-pod"),
 ]
-SHORT = PAGE + NIGHTLY
+ALONE = [_short("nomad", "host-loses-packets")]
+"""Beside other clusters, the busy CPU makes answers late without a fault."""
+SHORT = PAGE + NIGHTLY + ALONE
 
 
 def _first_allowed(system, steps, cell=None):
@@ -131,4 +133,6 @@ def _cases(system, runs):
     return sorted(cases, key=lambda case: (not STEPS[case.steps[0]].is_alone, -len(case.steps)))
 
 
-PARTS = {"page": PAGE, "exam": NIGHTLY} | {system: _cases(system, runs) for system, runs in _runs().items()}
+PARTS = {"page": PAGE, "exam": NIGHTLY, "alone": ALONE} | {
+    system: _cases(system, runs) for system, runs in _runs().items()
+}

@@ -9,7 +9,7 @@ from generators.reference.checks_table import PAGE, table
 from lab.servers.systems import SYSTEMS
 from raft_exporter.sources.node_api.adapter import Condition
 from tests.exam import claimed, shapes
-from tests.exam.parts import PARTS, SHORT
+from tests.exam.parts import NIGHTLY, PARTS
 from tests.exam.steps import STEPS
 
 CASES = [case for cases in PARTS.values() for case in cases]
@@ -53,5 +53,5 @@ def test_each_cell_of_the_table_has_a_step_or_the_page_calls_it_untested(system)
 
 
 def test_each_night_has_the_forwarding_step_on_openbao_and_a_cluster_of_five():
-    assert any(case.system == "openbao" and "standbys-cannot-forward" in case.steps for case in SHORT)
-    assert any(case.shape.voters == 5 for case in SHORT)
+    assert any(case.system == "openbao" and "standbys-cannot-forward" in case.steps for case in NIGHTLY)
+    assert any(case.shape.voters == 5 for case in NIGHTLY)
