@@ -291,16 +291,21 @@ def voters_leave(exam):
         exam.add_servers(exam.cluster.variant.voters - 1)
 
 
+def _kill_only_voter(exam, server):
+    """That is an outage of its own. Wait for its page, so that it is not taken for one of the next fault."""
+    with exam.away(server):
+        server.kill()
+        began = time.time()
+        _expect_cause(exam, "quorum is lost", began, lambda: judge.new_notifications(exam.history, began))
+
+
 def address_changes(exam):
     """The only server stops, and returns with another address. Its configuration keeps the old one."""
     server = shrink_to_one(exam)
     sidecar, what = exam.cluster.sidecars[server.id], f"{server.name} starts with another Raft port"
     with sidecar.expecting(voters=1):
         require("the sidecar knows one member", lambda: len((sidecar.view() or {}).get("members", ())) == 1)
-        with exam.away(server):
-            server.kill()
-            began = time.time()
-            _expect_cause(exam, "quorum is lost", began, lambda: judge.new_notifications(exam.history, began))
+        _kill_only_voter(exam, server)
         with outage(exam, what, "new address.*old address", server) as named:
             server.changed = server.other_raft_port
             server.start()
@@ -362,8 +367,8 @@ def leaders_crash(exam):
 def bootstrap_twice(exam):
     """Two servers in bootstrap mode see each other in the gossip, and each leads."""
     cluster, server = exam.cluster, shrink_to_one(exam)
+    _kill_only_voter(exam, server)
     with outage(exam, "two servers are in bootstrap mode", "two clusters.*remove bootstrap", server) as named:
-        server.kill()
         server.changed = server.alone
         server.start()
         second = cluster.new_server()
