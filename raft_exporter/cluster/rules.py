@@ -70,7 +70,8 @@ RULES: Final = (
         State.RECOVERING,
         Reason.RECOVERING,
         lambda f: f.contact is not Contact.NONE and not f.has_recovered,
-        "It was offline and answers again, but for less than 3 T.",
+        "It was offline and answers again, but for less than 3 T. A port that has closed our probes for 3 T, "
+        "as with TLS, needs no more time.",
     ),
     Rule(
         State.ONLINE,

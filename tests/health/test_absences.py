@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Configuration, Suffrage
+from raft_exporter.cluster.evidence import Configuration, Outcome, ProbeResult, Suffrage
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Phase
 from raft_exporter.views.problems import problem_texts
@@ -11,6 +11,15 @@ from tests.cluster.story import FIVE, N1, N2, N3, Story, examples, leading, prob
 from tests.health.sidecars import Sidecars
 
 PAGE = {"quorum_at_risk", "peer_offline n3"}
+
+
+class WithTls(Sidecars):
+    """The Raft ports close each probe, so only a member's own sidecar can confirm that it runs."""
+
+    def _observed(self, node):
+        for each in super()._observed(node):
+            is_answer = isinstance(each, ProbeResult) and each.outcome is Outcome.OK
+            yield probe(each.peer, Outcome.BAD_ANSWER) if is_answer else each
 
 
 def waiting(seconds=40.0, size=3):
@@ -60,6 +69,17 @@ def test_a_reboot_is_silent_although_the_sidecar_returns_before_its_server(store
     sidecars.dead = set()
     assert found | sent(sidecars, 26) == set()
     assert not any(story.health.absences.report(sidecars.now) for story in sidecars.stories.values())
+
+
+@pytest.mark.parametrize("size", [3, 5])
+@pytest.mark.parametrize(("later", "absences"), [(1, {None, "recovering"}), (7, {None})])
+def test_a_server_that_is_back_is_not_missing_again_when_its_sidecar_starts(size, later, absences):
+    sidecars = WithTls(size, writes=True)
+    sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
+    sidecars.run(10).dead = set()
+    sidecars.run(later).restart("n3", store=True)
+    assert {sidecars.run(0.5)["n1"].verdict().voters["n3"].absence for _ in range(12)} == absences
+    assert sidecars["n1"].state("n3") == "online"
 
 
 def test_a_voter_that_is_slow_to_follow_the_next_leader_does_not_end_the_wait():
