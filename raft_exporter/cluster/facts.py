@@ -206,14 +206,14 @@ class Facts:
     def has_recovered(self) -> bool:
         """After it was offline, it has answered for long enough."""
         e, t = self.evidence, self._limits
-        if not self.previous.down or self._was_only_unconfirmed:
+        if not self.previous.down or self.was_only_unconfirmed:
             return True
         if self.contact is Contact.OTHERS:
             return e.reported_at - e.reported_since >= t.rise_span
         return NEVER < e.run_first_at <= e.run_last_at - t.rise_span
 
-    @property
-    def _was_only_unconfirmed(self) -> bool:
+    @cached_property
+    def was_only_unconfirmed(self) -> bool:
         """Its port has closed our probes for ``rise_span``, as with TLS before its own sidecar starts."""
         before = self.previous
         was_opaque = (before.state, before.reason) == (State.UNKNOWN, Reason.BAD_ANSWER)

@@ -19,7 +19,10 @@ class WithTls(Sidecars):
     def _observed(self, node):
         for each in super()._observed(node):
             is_answer = isinstance(each, ProbeResult) and each.outcome is Outcome.OK
-            yield probe(each.peer, Outcome.BAD_ANSWER) if is_answer else each
+            if not is_answer:
+                yield each
+            elif self.now.is_integer():  # so that a report can come before or after a probe
+                yield probe(each.peer, Outcome.BAD_ANSWER)
 
 
 def waiting(seconds=40.0, size=3):
@@ -72,7 +75,7 @@ def test_a_reboot_is_silent_although_the_sidecar_returns_before_its_server(store
 
 
 @pytest.mark.parametrize("size", [3, 5])
-@pytest.mark.parametrize(("later", "absences"), [(1, {None, "recovering"}), (7, {None})])
+@pytest.mark.parametrize(("later", "absences"), [(1, {None, "recovering"}), (7, {None}), (7.5, {None})])
 def test_a_server_that_is_back_is_not_missing_again_when_its_sidecar_starts(size, later, absences):
     sidecars = WithTls(size, writes=True)
     sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
