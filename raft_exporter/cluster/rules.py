@@ -121,8 +121,8 @@ RULES: Final = (
         State.RECOVERING,
         Reason.RECOVERING,
         lambda f: f.contact is Contact.OTHERS and f.previous.down and not f.was_only_unconfirmed,
-        "It was offline, and only other sidecars have had contact with it since then. Its port has not closed "
-        "our probes for 3 T.",
+        "It was offline, and only other sidecars have had contact with it since then. Its port has not "
+        "closed our probes for 3 T.",
     ),
     Rule(
         State.STALLED,
