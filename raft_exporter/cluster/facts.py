@@ -206,18 +206,21 @@ class Facts:
     def has_recovered(self) -> bool:
         """After it was offline, it has answered for long enough."""
         e, t = self.evidence, self._limits
-        if not self.previous.down or self.was_only_unconfirmed:
+        if not self.must_recover:
             return True
         if self.contact is Contact.OTHERS:
             return e.reported_at - e.reported_since >= t.rise_span
         return NEVER < e.run_first_at <= e.run_last_at - t.rise_span
 
     @cached_property
-    def was_only_unconfirmed(self) -> bool:
-        """Its port has closed our probes for ``rise_span``, as with TLS before its own sidecar starts."""
+    def must_recover(self) -> bool:
+        """It was offline, and has not been online since.
+
+        It is exempt if it has rejected our probes for ``rise_span``, as with TLS before its sidecar starts.
+        """
         before = self.previous
         was_opaque = (before.state, before.reason) == (State.UNKNOWN, Reason.BAD_ANSWER)
-        return was_opaque and self._now - before.since >= self._limits.rise_span
+        return before.down and not (was_opaque and self._now - before.since >= self._limits.rise_span)
 
     @cached_property
     def hangs(self) -> bool:

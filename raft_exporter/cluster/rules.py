@@ -70,8 +70,8 @@ RULES: Final = (
         State.RECOVERING,
         Reason.RECOVERING,
         lambda f: f.contact is not Contact.NONE and not f.has_recovered,
-        "It was offline and answers again, but for less than 3 T. A port that has closed our probes for 3 T, "
-        "as with TLS, needs no more time.",
+        "It was offline and answers again, but for less than 3 T. "
+        "This does not apply after 3 T as unknown with `bad_answer`, as with TLS.",
     ),
     Rule(
         State.ONLINE,
@@ -120,9 +120,9 @@ RULES: Final = (
     Rule(
         State.RECOVERING,
         Reason.RECOVERING,
-        lambda f: f.contact is Contact.OTHERS and f.previous.down and not f.was_only_unconfirmed,
-        "It was offline, and only other sidecars have had contact with it since then. Its port has not "
-        "closed our probes for 3 T.",
+        lambda f: f.contact is Contact.OTHERS and f.must_recover,
+        "It was offline, and only other sidecars have had contact with it since then. "
+        "This does not apply after 3 T as unknown with `bad_answer`.",
     ),
     Rule(
         State.STALLED,

@@ -292,7 +292,7 @@ def voters_leave(exam):
 
 
 def _kill_only_voter(exam, server):
-    """That is an outage of its own. Wait for its page, so that it is not taken for one of the next fault."""
+    """Wait for the page about the lost quorum. Otherwise, the next fault's page would count as a repeat."""
     with exam.away(server):
         server.kill()
         began = time.time()
