@@ -46,6 +46,8 @@ class Node:
     opinion: ServerOpinion = field(default_factory=ServerOpinion)
     committed_at: float = NEVER
     """When its commit index last grew."""
+    previous_commit_at: float = NEVER
+    """When it grew before that."""
     telemetry_at: float = NEVER
     main_loop_at: float = NEVER
     """The last sign of the main loop in the telemetry."""

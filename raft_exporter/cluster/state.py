@@ -567,7 +567,7 @@ class ClusterState:
             self._set_leader("", "", at)
         committed = 0 if before is None else before.commit_index or 0
         if (status.commit_index or 0) > committed > 0:
-            node.committed_at = at
+            node.previous_commit_at, node.committed_at = node.committed_at, at
             if node.main_loop_at > NEVER:
                 self._add_main_loop(at)  # only the main loop moves this index
         if own := self.own:

@@ -86,8 +86,8 @@ def _leaders_keep_failing(seen: CheckInput) -> bool:
 
 def _why_no_leader(seen: CheckInput) -> Finding:
     state, has_seal = seen.state, seen.sidecar.profile.has_seal
-    # The last entries of the old leader can be committed after this node has lost it.
-    commits = state.node.committed_at > state.node.leader_since + _SLOW_ANSWER
+    # One commit proves no election: the last packet of the old leader can arrive at any time.
+    commits = state.node.previous_commit_at > state.node.leader_since + _SLOW_ANSWER
     if freed := [peer for peer in seen.voters if (peer, Sign.DISK_WAS_FULL) in seen.signs]:
         return Finding(cause=causes.DISK_WAS_FULL, members=freed)
     if has_seal and commits and state.reports.leader(state.thresholds, seen.now) is None:

@@ -372,3 +372,10 @@ def test_a_failed_connection_takes_the_cause_of_a_sign():
     sidecars["n1"].sidecar = SidecarStatus(api_sign=Sign.OTHER_CA)
     sidecars.blocked["n2", "n1"] = unreachable
     assert sidecars.run(35)["n2"].health.findings.firing["peer_unreachable", "n1"].cause.name == "other_ca"
+
+
+def test_a_late_packet_of_the_old_leader_is_no_election():
+    story = healthy("vault", node=status())
+    for second in range(11, 25):
+        story.run(second, status(Role.UNKNOWN, "", None, commit_index=9 + (second >= 15)), *ALL)
+    assert causes(story) == {"no_leader": "no_election_or_audit"}
