@@ -57,6 +57,15 @@ or
 unless on (cluster, namespace)
 (raft_cluster_witness >= 3 and time() - timestamp(raft_cluster_witness) < 90)"""
 
+_QUORUM_AT_RISK: Final = (
+    _PAGE
+    + _UNLESS_REPAIRED
+    + """
+or
+# 1: the sidecar is alone, and has dropped the series. A dead host's repair counts until its scrape fails.
+(last_over_time({problem}[75s]) >= 2 and on (cluster, namespace, job, instance) raft_cluster_witness == 1)"""
+)
+
 _NO_LEADER: Final = (
     _PAGE
     + _UNLESS_REPAIRED
@@ -95,8 +104,9 @@ _STATE_UNKNOWN: Final = (
 unless on (cluster, namespace) ALERTS{{alertname="RaftExporterDown"}}"""
 )
 
-_WITH_SUSPICION: Final = {
+_OWN_CONDITIONS: Final = {
     QUORUM_LOST: _QUORUM_LOST + _WITH_RESOLUTION,
+    QUORUM_AT_RISK: _QUORUM_AT_RISK,
     NO_LEADER: _NO_LEADER + _WITH_RESOLUTION,
     WRITES_UNKNOWN: _WRITES_UNKNOWN + _WITH_RESOLUTION,
     STATE_UNKNOWN: _STATE_UNKNOWN,
@@ -172,7 +182,7 @@ def _condition(check: HealthCheck) -> str:
     is_page = check.severity is Severity.CRITICAL and check is not TEST_ALERT
     repair = ending_repair(check)
     usual = (_PAGE if is_page else _TICKET) + (_UNLESS_REPAIRED if repair else "")
-    return _WITH_SUSPICION.get(check, usual).format(
+    return _OWN_CONDITIONS.get(check, usual).format(
         repair=repair,
         page_range=PAGE_RANGE,
         resolution=f'raft_cluster_alert{{raft_check="{check.name}", raft_resolution!=""}}',

@@ -622,6 +622,9 @@ groups:
           unless on (cluster, namespace) raft_cluster_repair >= 2
           or
           (raft_cluster_alert{raft_check="quorum_at_risk"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="quorum_at_risk"}) < 75)
+          or
+          # 1: the sidecar is alone, and has dropped the series. A dead host's repair counts until its scrape fails.
+          (last_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[75s]) >= 2 and on (cluster, namespace, job, instance) raft_cluster_witness == 1)
         )
       )
     labels:

@@ -9,14 +9,17 @@ from typing import Final
 
 from lab.delivery.exports import Labels, Post, Scrape, Series, Texts
 from raft_exporter.health.alerts.repair import ending_repair
+from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Severity
 from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
-from raft_exporter.health.checks.quorum import QUORUM_LOST
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
 
 EVALUATION_INTERVAL: Final = 5
 _RANGE: Final = {Severity.CRITICAL: 210.0, Severity.WARNING: 150.0}
 """Seconds for which a rule counts the last sample of a series that has vanished."""
+_ALONE_RANGE: Final = 75.0
+"""The same for RaftQuorumAtRisk after a repair, if the sidecar is alone."""
 _RESEND: Final = 60.0
 """Seconds after which Prometheus repeats an alert, even a resolved one."""
 _CONFIRMED: Final = 2
@@ -76,7 +79,7 @@ class Prometheus:
             (weight, series)
             for (node, series), (at, weight) in self._samples.items()
             if weight and BY_NAME[series.check].severity is severity
-            if self._matches(series, weight, now - at, is_present=series in self._targets[node].weights)
+            if self._matches(series, weight, now - at, self._targets[node])
         ]
         lost = Series(QUORUM_LOST.name, texts=Texts(QUORUM_LOST.headline))
         if severity is Severity.CRITICAL and self._fires(lost.labels) and self._witness < _HAS_VERDICT:
@@ -87,16 +90,17 @@ class Prometheus:
     def _witness(self) -> float:
         return max(scrape.witness for scrape in self._targets.values())
 
-    def _matches(self, series: Series, weight: float, age: float, *, is_present: bool) -> bool:
+    def _matches(self, series: Series, weight: float, age: float, target: Scrape) -> bool:
         """Return whether the last sample of a series matches the rule of its check."""
         check, fires = BY_NAME[series.check], self._fires(series.labels)
-        ending = ending_repair(check)
+        ending, is_present = ending_repair(check), series in target.weights
         is_repaired = ending is not None and any(each.repair >= ending for each in self._targets.values())
         is_kept = age < _RANGE[check.severity] and check is not QUORUM_LOST and not is_repaired
         brings_resolution = is_present and fires and bool(series.texts.resolution)
         if check is WRITES_UNKNOWN:
             return brings_resolution or (weight > self._witness if is_present else fires and is_kept)
         if weight >= _CONFIRMED:
-            return is_present or is_kept
+            is_newly_alone = target.witness == Witness.ALONE and age < _ALONE_RANGE
+            return is_present or is_kept or (check is QUORUM_AT_RISK and is_newly_alone)
         is_suspected = is_present and weight > 1 and self._witness < _HAS_VERDICT
         return check in {QUORUM_LOST, NO_LEADER} and (is_suspected or brings_resolution)

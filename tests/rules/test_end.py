@@ -35,6 +35,17 @@ def test_a_repair_ends_only_the_covered_alerts_of_a_silent_sidecar(run, repair, 
     run(scenario)
 
 
+def test_an_earlier_repair_does_not_end_the_page_of_a_sidecar_that_is_newly_alone(run):
+    scenario = Scenario()
+    cluster = scenario.cluster()
+    cluster.set("n2", "raft_cluster_repair", 2)
+    cluster.report("quorum_at_risk", n3={0: 1, 20: None})
+    cluster.sight("n3", {0: Witness.MOST_REPORTS, 20: Witness.ALONE})
+    scenario.firing(85, "RaftQuorumAtRisk")
+    scenario.firing(100)
+    run(scenario)
+
+
 @pytest.mark.parametrize("was_overruled", [False, True])
 def test_a_suspicion_that_has_ended_gives_its_text_only_to_a_firing_alert(run, was_overruled):
     scenario = Scenario()
