@@ -136,6 +136,8 @@ class History:
     """The times in which two followers could not reach each other, and so could not elect each other."""
     unreachable: list[Span] = field(default_factory=list)
     """The times in which one other server could not connect to a server. A ticket may name it."""
+    lost_stores: list[Span] = field(default_factory=list)
+    """When a sidecar was restarted without its database."""
     stopped_sidecars: list[Span] = field(default_factory=list)
     """The times in which a sidecar was stopped as a further fault."""
     maintenances: list[Span] = field(default_factory=list)

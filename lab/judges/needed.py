@@ -44,7 +44,11 @@ def needless(history, away):
             yield Rule.NEEDS_A_PERSON, alert, f"{alert.member} works"
     # That a fault keeps returning is news.
     for first, second in permutations([each for each in sent if each.name not in COUNTING], 2):
-        if not second.is_resumed and _repeats(history, first, second):
+        if (
+            not second.is_resumed
+            and _repeats(history, first, second)
+            and not _takes_over(history, first, second)
+        ):
             yield Rule.ONLY_ONCE, second, f"{first.name} had notified about the same fault"
 
 
@@ -87,6 +91,14 @@ def _is_of_stopped_sidecar(history, alert):
         each.name for each in history.stopped_sidecars if each.overlaps(alert.began - LATE, alert.began)
     }
     return alert.name == "RaftExporterDown" and alert.member in stopped
+
+
+def _takes_over(history, first, second):
+    """If all sidecars have forgotten a page and can't find its cause again, it expires without a repair."""
+    forgetful = {each.name for each in history.lost_stores if first.began < each.began < second.began}
+    statuses = next((each.statuses for each in reversed(history.polls) if each.began < second.notified), {})
+    are_blind = set(statuses.values()) == {"unknown"} and statuses.keys() <= forgetful
+    return second.name == "RaftWritesUnknown" and are_blind
 
 
 def _repeats(history, first, second):

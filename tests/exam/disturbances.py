@@ -5,6 +5,7 @@ from contextlib import contextmanager
 
 from lab.faults import frozen
 from lab.judges import emergencies
+from lab.timeline import Span
 from lab.waiting import require
 from tests.exam.examination import recorded
 
@@ -47,6 +48,7 @@ def sidecar_restarts(exam, server):
 @contextmanager
 def sidecar_loses_store(exam, server):
     exam.say(f"restart the sidecar of {server.name} without its store")
+    exam.history.lost_stores.append(Span(server.name, time.time()))
     exam.cluster.replace_sidecar(server)
     yield
 

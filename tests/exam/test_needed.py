@@ -86,6 +86,22 @@ def test_each_notification_needs_a_person(routine, away, alerts, broken):
     assert [each.rule for each in violations(found, 250) if each.rule is not Rule.NO_FALSE_PAGE] == broken
 
 
+@examples(
+    "second, forgetful, status, repeats",
+    {
+        "all have forgotten it": ("RaftWritesUnknown", ["n1", "n2"], "unknown", False),
+        "one has kept its store": ("RaftWritesUnknown", ["n1"], "unknown", True),
+        "one has found it again": ("RaftWritesUnknown", ["n1", "n2"], "critical", True),
+        "another alert": ("RaftNoLeader", ["n1", "n2"], "unknown", True),
+    },
+)
+def test_only_a_forgotten_page_needs_a_second_one(second, forgetful, status, repeats):
+    found = history(absences=DOWN, alerts=[page("RaftLeaderStalled", 70), page(second, 150)])
+    found.lost_stores = [Span(name, 100) for name in forgetful]
+    found.polls = [Poll(148, 149, {"n1": "unknown", "n2": status})]
+    assert (Rule.ONLY_ONCE in [each.rule for each in violations(found, 250)]) is repeats
+
+
 def test_routine_work_that_blocks_writes_may_notify():
     found = history((["n1", "n2", "n3"], 60, 80), routine=True, alerts=[page("RaftNoLeader", 78)])
     assert violations(found, 250) == []
