@@ -61,7 +61,7 @@ def commits_slow_down(exam):
             outage(
                 exam, "the commits become slow", r"takes \d+ ms, usually \d+ ms", *cluster.servers
             ) as named,
-            slow_entries(cluster, *cluster.followers(), kilobits_per_second=400),
+            exam.slow_followers(kilobits_per_second=400),
         ):
             exam.expect_check(["commit_slow"], None, 380)
             named()

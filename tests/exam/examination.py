@@ -6,6 +6,7 @@ import time
 from contextlib import contextmanager
 from math import inf
 
+from lab.faults import slow_entries
 from lab.judges import emergencies, judge
 from lab.judges.history import Promise, Readback, Rule
 from lab.programs import find
@@ -130,6 +131,13 @@ class Examination:
 
         require("the writer continues", decided, interval=0.2)
         return self.history.wait_for_write(promise.began)[0]
+
+    @contextmanager
+    def slow_followers(self, *, kilobits_per_second):
+        """Limit the rate of entries to all followers. They keep up, because the commits wait for them."""
+        slow = slow_entries(self.cluster, *self.cluster.followers(), kilobits_per_second=kilobits_per_second)
+        with self.monitor.logs.in_batches(), slow:
+            yield
 
     def prolong_emergency(self):
         """While writes fail or the failure tolerance is used up, wait until the rules about pages apply."""

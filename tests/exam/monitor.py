@@ -39,7 +39,7 @@ class Monitor:
         self._active, self._checks, self._seeds = {}, {}, []
         self._open, self._read = {}, 0
         """When the receiver last heard of each alert that it knows as firing, after so many notifications."""
-        self._logs = RaftLogs()
+        self.logs = RaftLogs()
         self.reported_at = {}
         """When a sidecar last had each check in its verdict."""
         self.names = {}
@@ -67,7 +67,7 @@ class Monitor:
                 stack.callback(thread.join)
             stack.callback(self._stopped.set)
             self.until_scraped()
-            require("the Raft log of each server grows", lambda: self._logs.has_seen(self._cluster.servers))
+            require("the Raft log of each server grows", lambda: self.logs.has_seen(self._cluster.servers))
             self._stack = stack.pop_all()
         return self
 
@@ -213,7 +213,7 @@ class Monitor:
         return alert
 
     def _read_logs(self):
-        readings, reading = self._history.replication, self._logs.read(self._cluster.servers)
+        readings, reading = self._history.replication, self.logs.read(self._cluster.servers)
         if reading.missing and self._cluster.variant.cleanup:
             reading.removed = self._removed(reading) | (
                 readings[-1].removed & reading.missing if readings else set()

@@ -213,7 +213,7 @@ def slow_commits(exam):
     exam.until_healthy()
     with (
         outage(exam, "all commits are slow", r"A commit takes \d+ ms", *cluster.servers) as named,
-        slow_entries(cluster, *cluster.followers(), kilobits_per_second=2000),
+        exam.slow_followers(kilobits_per_second=2000),
         importing(cluster.leader(), clients=4, size=50_000),
     ):
         named()

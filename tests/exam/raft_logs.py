@@ -6,7 +6,7 @@ answer from a server or a sidecar, and no knowledge of the fault.
 
 import time
 from collections import defaultdict, deque
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 
 from lab.judges.history import Replication
 from raft_exporter.runtime.errors import DemoError
@@ -15,6 +15,8 @@ _LOG_FILES = ("**/raft.db", "**/wal/*.wal")
 _PARTIAL_SNAPSHOTS = "**/*snapshots/*.tmp"
 _READINGS = 3
 """The log must differ in so many consecutive readings. A start or a new term changes it only once."""
+_READINGS_FOR_BATCHES = 15
+"""On a slow link, a follower can keep up with one batch of 64 entries in ten seconds."""
 _READINGS_AFTER_START = 2 * _READINGS
 """A stop and a start both change the log, so a server can be found missing only some readings later."""
 
@@ -23,7 +25,8 @@ class RaftLogs:
     """Compares the files of each server with the previous readings."""
 
     def __init__(self):
-        self._modified = defaultdict(lambda: deque(maxlen=_READINGS))
+        self._modified = defaultdict(lambda: deque(maxlen=_READINGS_FOR_BATCHES))
+        self._window = _READINGS
         self._pids = defaultdict(lambda: deque(maxlen=_READINGS_AFTER_START))
         self._joined = set()
 
@@ -32,7 +35,7 @@ class RaftLogs:
         for server in servers:
             self._modified[server.name].append(_last_modified(server))
             self._pids[server.name].append(_pid(server))
-        storing = {server.name for server in servers if len(set(self._modified[server.name])) == _READINGS}
+        storing = {server.name for server in servers if self._stores(server)}
         self._joined |= storing
         members = {server.name for server in servers} & self._joined
         catching_up = {server.name for server in servers if self._is_catching_up(server)}
@@ -41,6 +44,18 @@ class RaftLogs:
     def has_seen(self, servers):
         """Return whether all these servers have stored entries."""
         return all(server.name in self._joined for server in servers)
+
+    @contextmanager
+    def in_batches(self):
+        """Let a log count that changes with pauses."""
+        self._window = _READINGS_FOR_BATCHES
+        try:
+            yield
+        finally:
+            self._window = _READINGS
+
+    def _stores(self, server):
+        return len(set(list(self._modified[server.name])[-self._window :])) >= _READINGS
 
     def _is_catching_up(self, server):
         pids = self._pids[server.name]

@@ -232,7 +232,7 @@ def slow_import(exam):
             stack.enter_context(_slow_audit_log(leader, lines_per_second=40))
         else:
             load = importing(leader, clients=5, size=_LARGE)
-            stack.enter_context(slow_entries(cluster, *cluster.followers(), kilobits_per_second=4000))
+            stack.enter_context(exam.slow_followers(kilobits_per_second=4000))
         exam.say(f"import through {leader.name} for {_IMPORT_SECONDS} s")
         with load:
             time.sleep(_IMPORT_SECONDS)

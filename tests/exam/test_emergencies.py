@@ -148,6 +148,9 @@ def test_a_member_is_missing_unless_its_log_keeps_changing(tmp_path):
     assert [bool(read(7).catching_up) for _ in range(6)] == [True] * 5 + [False]
     (tmp_path / "snapshots" / "2-9-1.tmp").mkdir(parents=True)
     assert read(7).catching_up == {"n1"}
+    with logs.in_batches():
+        assert not any(read(8 + number // 5).missing for number in range(30))
+        assert [bool(read(13).missing) for _ in range(6)] == [False] * 4 + [True] * 2
 
 
 @pytest.mark.parametrize(("size", "rules"), [(3, NO_PAGE), (4, [])])
