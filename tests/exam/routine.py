@@ -225,7 +225,7 @@ def cold_start(exam):
 
 def slow_import(exam):
     """Import more than the audit log or the links to the followers can take. All answers become slow."""
-    cluster, leader, began = exam.cluster, exam.cluster.leader(), time.time()
+    leader, began = exam.cluster.leader(), time.time()
     with ExitStack() as stack:
         if leader.has_audit_log:
             load = importing(leader, clients=12, size=2000)
