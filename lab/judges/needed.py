@@ -94,7 +94,7 @@ def _is_of_stopped_sidecar(history, alert):
 
 
 def _takes_over(history, first, second):
-    """If all sidecars have forgotten a page and can't find its cause again, it expires without a repair."""
+    """Return whether the second page replaces one that will expire, because all sidecars forgot it."""
     forgetful = {each.name for each in history.lost_stores if first.began < each.began < second.began}
     statuses = next((each.statuses for each in reversed(history.polls) if each.began < second.notified), {})
     are_blind = set(statuses.values()) == {"unknown"} and statuses.keys() <= forgetful

@@ -5,7 +5,6 @@ from contextlib import contextmanager
 
 from lab.faults import frozen
 from lab.judges import emergencies
-from lab.timeline import Span
 from lab.waiting import require
 from tests.exam.examination import recorded
 
@@ -48,8 +47,8 @@ def sidecar_restarts(exam, server):
 @contextmanager
 def sidecar_loses_store(exam, server):
     exam.say(f"restart the sidecar of {server.name} without its store")
-    exam.history.lost_stores.append(Span(server.name, time.time()))
-    exam.cluster.replace_sidecar(server)
+    with recorded(exam.history.lost_stores, [server]):
+        exam.cluster.replace_sidecar(server)
     yield
 
 

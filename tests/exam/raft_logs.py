@@ -1,7 +1,7 @@
 """Which members store log entries, according to their files.
 
 The writer never pauses, so the log of a member that follows the leader changes all the time. This needs no
-answer from a server or a sidecar, and no knowledge of the fault.
+answer from a server or a sidecar.
 """
 
 import time
@@ -47,7 +47,7 @@ class RaftLogs:
 
     @contextmanager
     def in_batches(self):
-        """Let a log count that changes with pauses."""
+        """Allow longer pauses between the changes of a log."""
         self._window = _READINGS_FOR_BATCHES
         try:
             yield
