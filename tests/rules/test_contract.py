@@ -61,10 +61,11 @@ def test_a_rule_can_be_copied_out_of_the_file():
     assert not any(isinstance(each, yaml.AliasToken) for each in yaml.scan(rule_texts()[ALERT_FILE]))
 
 
-def test_only_the_checks_with_suspicions_join_more_than_the_repair():
-    join = re.compile(r" on \(cluster, namespace\)(?! raft_cluster_repair)")
+def test_only_the_checks_that_a_lone_sidecar_affects_join_more_than_the_repair():
+    join = re.compile(r" on \([^)]*\)(?! raft_cluster_repair)")
     joined = {check.alert for check in CHECKS if join.search(ALERTS[check.alert].source["expr"])}
-    assert joined == {"RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown", "RaftStateUnknown"}
+    with_suspicions = {"RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown", "RaftStateUnknown"}
+    assert joined == with_suspicions | {"RaftQuorumAtRisk"}
 
 
 def test_more_checks_get_another_group(monkeypatch):

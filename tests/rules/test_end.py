@@ -69,7 +69,9 @@ def random_scrapes(rng, times):
     scrape = None
     for _ in times:
         if rng.random() < 0.1:
-            weights = {each: rng.choice((0, 0, 0, 0, 0, 1.3, 2.3, 4.3)) for each in series}
+            weights = {
+                each: rng.choice((0, 0, 0, 0, 0, 1.3, 2.3, 4.3)) for each in series if rng.random() < 0.7
+            }
             scrape = rng.choice(
                 (None, Scrape(int(rng.choice(list(Witness))), weights, rng.choice((0, 0, 1, 2))))
             )
@@ -80,16 +82,34 @@ def random_scrapes(rng, times):
 @pytest.mark.parametrize("seed", range(3))
 def test_the_model_raises_the_same_alerts_as_promtool(run, seed):
     rng, times = random.Random(seed), range(0, 900, 11)  # no sample is at the edge of a range
-    scenario, model = Scenario(step=times.step), Prometheus()
     scrapes = {node: dict(zip(times, random_scrapes(rng, times), strict=True)) for node in ("n1", "n2")}
+    run(as_the_model_expects(scrapes, times))
+
+
+def test_the_model_keeps_the_last_sample_of_a_lone_sidecar_as_long_as_promtool(run):
+    times = range(0, 200, 11)
+    at_risk = Scrape(int(max(Witness)), {Series("quorum_at_risk"): 2.3})
+    alone, repaired = Scrape(int(Witness.ALONE), {}), Scrape(int(max(Witness)), {}, repair=2)
+    scrapes = {
+        "n1": {at: at_risk if at < 50 else alone for at in times},
+        "n2": dict.fromkeys(times, repaired),
+    }
+    run(as_the_model_expects(scrapes, times))
+
+
+def as_the_model_expects(scrapes, times):
+    """Return a scenario with these scrapes that expects the alerts of the model."""
+    scenario, model = Scenario(step=times.step), Prometheus()
     for node, seen in scrapes.items():
         target = {"instance": node}
         scenario.add("raft_cluster_witness", target, {at: each and each.witness for at, each in seen.items()})
         scenario.add("raft_cluster_repair", target, {at: each and each.repair for at, each in seen.items()})
-        for series in next(filter(None, seen.values())).weights:
+        for series in sorted({series for each in filter(None, seen.values()) for series in each.weights}):
             labels = target | {"raft_check": series.check, "raft_resolution": series.texts.resolution}
             scenario.add(
-                "raft_cluster_alert", labels, {at: each and each.weights[series] for at, each in seen.items()}
+                "raft_cluster_alert",
+                labels,
+                {at: each and each.weights.get(series) for at, each in seen.items()},
             )
     for now in times:
         for node, seen in scrapes.items():
@@ -98,4 +118,4 @@ def test_the_model_raises_the_same_alerts_as_promtool(run, seed):
             list(model.evaluate(severity, now))
         firing = {f'{{check="{each.check.name}"}}': 1 for each in model.raised if each.ended > now}
         scenario.query(now, 'group by (check) (ALERTS{check!="", severity!="info"})', firing)
-    run(scenario)
+    return scenario
