@@ -36,6 +36,9 @@ _REPORTED: Final = 12.0
 _STARTED: Final = 15.0
 """Seconds after its return within which a member gets entries or a snapshot: the leader waits up to 10 s."""
 
+_UNPROVEN: Final = 600.0
+"""Seconds after its return in which the first report of its log decides if a member has caught up."""
+
 
 class LogPositions(NamedTuple):
     """What the sidecar knows about the logs at one moment."""
@@ -57,7 +60,11 @@ class LogHistory:
         self._term = 0
         self._away_at: dict[str, float] = {}
         """When each member was last down or new, or began to install a snapshot, until it has caught up."""
+        self._unproven: dict[str, float] = {}
+        """The same for the members that have reported no log since then, even if they count as caught up."""
         self._catching_up: set[str] = set()
+        self.reported_late: set[str] = set()
+        """The members that counted as caught up without proof, until this update brought their logs."""
         self.needing_snapshot: set[str] = set()
         """The ``returning`` members that have reported a snapshot, or whose logs show one."""
         self.behind: dict[str, float | None] = {}
@@ -72,7 +79,9 @@ class LogHistory:
         self._add_sample(logs, now)
         leading = logs.members.get(leader or "")
         leader_is_known = leading is None or has_recent_log(leading, now)
-        was_away_at, self._away_at, self._catching_up, self.behind = self._away_at, {}, set(), {}
+        was_away_at = self._update_unproven(logs.members, now) | self._away_at
+        self.reported_late = was_away_at.keys() - self._away_at.keys()
+        self._away_at, self._catching_up, self.behind = {}, set(), {}
         for peer, member in logs.members.items():
             away_at = now if _is_away(member) else was_away_at.get(peer, now if _installs(member) else NEVER)
             behind = None
@@ -82,6 +91,13 @@ class LogHistory:
             if away_at > NEVER and not _has_caught_up(member, behind, away_at, now, leads=peer == leader):
                 self._add_returning(member, behind, away_at, now)
         self.needing_snapshot = {peer for peer in self.returning if self._needs_snapshot(logs, peer)}
+
+    def _update_unproven(self, members: Members, now: float) -> dict[str, float]:
+        """Return those whose log is known again. A server that waits for a snapshot can reject its token."""
+        away = self._unproven | self._away_at
+        recent = {peer: at for peer, at in away.items() if peer in members and now - at < _UNPROVEN}
+        self._unproven = {peer: at for peer, at in recent.items() if members[peer].log_at <= at}
+        return {peer: at for peer, at in recent.items() if peer not in self._unproven}
 
     def _needs_snapshot(self, logs: LogPositions, peer: str) -> bool:
         member = logs.members[peer]

@@ -60,10 +60,13 @@ CONFIGURATION: Final = "/v1/operator/raft/configuration?stale=true"
 REFUSED_FOR: Final = 300
 """Turns until the adapter asks an endpoint again that refused the token: about five minutes."""
 SETTLED: Final = 30
-"""Turns with a leader after which a restarted server knows all tokens. Until then, it can refuse valid ones.
+"""Turns with a leader after which a restarted server knows all tokens, unless it needs a snapshot.
 
 After a restart, the first log entries of the leader can arrive ten seconds after its first heartbeat.
 """
+_RESTORING: Final = 600
+"""Turns with a leader during which a server may still wait for the snapshot that contains the token."""
+_RESTORING_PAUSE: Final = 10
 _NO_NAME: Final = "(unknown)"
 """The name that both systems report for a server that has left their gossip."""
 _NEEDS_PERMISSION: Final = "node.api.token_file with a token that has agent:read adds ids, terms and indices"
@@ -179,7 +182,7 @@ class Agent(Adapter):
         last_role, self._role = self._role, None
         if not turns_with_leader:
             self._intervals.reset()
-        own = await self._ask_own(api, is_settled=turns_with_leader >= SETTLED)
+        own = await self._ask_own(api, turns_with_leader)
         leader_address = await self._leader_address(api) if own is None else own.leader_address
         received_at = asyncio.get_running_loop().time()
         if own is None:
@@ -253,7 +256,7 @@ class Agent(Adapter):
             api = api.without(self.auth_header)
         return self._forwarding.fails(api, status.leader_address if follows else "", now)
 
-    async def _ask_own(self, api: Api, *, is_settled: bool) -> OwnServer | None:
+    async def _ask_own(self, api: Api, turns_with_leader: int) -> OwnServer | None:
         if SELF in self._refused:
             return None
         try:
@@ -263,10 +266,12 @@ class Agent(Adapter):
         except TimeoutError:
             return None
         except NodeError as error:
-            reason = await self._why_refused(api, error, is_settled=is_settled)
+            reason = await self._why_refused(api, error, is_settled=turns_with_leader >= SETTLED)
             if reason is None:
                 raise
-            self._refused[SELF], self.hints[SELF] = REFUSED_FOR, f"{error}; {reason}"
+            may_restore = self.refused_token and SETTLED <= turns_with_leader < _RESTORING
+            self._refused[SELF] = _RESTORING_PAUSE if may_restore else REFUSED_FOR
+            self.hints[SELF] = f"{error}; {reason}"
             return None
         self.hints.pop(SELF, None)
         self.refused_token = ""

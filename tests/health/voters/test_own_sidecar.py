@@ -244,6 +244,25 @@ def test_a_member_without_a_known_log_has_caught_up_after_some_time():
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    ("log", "causes"),
+    [(lambda index: index, set()), (lambda index: index // 300 * 300 - 250, {"snapshot_loop"})],
+    ids=["it has caught up", "one snapshot after the other"],
+)
+def test_a_log_that_is_reported_late_decides_whether_a_member_has_caught_up(log, causes):
+    story = Story()
+    busy(story, 20.0, level)
+    busy(story, 30.0, lambda _: [refused("n3")])
+    busy(story, 80.0, lambda _: (closed("n3"), report("n3", row("n3", heartbeat=0.1))))
+    busy(story, 118.0, lambda index: level(log(index)))
+    assert "quorum_at_risk" not in story.names()
+    busy(story, 125.0, lambda index: level(log(index)))
+    assert ("quorum_at_risk" in story.names()) == bool(causes)
+    busy(story, 180.0, lambda index: level(log(index)))
+    assert {each.cause and each.cause.name for each in story.health.active} == causes
+
+
+@pytest.mark.slow
 def test_a_member_that_returns_without_its_sidecar_is_unknown_and_not_behind():
     story = Story()
     busy(story, 20.0, level)

@@ -427,6 +427,25 @@ async def test_a_restarted_server_that_refuses_every_token_does_not_make_them_in
     assert adapter.refused_token == ""
 
 
+async def test_a_token_that_arrives_with_a_snapshot_works_within_ten_turns(system):
+    adapter, node = system.adapter(), system.node(NO_TOKEN | {WHOAMI: denied()})
+    async with asking(node, adapter, token="valid") as turns:
+        await turns(SETTLED + 21)
+        node.answers = system.node().answers
+        assert (await turns(10)).status.term == 2
+    assert adapter.refused_token == ""
+
+
+async def test_a_token_that_stays_invalid_is_tried_rarely(system, monkeypatch):
+    monkeypatch.setattr(hashicorp_agent, "_RESTORING", SETTLED + 20)
+    node = system.node(NO_TOKEN | {WHOAMI: denied()})
+    async with asking(node, system.adapter(), token="expired") as turns:
+        await turns(SETTLED + 21)
+        assert SELF in node.paths()
+        await turns(30)
+        assert SELF not in node.paths()
+
+
 async def test_members_that_the_stats_do_not_tell_come_from_the_configuration(system):
     turn = await system.turn(system.own_with(latest_configuration=printed(("a b", "c:1"))))
     assert names(turn) == system.all_names()
