@@ -80,6 +80,8 @@ class Sign(StrEnum):
     """It follows a leader, but the requests of its clients do not get there."""
     DISK_WAS_FULL = "disk_was_full"
     """Its disk has space again, but it has neither stored an entry nor restarted since then."""
+    REJECTS_TOKEN = "rejects_token"  # noqa: S105 - the name of a sign
+    """It does not know the token of its sidecar, so its log is unknown."""
 
 
 class ObservationKind(StrEnum):
@@ -198,6 +200,8 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     """It can't forward them, and has no redirect that leads to the leader either."""
     absent_from_gossip: tuple[str, ...] = ()
     """The ids of the servers that its gossip lacks. A token can hide them, so this only explains a fault."""
+    rejects_token: bool = False
+    """It looks up tokens in its own copy of the data, and does not find that of the sidecar."""
 
 
 class Configuration(Struct, frozen=True, tag=True):

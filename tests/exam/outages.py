@@ -2,6 +2,7 @@
 
 import json
 import re
+import shutil
 import sys
 import time
 from contextlib import contextmanager
@@ -179,20 +180,26 @@ def audit_log_is_gone(exam):
         exam.expect_writes(Rule.ADVICE_WORKS, "the operator repaired the audit logs", faults.ADVICE_WITHIN)
 
 
-def snapshot_loop(exam):
+def snapshot_loop(exam, *, loses_data=False):
     """The leader deletes its log during each snapshot. The first step must end that, on the same link."""
     cluster, leader, server = exam.cluster, exam.cluster.leader(), exam.follower()
     what = f"{server.name} needs one snapshot after the other"
     with outage(exam, what, f"running.*Raise {leader.trailing_logs_setting}", server) as named:
-        logged = server.log.stat().st_size
+        logged, began = server.log.stat().st_size, time.time()
         with slow_entries(cluster, server, kilobits_per_second=600):
             server.kill()
             fill(leader, "large", 40, 50_000)
+            if loses_data:
+                shutil.rmtree(next(server.data.rglob("raft")))
+                routine.outrun_log(leader)
             time.sleep(3)  # each sidecar must notice the restart, but the autopilot must not remove it
             exam.start(server)
             routine.outrun_log(leader)
             with importing(leader, clients=6, size=10):
                 named(may_change=True)  # the page can come before the second transfer shows the loop
+                for page in judge.new_notifications(exam.history, began):
+                    if page.severity == "critical" and page.ended < inf:
+                        exam.history.bad_advice.append(Span(f"{page.name} ended during the loop", page.ended))
                 exam.say(f"raise {leader.trailing_logs_setting} on {leader.name}")
                 leader.keep_log(100_000)
                 if not within(_NAMED_WITHIN, lambda: leader.applied_index() - server.applied_index() < 100):
@@ -202,6 +209,11 @@ def snapshot_loop(exam):
         installed = server.log.read_bytes()[logged:].lower().count(b"installed remote snapshot")
         exam.say(f"{server.name} has installed {installed} snapshots")
         leader.keep_log(routine.TRAILING_LOGS)
+
+
+def token_in_snapshot(exam):
+    """The server rejects its sidecar's token until the first snapshot of the loop has arrived."""
+    snapshot_loop(exam, loses_data=True)
 
 
 def slow_commits(exam):

@@ -217,6 +217,9 @@ STEPS = {
     "voters-return-in-turn": Kind(repairs.voters_return_in_turn, needs="five_or_more keeps_dead_servers"),
     "pods-unsealed-in-turn": Kind(repairs.pods_unsealed_in_turn, needs="has_seal unseal_keys three_voters"),
     "host-loses-packets": Kind(degraded.host_loses_packets),
+    "token-in-snapshot": Kind(
+        outages.token_in_snapshot, needs="token trailing_logs_setting gossip_port keeps_dead_servers"
+    ),
 }
 BASIC = (
     *(

@@ -299,7 +299,7 @@ def _token_file(seen: CheckInput) -> str:
 
 
 def _token_refused(seen: CheckInput) -> Iterator[Finding]:
-    if seen.sidecar.refused_token:
+    if seen.sidecar.refused_token and not seen.trends.log.awaits_token(seen.state.node.id or ""):
         cluster = "" if seen.state.knows_members else seen.state.node.opinion.cluster_id
         other = f" If it works on other servers, this one may be in a separate cluster: {cluster}."
         yield Finding(detail=f"{seen.sidecar.refused_token}{_token_file(seen)}{other if cluster else ''}")

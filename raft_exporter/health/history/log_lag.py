@@ -36,8 +36,8 @@ _REPORTED: Final = 12.0
 _STARTED: Final = 15.0
 """Seconds after its return within which a member gets entries or a snapshot: the leader waits up to 10 s."""
 
-_UNPROVEN: Final = 600.0
-"""Seconds after its return in which the first report of its log decides if a member has caught up."""
+_RESTORING: Final = 600.0
+"""Seconds after its return in which a member may reject a token because its snapshot has not arrived."""
 
 
 class LogPositions(NamedTuple):
@@ -50,6 +50,8 @@ class LogPositions(NamedTuple):
     has_no_snapshot: bool
     """The node has never taken a snapshot."""
     trailing_logs: int
+    rejecting: Collection[str] = ()
+    """The members that reject the tokens of their sidecars."""
 
 
 class LogHistory:
@@ -60,11 +62,11 @@ class LogHistory:
         self._term = 0
         self._away_at: dict[str, float] = {}
         """When each member was last down or new, or began to install a snapshot, until it has caught up."""
-        self._unproven: dict[str, float] = {}
-        """The same for the members that have reported no log since then, even if they count as caught up."""
         self._catching_up: set[str] = set()
-        self.reported_late: set[str] = set()
-        """The members that counted as caught up without proof, until this update brought their logs."""
+        self._had_log: set[str] = set()
+        """The members whose logs were known when they last worked, so their tokens were valid."""
+        self._rejected_at: dict[str, float] = {}
+        """When each of them last rejected its token, while it is ``returning``."""
         self.needing_snapshot: set[str] = set()
         """The ``returning`` members that have reported a snapshot, or whose logs show one."""
         self.behind: dict[str, float | None] = {}
@@ -77,27 +79,40 @@ class LogHistory:
         """Add the logs at the observed time ``now``."""
         leader = logs.leader
         self._add_sample(logs, now)
+        self._add_rejections(logs, now)
         leading = logs.members.get(leader or "")
         leader_is_known = leading is None or has_recent_log(leading, now)
-        was_away_at = self._update_unproven(logs.members, now) | self._away_at
-        self.reported_late = was_away_at.keys() - self._away_at.keys()
-        self._away_at, self._catching_up, self.behind = {}, set(), {}
+        was_away_at, self._away_at, self._catching_up, self.behind = self._away_at, {}, set(), {}
         for peer, member in logs.members.items():
             away_at = now if _is_away(member) else was_away_at.get(peer, now if _installs(member) else NEVER)
             behind = None
             if member.log_at > max(away_at, now - _REPORTED):
                 behind = 0.0 if peer == leader else self._behind(member, member.log_at)
             self.behind[peer] = behind if leader_is_known else None
-            if away_at > NEVER and not _has_caught_up(member, behind, away_at, now, leads=peer == leader):
+            behind_at = max(away_at, self._rejected_at.get(peer, NEVER))
+            if away_at > NEVER and not _has_caught_up(member, behind, behind_at, now, leads=peer == leader):
                 self._add_returning(member, behind, away_at, now)
         self.needing_snapshot = {peer for peer in self.returning if self._needs_snapshot(logs, peer)}
 
-    def _update_unproven(self, members: Members, now: float) -> dict[str, float]:
-        """Return those whose log is known again. A server that waits for a snapshot can reject its token."""
-        away = self._unproven | self._away_at
-        recent = {peer: at for peer, at in away.items() if peer in members and now - at < _UNPROVEN}
-        self._unproven = {peer: at for peer, at in recent.items() if members[peer].log_at <= at}
-        return {peer: at for peer, at in recent.items() if peer not in self._unproven}
+    def _add_rejections(self, logs: LogPositions, now: float) -> None:
+        """Tokens are in the replicated data. A member that no longer knows its token has not caught up."""
+        self._had_log = {
+            peer
+            for peer, member in logs.members.items()
+            if has_recent_log(member, now)
+            or (peer in self._had_log and (peer in self.returning or not _is_fresh(member)))
+        }
+        if logs.leader and logs.leader not in logs.rejecting:  # the leader has all valid tokens
+            self._rejected_at |= {peer: now for peer in logs.rejecting if peer in self._had_log}
+        self._rejected_at = {
+            peer: at
+            for peer, at in self._rejected_at.items()
+            if now - self._away_at.get(peer, NEVER) < _RESTORING
+        }
+
+    def awaits_token(self, peer: str) -> bool:
+        """Return whether a member has returned without a token that it accepted before."""
+        return peer in self._rejected_at
 
     def _needs_snapshot(self, logs: LogPositions, peer: str) -> bool:
         member = logs.members[peer]
@@ -202,13 +217,16 @@ def has_answered(member: Member, now: float) -> bool:
 
     This excludes a member that installs a snapshot, because its log is not expected to grow.
     """
-    is_fresh = (member.detected.state, member.detected.reason) == (State.ONLINE, Reason.FRESH)
-    return is_fresh and has_recent_log(member, now)
+    return _is_fresh(member) and has_recent_log(member, now)
 
 
 def has_recent_log(member: Member, now: float) -> bool:
     """Return whether any source has reported the log of a member lately."""
     return now - member.log_at < _REPORTED
+
+
+def _is_fresh(member: Member) -> bool:
+    return (member.detected.state, member.detected.reason) == (State.ONLINE, Reason.FRESH)
 
 
 def _installs(member: Member) -> bool:
@@ -221,13 +239,15 @@ def _is_away(member: Member) -> bool:
     return detected.state is State.OFFLINE or detected.reason is Reason.REFUSED or is_new
 
 
-def _has_caught_up(member: Member, behind: float | None, away_at: float, now: float, *, leads: bool) -> bool:
-    """Return whether a member has caught up. Without its log, assume so after 15 s online."""
-    if (member.detected.state, member.detected.reason) != (State.ONLINE, Reason.FRESH):
+def _has_caught_up(
+    member: Member, behind: float | None, behind_at: float, now: float, *, leads: bool
+) -> bool:
+    """Return whether a member has caught up. Without its log, assume so 15 s after the last doubt."""
+    if not _is_fresh(member):
         return False
     if leads or behind is not None:
         return (behind or 0.0) <= CAUGHT_UP
-    since = max(away_at, member.log_at, member.detected.since)
+    since = max(behind_at, member.log_at, member.detected.since)
     return now - since >= _STARTED and not member.evidence.unanswered
 
 

@@ -98,10 +98,7 @@ class Findings:
         return improved
 
     def _time_at_risk(self, seen: CheckInput, finding: Finding) -> float:
-        """Return for how long the same voters were missing, if an unknown log or a short outage hid that."""
-        log = seen.trends.log
-        if log.reported_late.issuperset(finding.members):
-            return min((log.catches_up_for(peer, seen.now) for peer in finding.members), default=0.0)
+        """Return for how long the same dead voters were missing before a short outage interrupted that."""
         earlier, since, true_at = self._last_risk
         if earlier.members != finding.members or seen.now - true_at > _SHORT_OUTAGE:
             return 0.0

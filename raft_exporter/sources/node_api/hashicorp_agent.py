@@ -146,6 +146,8 @@ class Agent(Adapter):
         self._node_id = node.id
         self._refused: dict[str, int] = {}
         """The endpoints that refused the token, and the number of turns until the next attempt."""
+        self._rejects_token = False
+        """The token is invalid, or it is too early to tell that from a missing permission."""
         self._turns_with_leader = 1
         """The number of successive turns that succeeded and found the same leader."""
         self._leader: str | None = None
@@ -220,7 +222,7 @@ class Agent(Adapter):
     async def _opinion(
         self, api: Api, own: OwnServer | None, members: Configuration | None, role: Role
     ) -> ServerOpinion:
-        opinion = ServerOpinion()
+        opinion = ServerOpinion(rejects_token=self._rejects_token)
         if own is not None:
             if self._turns_with_leader:
                 await self._gossip.update(api)
@@ -266,15 +268,17 @@ class Agent(Adapter):
         except TimeoutError:
             return None
         except NodeError as error:
-            reason = await self._why_refused(api, error, is_settled=turns_with_leader >= SETTLED)
+            is_settled = turns_with_leader >= SETTLED
+            reason = await self._why_refused(api, error, is_settled=is_settled)
             if reason is None:
                 raise
-            may_restore = self.refused_token and SETTLED <= turns_with_leader < _RESTORING
+            self._rejects_token = bool(self.refused_token) if is_settled else api.sends(self.auth_header)
+            may_restore = self._rejects_token and 0 < turns_with_leader < _RESTORING
             self._refused[SELF] = _RESTORING_PAUSE if may_restore else REFUSED_FOR
             self.hints[SELF] = f"{error}; {reason}"
             return None
         self.hints.pop(SELF, None)
-        self.refused_token = ""
+        self.refused_token, self._rejects_token = "", False
         self.data_dir, self.server_dir = own.data_dir, own.server_dir
         self.raft_requires_tls = own.raft_requires_tls
         return own

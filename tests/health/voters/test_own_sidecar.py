@@ -1,18 +1,24 @@
 """A Raft port that answers only members: the sidecar of each member reports its state and its log."""
 
 import pytest
+from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import (
     Configuration,
     MainLoopWorked,
     MemberLog,
+    NodeStatus,
     Outcome,
     ReportedLog,
+    Role,
     Server,
+    ServerOpinion,
+    Sign,
 )
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.advice.recovery import runs
 from raft_exporter.health.advice.restart import restart_advice
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.views.cluster_view import cluster_view
 from tests.cluster.story import (
     FIVE,
@@ -243,6 +249,57 @@ def test_a_member_without_a_known_log_has_caught_up_after_some_time():
     assert (story.verdict().status, story.verdict().quorum.failure_tolerance) == ("ok", None)
 
 
+def rejects_token(_):
+    sent = report("n3", row("n3", heartbeat=0.1))
+    assessment = replace(sent.assessment, signs=(("n3", Sign.REJECTS_TOKEN),))
+    return closed("n3"), replace(sent, assessment=assessment)
+
+
+@pytest.mark.slow
+def test_a_page_stays_for_up_to_ten_minutes_while_a_member_is_back_without_its_token():
+    story = Story()
+    busy(story, 20.0, level)
+    busy(story, 100.0, lambda _: [refused("n3")])
+    for until in range(101, 700):
+        busy(story, until, rejects_token)
+        assert "quorum_at_risk" in story.names()
+    busy(story, 730.0, rejects_token)
+    assert story.names() == set()
+    assert story.verdict().quorum.failure_tolerance is None
+
+
+@pytest.mark.slow
+def test_a_token_that_was_invalid_before_a_restart_causes_no_page():
+    story = Story()
+    busy(story, 20.0, level)
+    busy(story, 40.0, rejects_token)
+    busy(story, 50.0, lambda _: [refused("n3")])
+    assert busy(story, 200.0, rejects_token) == []
+
+
+@pytest.mark.slow
+def test_a_token_that_the_leader_rejects_too_is_no_sign_of_missing_data():
+    story, leader = Story(), (ServerOpinion(rejects_token=True), NodeStatus(Role.LEADER, leader_id="n1"))
+    busy(story, 20.0, level)
+    busy(story, 30.0, lambda _: [refused("n3")])
+    story.run(70.0, *leader, closed("n1"), closed("n2"), witness("n2", 400), *rejects_token(0))
+    assert not story.health.log.returning
+
+
+@pytest.mark.slow
+def test_the_own_sidecar_reports_a_token_that_a_restart_lost_and_blames_it_only_after_ten_minutes():
+    story, others = Story(), (closed("n2"), witness("n2"), *N3_WORKS)
+    story.run(20.0, status(last_log_index=10), closed("n1"), *others)
+    story.run(30.0, refused("n1"), *others)
+    story.sidecar = SidecarStatus(refused_token="Nomad reports that the token is invalid.")
+    back = ServerOpinion(rejects_token=True), NodeStatus(Role.FOLLOWER, leader_id="n2"), closed("n1"), *others
+    story.run(620.0, *back)
+    assert ("n1", Sign.REJECTS_TOKEN) in story.health.signs(story.table, story.now)
+    assert "token_refused n1" not in story.names()
+    story.run(700.0, *back)
+    assert "token_refused n1" in story.names()
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("log", "causes"),
@@ -250,16 +307,17 @@ def test_a_member_without_a_known_log_has_caught_up_after_some_time():
     ids=["it has caught up", "one snapshot after the other"],
 )
 def test_a_log_that_is_reported_late_decides_whether_a_member_has_caught_up(log, causes):
-    story = Story()
-    busy(story, 20.0, level)
-    busy(story, 30.0, lambda _: [refused("n3")])
-    busy(story, 80.0, lambda _: (closed("n3"), report("n3", row("n3", heartbeat=0.1))))
-    busy(story, 118.0, lambda index: level(log(index)))
-    assert "quorum_at_risk" not in story.names()
-    busy(story, 125.0, lambda index: level(log(index)))
-    assert ("quorum_at_risk" in story.names()) == bool(causes)
-    busy(story, 180.0, lambda index: level(log(index)))
-    assert {each.cause and each.cause.name for each in story.health.active} == causes
+    def pages(at_first):
+        story = Story()
+        busy(story, 20.0, level)
+        busy(story, 30.0, lambda _: [refused("n3")])
+        raised = busy(story, 80.0, at_first) + busy(story, 180.0, lambda index: level(log(index)))
+        assert {each.cause and each.cause.name for each in story.health.active} == causes
+        return [at for at, name in raised if name == "quorum_at_risk"]
+
+    late = pages(rejects_token)
+    assert len(late) == len(causes)
+    assert late == pages(lambda index: level(log(index)))
 
 
 @pytest.mark.slow

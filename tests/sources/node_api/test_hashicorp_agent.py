@@ -1,11 +1,12 @@
 """Consul and Nomad: their agents have the same endpoints, so most tests run for both."""
 
 import asyncio
+from itertools import groupby
 
 import pytest
 from msgspec import Struct
 
-from raft_exporter.cluster.evidence import NodeIdentity, Role, Server
+from raft_exporter.cluster.evidence import NodeIdentity, Role, Server, ServerOpinion
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.node_api import hashicorp_agent
@@ -427,10 +428,25 @@ async def test_a_restarted_server_that_refuses_every_token_does_not_make_them_in
     assert adapter.refused_token == ""
 
 
-async def test_a_token_that_arrives_with_a_snapshot_works_within_ten_turns(system):
+@pytest.mark.parametrize(
+    ("token", "whoami", "changes"),
+    [
+        ("unknown", denied(), [True]),
+        ("without the permission", returns({"Name": "raft-exporter"}), [True, False]),
+        (None, denied(), [False]),
+    ],
+)
+async def test_only_an_unknown_token_stays_a_sign_of_missing_data(system, token, whoami, changes):
+    async with asking(system.node(NO_TOKEN | {WHOAMI: whoami}), system.adapter(), token=token) as turns:
+        opinions = [each for _ in range(SETTLED + 2) for each in (await turns()).of(ServerOpinion)]
+    assert [key for key, _ in groupby(each.rejects_token for each in opinions)] == changes
+
+
+@pytest.mark.parametrize("after", [3, SETTLED + 21])
+async def test_a_token_that_arrives_with_a_snapshot_works_within_ten_turns(system, after):
     adapter, node = system.adapter(), system.node(NO_TOKEN | {WHOAMI: denied()})
     async with asking(node, adapter, token="valid") as turns:
-        await turns(SETTLED + 21)
+        await turns(after)
         node.answers = system.node().answers
         assert (await turns(10)).status.term == 2
     assert adapter.refused_token == ""
