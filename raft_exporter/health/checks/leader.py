@@ -73,15 +73,16 @@ def _no_leader(seen: CheckInput) -> Iterator[Finding]:
     if since is None and has_seal and seen.status is not None and seen.status.leader_id == "":
         # The heartbeats of a leader that is not active serve no client.
         since = max(seen.state.node.leader_since, seen.state.started_at)
-    if since is None:
-        return
-    finding = _why_no_leader(seen)
-    yield finding._replace(since=since, raise_after=0.0 if _leaders_keep_failing(seen) else None)
+    if _leaders_keep_failing(seen):
+        yield _why_no_leader(seen)._replace(since=since, raise_after=0.0)
+    elif since is not None:
+        yield _why_no_leader(seen)._replace(since=since)
 
 
 def _leaders_keep_failing(seen: CheckInput) -> bool:
     elections = seen.trends.elections
-    return elections.changing_since is not None or (seen.leader.exists is False and elections.keep_failing)
+    is_unserved = seen.leader.exists is False or seen.known.requests_fail
+    return elections.changing_since is not None or (is_unserved and elections.keep_failing)
 
 
 def _why_no_leader(seen: CheckInput) -> Finding:

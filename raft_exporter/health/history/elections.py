@@ -48,16 +48,23 @@ class Elections:
         self._changes = total
 
     def update(
-        self, leader: Leadership, leader_since: float, now: float, *, may_have_restarted: bool
+        self, leader: Leadership, leader_since: float, now: float, *, may_have_restarted: bool, serves: bool
     ) -> None:
-        """Add the leader that the node has named since ``leader_since``, at the observed time ``now``."""
+        """Add the leader that the node has named since ``leader_since``, at the observed time ``now``.
+
+        Unless it ``serves`` the node's requests, it must stay longer: Vault also names servers that fail to
+        become active. After that time, the checks of an unresponsive leader have fired.
+        """
+        elapsed = 0.0 if self._updated_at is None else now - self._updated_at
         if leader.exists and leader_since > self._lasted_at:  # it may be down again already
             self._first_gap = self._first_gap or self._missing
         if not leader.exists or may_have_restarted:
-            self._missing += 0.0 if self._updated_at is None else now - self._updated_at
+            self._missing += elapsed
             self._led_since = None
         elif self._led_since is None:
             self._led_since = now
+        elif not serves and now - self._led_since < _OUTAGE:
+            self._missing += elapsed
         elif now - self._led_since >= _LASTING:
             self._missing, self._first_gap, self._lasted_at = 0.0, 0.0, now
             self._short_lived, self.changing_since = 0, None

@@ -109,7 +109,10 @@ class Trends:
         node, leader = state.node, leadership(state, now)
         restarted = bool(leader.exists) and may_have_restarted(state, leader.id, now)
         self.elections.count_changes(node.leader_changes_total, now)
-        self.elections.update(leader, node.leader_since, now, may_have_restarted=restarted)
+        opinion = state.recent_opinion(now)
+        self.elections.update(
+            leader, node.leader_since, now, may_have_restarted=restarted, serves=not opinion.requests_fail
+        )
         reports = state.reports.credible(state.thresholds, now)
         named = (received.leader for received in reports.values())
         self.rejoin.update(
@@ -120,7 +123,7 @@ class Trends:
         rejecting = [
             peer for peer, each in reports.items() if (peer, Sign.REJECTS_TOKEN) in each.assessment.signs
         ]
-        if node.id and state.recent_opinion(now).rejects_token:
+        if node.id and opinion.rejects_token:
             rejecting.append(node.id)
         logs = LogPositions(
             members=state.members,

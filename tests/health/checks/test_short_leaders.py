@@ -3,6 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
+from raft_exporter.cluster.evidence import ServerOpinion
 from raft_exporter.config.profiles import profile_of
 from tests.health.test_absences import sent, waiting
 
@@ -42,6 +43,29 @@ def test_the_history_has_blocked_writes_only_between_them():
 def test_a_few_handovers_and_leaders_that_last_do_not_page(times, every):
     sidecars = waiting()
     assert "no_leader" not in hand_over(sidecars, times, every) | sent(sidecars, 10)
+
+
+@pytest.mark.parametrize(("requests_fail", "named_for"), [(True, 7), (True, 12), (False, 7)])
+def test_leaders_that_serve_no_requests_end_no_outage(requests_fail, named_for):
+    sidecars, firing = waiting(), []
+    for turn in range(6):
+        sidecars.leader, sidecars.evidence["n3"] = "", [ServerOpinion()]
+        sidecars.run(2)
+        sidecars.leader = f"n{turn % 2 + 1}"
+        sidecars.evidence["n3"] = [ServerOpinion(cannot_forward=True, requests_fail=requests_fail)]
+        firing += ["no_leader" in sidecars.run(1)["n3"].names() for _ in range(named_for)]
+    assert set(firing[25:]) == {requests_fail}
+    assert "no_leader" not in sidecars.run(20)["n3"].names()
+
+
+def test_one_new_leader_that_serves_no_requests_is_only_unresponsive():
+    sidecars = waiting()
+    sidecars.leader = ""
+    sidecars.run(2).leader = "n2"
+    fails = ServerOpinion(cannot_forward=True, requests_fail=True)
+    sidecars.evidence |= {"n1": [fails], "n3": [fails]}
+    found = {name for _ in range(60) for name in sidecars.run(1)["n3"].names()}
+    assert found & {"no_leader", "leader_unresponsive n2"} == {"leader_unresponsive n2"}
 
 
 def test_the_sidecar_of_a_server_that_is_stopped_meanwhile_does_not_keep_the_problem():
