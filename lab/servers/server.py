@@ -76,6 +76,8 @@ class Server(RaftNode):
     """Settings with which the autopilot regards no follower as stable. Empty without an autopilot."""
     no_promotions_after: ClassVar[int] = 0
     """Seconds until these work: an autopilot ignores a stabilization time that is longer than it has run."""
+    quick_promotions: ClassVar[dict[str, Any]] = {}
+    """Settings with which one good health check is enough for a promotion, if the cluster lacks them."""
     has_short_lease: ClassVar[bool] = False
     """A leader steps down if its followers need over a second to answer."""
     has_regions: ClassVar[bool] = False

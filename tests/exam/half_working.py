@@ -159,6 +159,8 @@ def dead_host_is_replaced(exam):
     """A host is terminated, and a new one joins. The dead voter stays in the configuration."""
     cluster, dead, began = exam.cluster, exam.follower(), time.time()
     exam.monitor.keep_a_seed([server for server in cluster.servers if server is not dead])
+    if cluster.kind.quick_promotions:  # while a host is silent, Nomad 1.3 fails many checks of the others too
+        cluster.leader().set_autopilot(cluster.kind.quick_promotions)
     words = "is unreachable|may have been replaced"  # the new server can vote before the page
     with outage(exam, f"terminate {dead.name}, and add a server", words, dead) as named:
         cluster.power_off(dead)
