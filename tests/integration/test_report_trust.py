@@ -135,8 +135,12 @@ async def test_a_report_without_proof_is_rejected_and_other_reports_are_still_ac
         assert member.evidence.sidecar_host_at == host_at
         assert set(n1.rejected()) == {"unproved"}
         assert n2.rejected() == {}
-        hints = {check.name: check.hint for check in n1.sidecar.checkup().checks}
-        assert "does not prove the secret" in hints["sidecar of n3"]
+
+        def hints():
+            return {check.name: check.hint for check in n1.sidecar.checkup().checks}
+
+        # The hint is that of the last request, which can time out on a busy machine.
+        await until(lambda: "does not prove the secret" in hints()["sidecar of n3"])
 
 
 async def test_reports_require_the_secret_and_the_secret_can_be_changed_without_rejections(tmp_path):

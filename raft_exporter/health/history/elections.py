@@ -52,8 +52,8 @@ class Elections:
     ) -> None:
         """Add the leader that the node has named since ``leader_since``, at the observed time ``now``.
 
-        Unless it ``serves`` the node's requests, it must stay longer: Vault also names servers that fail to
-        become active. After that time, the checks of an unresponsive leader have fired.
+        Unless it ``serves`` the node's requests, it must stay longer: an API can name a server that fails
+        to become active. After that time, the checks of an unresponsive leader have fired.
         """
         elapsed = 0.0 if self._updated_at is None else now - self._updated_at
         if leader.exists and leader_since > self._lasted_at:  # it may be down again already
