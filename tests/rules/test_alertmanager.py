@@ -99,6 +99,11 @@ def test_an_unresponsive_leader_is_one_notification():
     assert "RaftLeaderUnresponsive" in inhibited_by("RaftNoLeader")
 
 
+def test_a_stalled_leader_hides_the_ticket_about_its_own_api_only():
+    assert "RaftSourceDown" in inhibited_by("RaftLeaderStalled")
+    assert not inhibits(labels_of("RaftLeaderStalled"), labels_of("RaftSourceDown", peer="n2"))
+
+
 def test_offline_member_inhibits_consequences_for_the_same_member():
     inhibited = inhibited_by("RaftPeerOffline")
     assert {"RaftFollowerLagging", "RaftSourceDown", "RaftNodeStalled", "RaftPartialPartition"} <= inhibited

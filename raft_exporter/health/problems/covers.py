@@ -90,6 +90,8 @@ COVERS: Final = (
     ),
     # The election after its first step can be slow.
     Cover("RaftLeaderStalled", Reach.CLUSTER, ("RaftNoLeader",)),
+    # Its API can hang too. RaftLeaderUnresponsive would hide that ticket, but is a part of this page.
+    Cover("RaftLeaderStalled", Reach.SAME_MEMBER, ("RaftSourceDown",)),
     # A leader that gossip can't reach removes its followers.
     Cover("RaftLeaderUnresponsive", Reach.CLUSTER, ("RaftQuorumAtRisk",)),
     Cover("RaftLeaderUnresponsive", Reach.SAME_MEMBER, ("RaftSourceDown", "RaftCertificateExpiring")),
