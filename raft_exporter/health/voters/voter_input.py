@@ -36,6 +36,7 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     requests_fail: bool
     """The requests of the node's clients do not reach the leader."""
     rejects_token: bool
+    """The node's own copy of the data lacks the token of the sidecar."""
     leader: Leadership
     is_leaderless: bool
 
