@@ -159,8 +159,8 @@ def dead_host_is_replaced(exam):
     """A host is terminated, and a new one joins. The dead voter stays in the configuration."""
     cluster, dead, began = exam.cluster, exam.follower(), time.time()
     exam.monitor.keep_a_seed([server for server in cluster.servers if server is not dead])
-    if cluster.kind.quick_promotions:  # while a host is silent, Nomad 1.3 fails many checks of the others too
-        cluster.leader().set_autopilot(cluster.kind.quick_promotions)
+    quick = cluster.kind.quick_promotions  # while a host is silent, Nomad 1.3 fails checks of the others too
+    before = cluster.leader().set_autopilot(quick) if quick else None
     words = "is unreachable|may have been replaced"  # the new server can vote before the page
     with outage(exam, f"terminate {dead.name}, and add a server", words, dead) as named:
         cluster.power_off(dead)
@@ -170,6 +170,8 @@ def dead_host_is_replaced(exam):
         named()
         _paste_removal(exam, began)
     exam.writer.add(new)
+    if before:
+        cluster.leader().set_autopilot(before)
 
 
 def _paste_removal(exam, since):
