@@ -28,6 +28,8 @@ class Elections:
         """The seconds without a leader since then."""
         self._first_gap = 0.0
         """Of these, the seconds until the next leader was elected. 0 until then."""
+        self._unserved = 0.0
+        """Of these, the seconds with the present leader. They prove nothing until it has failed."""
         self._changes = self._short_lived = 0
         """All leader changes, and those since the last lasting leader."""
         self._first_change_at = self._last_change_at = NEVER
@@ -52,7 +54,7 @@ class Elections:
     ) -> None:
         """Add the leader that the node has named since ``leader_since``, at the observed time ``now``.
 
-        Unless it ``serves`` the node's requests, it must stay longer: an API can name a server that fails
+        Unless it ``serves`` requests, it must stay longer: an API can name a server that fails
         to become active. After that time, the checks of an unresponsive leader have fired.
         """
         elapsed = 0.0 if self._updated_at is None else now - self._updated_at
@@ -60,20 +62,21 @@ class Elections:
             self._first_gap = self._first_gap or self._missing
         if not leader.exists or may_have_restarted:
             self._missing += elapsed
-            self._led_since = None
+            self._led_since, self._unserved = None, 0.0
         elif self._led_since is None:
-            self._led_since = now
+            self._led_since, self._unserved = now, 0.0
         elif not serves and now - self._led_since < _OUTAGE:
             self._missing += elapsed
+            self._unserved += elapsed
         elif now - self._led_since >= _LASTING:
-            self._missing, self._first_gap, self._lasted_at = 0.0, 0.0, now
+            self._missing, self._first_gap, self._unserved, self._lasted_at = 0.0, 0.0, 0.0, now
             self._short_lived, self.changing_since = 0, None
         self._updated_at = now
 
     @property
     def keep_failing(self) -> bool:
         """Whether an outage has gone on after a short-lived leader. One more election is not enough."""
-        return self._missing - (self._first_gap or self._missing) >= _OUTAGE
+        return self._missing - self._unserved - (self._first_gap or self._missing) >= _OUTAGE
 
     @property
     def has_unproven_leader(self) -> bool:

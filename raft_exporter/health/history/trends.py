@@ -110,9 +110,9 @@ class Trends:
         restarted = bool(leader.exists) and may_have_restarted(state, leader.id, now)
         self.elections.count_changes(node.leader_changes_total, now)
         opinion = state.recent_opinion(now)
-        self.elections.update(
-            leader, node.leader_since, now, may_have_restarted=restarted, serves=not opinion.requests_fail
-        )
+        # A leader that is active by its own report serves the clients that reach it directly.
+        serves = not opinion.requests_fail or state.reports.leader(state.thresholds, now) is not None
+        self.elections.update(leader, node.leader_since, now, may_have_restarted=restarted, serves=serves)
         reports = state.reports.credible(state.thresholds, now)
         named = (received.leader for received in reports.values())
         self.rejoin.update(

@@ -48,6 +48,7 @@ def test_a_few_handovers_and_leaders_that_last_do_not_page(times, every):
 @pytest.mark.parametrize(("requests_fail", "named_for"), [(True, 7), (True, 12), (False, 7)])
 def test_leaders_that_serve_no_requests_end_no_outage(requests_fail, named_for):
     sidecars, firing = waiting(), []
+    sidecars.rewrite = lambda report: replace(report, leads=False)  # none becomes active
     for turn in range(6):
         sidecars.leader, sidecars.evidence["n3"] = "", [ServerOpinion()]
         sidecars.run(2)
@@ -64,6 +65,21 @@ def test_one_new_leader_that_serves_no_requests_is_only_unresponsive():
     sidecars.run(2).leader = "n2"
     fails = ServerOpinion(cannot_forward=True, requests_fail=True)
     sidecars.evidence |= {"n1": [fails], "n3": [fails]}
+    found = {name for _ in range(60) for name in sidecars.run(1)["n3"].names()}
+    assert found & {"no_leader", "leader_unresponsive n2"} == {"leader_unresponsive n2"}
+
+
+@pytest.mark.parametrize(("named_for", "leader_reports"), [(3, True), (3, False), (19, True)])
+def test_a_new_leader_that_the_followers_lose_briefly_is_only_unresponsive(named_for, leader_reports):
+    sidecars = waiting()
+    sidecars.leader = ""
+    sidecars.run(1).leader = "n2"
+    if not leader_reports:
+        sidecars.stopped.add("n2")
+    fails = ServerOpinion(cannot_forward=True, requests_fail=True)
+    sidecars.evidence |= {"n1": [fails], "n3": [fails]}
+    sidecars.run(named_for).leader = ""
+    sidecars.run(3).leader = "n2"
     found = {name for _ in range(60) for name in sidecars.run(1)["n3"].names()}
     assert found & {"no_leader", "leader_unresponsive n2"} == {"leader_unresponsive n2"}
 
