@@ -11,6 +11,7 @@ RELEASES: Final = {
     "0.4.0": "f4fbe21a",
     "0.5.0": "c761314f",
     "0.6.0": "d671c190",
+    "0.7.0": "977ca7da",
 }
 """The commit or tag of each version, oldest first. The first three all call themselves 0.1.0."""
 
