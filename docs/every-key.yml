@@ -15,6 +15,7 @@ node:
       role: raft-exporter
       mount: kubernetes # the path of the authentication method
       jwt_file: /var/run/secrets/kubernetes.io/serviceaccount/token
+    write_probe: true # measure whether writes work; the token needs one more permission
     interval: 1s
     timeout: 800ms
     tls: # for an https URL

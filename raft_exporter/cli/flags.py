@@ -43,7 +43,7 @@ _NOT_READ: Final = {
 _SEPARATOR: Final = re.compile(r"[\s,]+(?=[^\s,]*[=:])")
 """Separates the values in the text of one flag. A path can contain spaces, so another value must follow."""
 
-RunFlags: TypeAlias = Mapping[str, str | tuple[str, ...] | None]
+RunFlags: TypeAlias = Mapping[str, str | bool | tuple[str, ...] | None]
 """Values by parameter name. A flag that is missing, None or an empty tuple was not given."""
 
 
@@ -73,6 +73,7 @@ FLAGS: Final[Mapping[str, tuple[str, Callable[[str], object]]]] = {
     "node": ("node.api.url", parse_api_url),
     "node_token_file": ("node.api.token_file", parse_file_path),
     "node_role": ("node.api.login.role", parse_name),
+    "write_probe": ("node.api.write_probe", bool),
     "data_dir": ("node.data_dir", parse_directory_path),
     "telemetry": ("telemetry.listen", _checked(parse_telemetry_listen)),
     "telemetry_url": ("telemetry.prometheus.url", parse_node_url),
@@ -94,6 +95,9 @@ def with_flags(config: Config, flags: RunFlags) -> Config:
     faults: list[str] = []
     for name, (key, parse) in FLAGS.items():
         given = flags.get(name)
+        if isinstance(given, bool):
+            config = _set(config, key, given)
+            continue
         values = []
         for text in (given,) if isinstance(given, str) else _values(given or ()):
             try:

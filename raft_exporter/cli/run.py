@@ -74,6 +74,13 @@ _M_ARENA_MAX: Final = -8
     help="Role for logging in to Vault or OpenBao with the pod's service account, instead of a token file.",
 )
 @click.option(
+    "--write-probe",
+    is_flag=True,
+    default=None,
+    help="Measure whether writes work, with a write that changes no data. The token needs one more "
+    "permission.",
+)
+@click.option(
     "--data-dir",
     metavar="PATH",
     help="Data directory of the node, to report a full disk. Default: as reported by the node.",
@@ -121,7 +128,7 @@ _M_ARENA_MAX: Final = -8
 @click.option("--store", metavar="PATH", help="Database for state, overrides and the event log.")
 @click.option("--log-level", type=click.Choice(get_args(Level)), help="Minimum level of log messages.")
 @click.option("--log-format", type=click.Choice(get_args(LogFormat)), help="Format of log messages.")
-def run(config: Path | None, **flags: str | tuple[str, ...] | None) -> None:
+def run(config: Path | None, **flags: str | bool | tuple[str, ...] | None) -> None:
     """Run the sidecar.
 
     Run one sidecar next to each Raft node. Flags override the configuration file. SIGHUP reloads the file. If

@@ -18,11 +18,13 @@ from raft_exporter.cluster.thresholds import Policy
 from raft_exporter.config.addresses import parse_address, same_address_key
 from raft_exporter.config.durations import format_duration
 from raft_exporter.config.names import parse_server_id
-from raft_exporter.config.programs import SYSTEM_NAMES
+from raft_exporter.config.programs import SYSTEM_NAMES, with_defaults
 from raft_exporter.config.schema import (
     DEFAULT_OBSERVER_SOCKET,
     DIRECTORY,
     FILE,
+    HAS_WRITE_PROBE,
+    NO_WRITE_PROBE,
     WITHOUT_EFFECT,
     Config,
     NodeConfig,
@@ -203,6 +205,9 @@ def _check_system(node: NodeConfig, faults: Faults) -> None:
     gauge = "node.api.leader_gauge"
     if node.api.kind == "prometheus" and not (node.api.leader_gauge or node.system or faults.has(gauge)):
         faults.add(gauge, "expected this key with 'kind: prometheus', got nothing")
+    system = node.system or with_defaults(node).api.kind
+    if node.api.write_probe and system is not None and system not in HAS_WRITE_PROBE:
+        faults.add("node.api.write_probe", f"expected false for {shown(system)}: {NO_WRITE_PROBE}")
 
 
 def _check_once(seen: dict[_K, str], key: _K, path: str, text: str, faults: Faults) -> None:

@@ -78,6 +78,9 @@ System: TypeAlias = Literal["vault", "nomad", "consul", "rqlite"]
 OpenBao counts as Vault. Nomad comes before Consul, since it also has the path that identifies Consul.
 """
 ApiKind: TypeAlias = Literal[System, "json", "prometheus"]
+HAS_WRITE_PROBE: Final = frozenset({"vault", "openbao", "consul", "nomad"})
+"""The systems whose API has a write that changes no data."""
+NO_WRITE_PROBE: Final = "the write probe works only with Vault, OpenBao, Consul and Nomad"
 ProbePort: TypeAlias = Literal["plain", System, "tcp"]
 """What stands before hashicorp/raft's protocol on a Raft port. ``tcp`` is any other protocol."""
 
@@ -217,6 +220,13 @@ class ApiConfig(Struct, frozen=True):
         LoginConfig,
         Meta(description="For Vault and OpenBao: log in instead of using 'token_file'."),
     ] = LoginConfig()
+    write_probe: Annotated[
+        bool,
+        Meta(
+            description="For Vault, OpenBao, Consul and Nomad: send a write that changes no data through "
+            "this server every 5 s, to measure whether writes work. The token needs one more permission."
+        ),
+    ] = False
     interval: Annotated[
         Interval | None,
         Meta(description="Time between two requests. Default and maximum: T."),

@@ -42,11 +42,11 @@ def test_each_option_reads_its_documented_environment_variable(monkeypatch: pyte
 
 
 def test_the_environment_variables_set_the_options_of_run(monkeypatch: pytest.MonkeyPatch) -> None:
-    flags = re.findall(r"^\| `(--[a-z-]+) ", SECTIONS["run"], re.MULTILINE)
+    flags = re.findall(r"^\| `(--[a-z-]+)[ `]", SECTIONS["run"], re.MULTILINE)
     variables = {flag[2:].replace("-", "_"): variable("run", flag) for flag in flags}
     assert variables.keys() == {"config", *FLAGS}
     values = dict.fromkeys(variables, "x") | {"log_level": "debug", "log_format": "json"}
-    values |= {"system": "dkron", "probe_port": "tcp"}
+    values |= {"system": "dkron", "probe_port": "tcp", "write_probe": "true"}
     received: dict[str, object] = {}
 
     def receive(**options: object) -> None:
@@ -59,6 +59,8 @@ def test_the_environment_variables_set_the_options_of_run(monkeypatch: pytest.Mo
     multiple = {
         option.name for option in command.params if isinstance(option, click.Option) and option.multiple
     }
+    assert received.pop("write_probe") is True
+    del values["write_probe"]
     assert received == {
         name: (value,) if name in multiple else Path(value) if name == "config" else value
         for name, value in values.items()

@@ -21,7 +21,7 @@ DOCS = Path(__file__).parents[2] / "docs"
 EXAMPLE = (DOCS / "every-key.yml").read_text()
 PAGE = (DOCS / "configuration.md").read_text()
 
-FLAGS: dict[str, str | tuple[str, ...]] = {
+FLAGS: dict[str, str | bool | tuple[str, ...]] = {
     "id": "n7",
     "raft": "10.0.0.7:7000",
     "peer": ("n8=10.0.0.8:7000",),
@@ -29,6 +29,7 @@ FLAGS: dict[str, str | tuple[str, ...]] = {
     "observer": ("tcp:127.0.0.1:9999",),
     "node": "http://127.0.0.1:1",
     "node_token_file": "/token",
+    "write_probe": True,
     "telemetry": ("udp:127.0.0.1:9999",),
     "heartbeat_timeout": "3s",
     "restart_time": "7m",

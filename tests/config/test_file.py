@@ -509,3 +509,24 @@ def test_checks_are_turned_off_by_their_names_or_those_of_their_alerts():
     )
     with pytest.raises(ConfigError, match=r"checks.disabled\[0\]: .* \(did you mean 'clock_differs'\?\)"):
         config.parse("checks: {disabled: clock_difers}", "f")
+
+
+@pytest.mark.parametrize(
+    "node",
+    [
+        "{system: rqlite, api: {write_probe: true}}",
+        "{system: dkron, api: {write_probe: true}}",
+        "{api: {kind: rqlite, write_probe: true}}",
+        "{api: {url: 'http://127.0.0.1:1/status', fields: {id: id}, write_probe: true}}",
+    ],
+)
+def test_the_write_probe_is_refused_for_a_program_without_one(node):
+    with pytest.raises(ConfigError, match=r"node\.api\.write_probe: .* only with Vault, OpenBao, Consul and"):
+        config.parse(f"node: {node}", "raft-exporter.yml")
+
+
+@pytest.mark.parametrize("system", ["null", "vault", "openbao", "consul", "nomad"])
+def test_the_write_probe_is_off_unless_the_file_turns_it_on(system):
+    assert not config.parse(f"node: {{system: {system}}}", "raft-exporter.yml").node.api.write_probe
+    text = f"node: {{system: {system}, api: {{write_probe: true}}}}"
+    assert config.parse(text, "raft-exporter.yml").node.api.write_probe
