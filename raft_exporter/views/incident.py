@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from bisect import bisect_right
+from bisect import bisect_left
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from operator import attrgetter, itemgetter
@@ -28,9 +28,11 @@ from raft_exporter.runtime.text import one_line
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import CheckView, HealthView
+from raft_exporter.views.due_alerts import DueAlert, due_alerts
 from raft_exporter.views.earlier_events import blocked
+from raft_exporter.views.outages import Outage, outages
 from raft_exporter.views.partitions import without_majority
-from raft_exporter.views.periods import Period, active, merged
+from raft_exporter.views.periods import Period, active, merged, pause_at
 from raft_exporter.views.problems import problem_texts
 from raft_exporter.views.timeline import SAME, Moment, changes, timeline
 from raft_exporter.views.times import duration, local_time
@@ -44,6 +46,12 @@ _SERIOUS: Final = {check.name for check in CHECKS if check.lowers_tolerance} | {
     name for name, severity in _SEVERITIES.items() if severity == Severity.CRITICAL
 }
 _NO_MAJORITY: Final = {NODE_ISOLATED.name, *(check.name for check in CHECKS if check.means_no_majority)}
+
+_LONGEST: Final = 3
+"""The number of outages with which a report begins."""
+_NOT_DUE: Final = (
+    "The sidecars recorded no alert for these, or it ended early, or another alert inhibited it."
+)
 
 _MARKUP: Final = re.compile(r"[\\`*~\[\]<&|]|(?<![^\W_])_|_(?![^\W_])")
 """What Markdown does not show as text. An underscore inside a word is text."""
@@ -79,13 +87,16 @@ def report(
     pauses = [span for span in union([*found.blocked, *found.unknown]) if span[0] > start]
     recent = [_dated(period, pauses) for own in periods.values() for period in own if period.span[1] >= since]
     problems = merged(recent)
+    alerts = due_alerts(problems, pauses, until)
+    notified = {id(period) for alert in alerts for period in alert.problems}
+    silent = [_problem(period, until) for period in problems if id(period) not in notified]
     if all_events:
         history = _table(("time", "event", "reported by"), map(_moment, moments))
     else:
         rows = (
             *changes(moments),
             *_of_writes(found, start, until),
-            *_of_problems(problems, pauses, until),
+            *(_of_alerts(alerts, pauses, until) if alerts else _of_problems(problems, until)),
             *_restarts(events, pauses),
         )
         history = _table(("time", "event"), _short_timeline(rows))
@@ -94,16 +105,19 @@ def report(
         f"From {local_time(start)} to {local_time(until)}, as reported by the \n"
         f"sidecars of {', '.join(map(escaped, sorted(events)))}.",
         "## Impact",
-        _impact(found, has_history=bool(writes)),
+        _impact(outages(found, alerts), recent, until, has_history=bool(writes)),
+        "## Alerts",
+        _table(
+            ("due at", "as", "alert", "problem lasted", "problem"), (_alert(each, until) for each in alerts)
+        ),
         "## Incidents",
         _table(("since", "for", "cause"), _incidents(recent, until)),
         *_what_to_do(checks),
         "## Interruptions",
         _table(("since", "for", "writes"), _interruptions(found, until)),
         "## Problems",
-        _table(
-            ("since", "for", "severity", "problem", "check"), (_problem(each, until) for each in problems)
-        ),
+        *([_NOT_DUE] if silent else []),
+        _table(("since", "for", "severity", "problem", "check"), silent),
         "## Timeline",
         history,
     )
@@ -127,36 +141,50 @@ def _with_proof(found: Impact, proven: Sequence[Span]) -> Impact:
     return Impact(union([*found.blocked, *without(found.unknown, unknown)]), unknown)
 
 
-def _pause_at(pauses: Sequence[Span], at: float) -> Span | None:
-    position = bisect_right(pauses, at, key=itemgetter(0))
-    return pauses[position - 1] if position and at <= pauses[position - 1][1] else None
-
-
 def _dated(period: Period, pauses: Sequence[Span]) -> Period:
     """Correct the times of an outage. No other sidecar saw a leader then, so even a suspicion has alerted."""
-    pause = _pause_at(pauses, period.raised.at)
+    pause = pause_at(pauses, period.raised.at)
     if pause is None or period.raised.check not in _NO_MAJORITY:
         return period
     if period.raised.check == NODE_ISOLATED.name or period.raised.blocks_writes is None:
         period = replace(period, alerted=period.raised.at)
-    return replace(period, began=max(period.began, pause[0] - MAX_GAP))
+    # If pauses recur, the problem began with an earlier one.
+    first = pauses[bisect_left(pauses, min(period.began, pause[1]), key=itemgetter(1))]
+    return replace(period, began=max(period.began, first[0] - MAX_GAP))
 
 
-def _impact(found: Impact, *, has_history: bool) -> str:
-    blocked_for, unknown_for = (sum(end - start for start, end in spans) for spans in found)
-    unseen = f"{duration(unknown_for)} in which no sidecar saw a working leader"
-    proven = f"Writes were blocked for at least {duration(blocked_for)}"
+def _impact(found: Sequence[Outage], problems: Sequence[Period], until: float, *, has_history: bool) -> str:
+    """Return the duration, the cause and the pages of the longest outages, as a list."""
     lines = []
-    if blocked_for and unknown_for:
-        lines = [f"{proven}, and for up to {duration(blocked_for + unknown_for)} with the {unseen}."]
-    elif blocked_for or unknown_for:
-        lines = [f"{proven}." if blocked_for else f"Writes may have been blocked for {unseen}."]
+    for outage in found[:_LONGEST]:
+        start, end = outage.span
+        causes = [each for each in problems if each.raised.check in _SERIOUS and _overlaps(each, start, end)]
+        lines.append(f"- {outage.sentence(until)}")
+        lines += [f"  - Cause: {escaped(_cause(causes))}"] if causes else []
+        lines += [
+            f"  - Due to page after {duration(max(page.at - start, 0.0))}: {page.check.alert}."
+            for page in outage.pages
+        ] or ["  - No alert about it was due to page."]
+    if rest := found[_LONGEST:]:
+        seconds = sum(each.seconds for each in rest)
+        lines.append(f"- The other interruptions took up to {duration(seconds)}. They are listed below.")
     if has_history:
         when = "At all other times" if lines else "At all times"
         lines.append(
-            f"{when}, a leader had a working majority. The sidecars can miss a pause of a few seconds."
+            f"- {when}, a leader had a working majority. The sidecars can miss a pause of a few seconds."
         )
-    return "\n".join(f"- {line}" for line in lines) or "The sidecars have no evidence about the writes."
+    return "\n".join(lines) or "The sidecars have no evidence about the writes."
+
+
+def _overlaps(period: Period, start: float, end: float) -> bool:
+    return period.began <= end and start <= period.span[1]
+
+
+def _alert(alert: DueAlert, until: float) -> str:
+    first = alert.problems[0]
+    kind = "test" if alert.check is TEST_ALERT else "page" if alert.pages else "ticket"
+    lasted = _lasted(first.began, alert.end, until)
+    return _row(local_time(alert.at), kind, alert.check.alert, lasted, _summary(first, until))
 
 
 def _interruptions(found: Impact, until: float) -> list[str]:
@@ -172,16 +200,21 @@ def _incidents(periods: Sequence[Period], until: float) -> Iterator[str]:
         sorted((period for period in periods if period.raised.check in _SERIOUS), key=attrgetter("began"))
     )
     for start, end in union((period.began, period.span[1]) for period in serious):
-        events = []
+        together = []
         while serious and serious[0].began <= end:
-            events.append(serious.popleft().raised)
-        # A sidecar that is cut off suspects a lost quorum. A confirmed problem explains more.
-        confirmed = [event for event in events if event.blocks_writes is not None] or events
-        first = min(confirmed, key=attrgetter("at"))
-        worst = min(confirmed, key=lambda event: (importance((event.check or "", "")), event.at))
-        shown = (first, worst) if worst.at - first.at > SAME else (worst,)
-        cause = " Later: ".join(event.summary or event.text for event in shown)
-        yield _row(local_time(start), _lasted(start, end, until), cause)
+            together.append(serious.popleft())
+        yield _row(local_time(start), _lasted(start, end, until), _cause(together))
+
+
+def _cause(problems: Sequence[Period]) -> str:
+    """Return the first of these problems, and the worst one if it came later."""
+    events = [period.raised for period in problems]
+    # A sidecar that is cut off suspects a lost quorum. A confirmed problem explains more.
+    confirmed = [event for event in events if event.blocks_writes is not None] or events
+    first = min(confirmed, key=attrgetter("at"))
+    worst = min(confirmed, key=lambda event: (importance((event.check or "", "")), event.at))
+    shown = (first, worst) if worst.at - first.at > SAME else (worst,)
+    return " Later: ".join(event.summary or event.text for event in shown)
 
 
 def _moment(moment: Moment) -> str:
@@ -257,35 +290,31 @@ def _restarts(events: Mapping[str, Sequence[Event]], pauses: Sequence[Span]) -> 
     for reporter, own in events.items():
         for event in own[1:]:
             if event.kind is EntryKind.STARTED and (
-                _pause_at(pauses, event.at) or _pause_at(pauses, event.at - SAME)
+                pause_at(pauses, event.at) or pause_at(pauses, event.at - SAME)
             ):
                 yield event.at, f"the sidecar on {reporter} started"
 
 
-def _of_problems(
-    problems: Sequence[Period], pauses: Sequence[Span], until: float
+def _of_alerts(
+    alerts: Sequence[DueAlert], pauses: Sequence[Span], until: float
 ) -> Iterator[tuple[float, str]]:
-    """Yield each alert and its repair. Without any, as in a bundle of version 0.5.0, yield all problems."""
-    alerts = sorted((each for each in problems if each.alerted is not None), key=attrgetter("alerted"))
-    alerted_pauses = set()
-    for period in alerts or problems:
-        began, end, summary = period.began, period.span[1], _summary(period, until)
-        if period.alerted is None:
-            yield began, f"problem: {summary}"
-        elif period.raised.check in _NO_MAJORITY and (pause := _pause_at(pauses, period.alerted)):
-            began = min(began, pause[0])
-            if pause not in alerted_pauses:
-                yield (
-                    period.alerted,
-                    f"alert after {duration(period.alerted - began)}: {summary}",
-                )
-            elif period.raised.blocks_writes:
-                yield period.alerted, f"further alert: {summary}"
-            alerted_pauses.add(pause)
-        else:
-            yield period.alerted, f"alert after {duration(period.alerted - began)}: {summary}"
-        if period.is_solved and period.raised.check != NODE_ISOLATED.name:  # its end has a row already
-            yield end, f"solved after {duration(end - began)}: {_past(period)}"
+    """Yield each alert that was due, and its repair. An outage is solved only when its pause is over."""
+    for alert in alerts:
+        first, last = alert.problems[0], max(alert.problems, key=lambda period: period.span[1])
+        began, end = first.began, alert.end
+        if alert.check.is_about_writes and (pause := pause_at(pauses, alert.at)):
+            began, end = min(began, pause[0]), max(end, pause[1])
+        yield alert.at, f"alert after {duration(alert.at - began)}: {_summary(first, until)}"
+        if last.is_solved and end < until and last.raised.check != NODE_ISOLATED.name:  # that has a row
+            yield end, f"solved after {duration(end - began)}: {_past(last)}"
+
+
+def _of_problems(problems: Sequence[Period], until: float) -> Iterator[tuple[float, str]]:
+    """Yield each problem and its repair, for a report without alerts, as from a bundle of version 0.5.0."""
+    for period in problems:
+        yield period.began, f"problem: {_summary(period, until)}"
+        if period.is_solved and period.raised.check != NODE_ISOLATED.name:
+            yield period.span[1], f"solved after {duration(period.span[1] - period.began)}: {_past(period)}"
 
 
 def _table(titles: Sequence[str], rows: Iterable[str]) -> str:

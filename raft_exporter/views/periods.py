@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from operator import attrgetter
+from operator import attrgetter, itemgetter
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -26,6 +27,12 @@ class Period(Struct, frozen=True):
     """When it began to alert, if that is known."""
     is_solved: bool = False
     """False if it is active, has turned into another problem, or was lost in a restart of the sidecar."""
+
+
+def pause_at(pauses: Sequence[Span], at: float) -> Span | None:
+    """Return the one of these sorted spans that contains a Unix time, or None."""
+    position = bisect_right(pauses, at, key=itemgetter(0))
+    return pauses[position - 1] if position and at <= pauses[position - 1][1] else None
 
 
 def active(events: Sequence[Event], until: float, checks: Iterable[CheckView] = ()) -> Iterator[Period]:

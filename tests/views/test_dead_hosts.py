@@ -42,7 +42,9 @@ def isolated(node, *lost, end=EntryKind.REJOINED):
 
 def test_the_report_of_dead_hosts_has_the_whole_outage_and_its_alert():
     text = report({"n1": [], "n2": isolated("n2", "n1", "n3"), "n3": []}, [], 0, 300, WRITES)
-    assert "- Writes may have been blocked for 2m10s in which no sidecar saw a working leader." in text
+    assert "- Writes may have been blocked for 2m10s, from " in text
+    assert "No sidecar saw a working leader. That is not proven.\n" in text
+    assert "  - Due to page after 12s: RaftQuorumLost.\n" in text
     assert re.findall(r"\d \| (.*) \|", text.partition("## Timeline")[2]) == [
         "writes may be blocked: no sidecar sees a working leader",
         "n2 lost contact with n1",
@@ -55,7 +57,7 @@ def test_the_report_of_dead_hosts_has_the_whole_outage_and_its_alert():
 
 def test_a_partition_counts_as_blocked_unless_a_sidecar_saw_writes_work():
     events = {"n1": isolated("n1", "n2", "n3"), "n2": isolated("n2", "n1", "n3")}
-    assert "blocked for at least 1m58s, and for up to 2m10s" in report(events, [], 0, 300, WRITES)
+    assert re.search(r"may have been blocked for 2m10s.* For 1m58s of", report(events, [], 0, 300, WRITES))
     assert "blocked" not in report(events, [], 0, 300, [WritePeriod(0, 300, work=True)])
 
 

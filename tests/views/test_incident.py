@@ -47,26 +47,27 @@ def test_writes_were_blocked_if_most_sidecars_detected_it():
             "n3": [check(300.0, RAISED, "no_leader"), check(500.0, CLEARED, "no_leader")],
         }
     )
-    assert "Writes were blocked for at least 5.00s, " in text
+    assert "For 5.00s of that time, it is proven." in text
     assert "| 3m20s | critical | The cluster had no leader. | no_leader |" in text
 
 
 @pytest.mark.parametrize(("name", "blocks"), [("quorum_lost", True), ("leader_unresponsive", False)])
 def test_the_verdict_in_an_event_needs_no_vote(name, blocks):
     events = [replace(check(100.0, RAISED, name), blocks_writes=blocks), check(120.0, CLEARED, name)]
-    assert ("Writes were blocked for at least 20s, " in written({"n1": events, "n2": [], "n3": []})) is blocks
+    assert ("For 20s of that time, it is proven." in written({"n1": events, "n2": [], "n3": []})) is blocks
 
 
 def test_a_leader_that_any_sidecar_saw_may_have_accepted_writes():
     elected = [replace(offline(at), before=State.OFFLINE, leads=True) for at in (120.0, 123.0)]
     writes = [WritePeriod(0.0, 100.0, True), WritePeriod(100.0, 150.0, False)]
     text = report({"n1": [], "n2": elected}, [], 0.0, 150.0, writes)
-    assert "blocked for at least 43s, and for up to 50s" in text
+    assert "Writes were blocked for 43s" in text
+    assert "| 7.00s | unknown |" in text
 
 
 def test_only_the_sidecar_of_the_leader_detects_that_it_commits_nothing():
     stalled = [check(100.0, RAISED, "commit_stalled"), check(120.0, CLEARED, "commit_stalled")]
-    assert "Writes were blocked for at least 20s, " in written({"n1": stalled, "n2": [], "n3": []})
+    assert "For 20s of that time, it is proven." in written({"n1": stalled, "n2": [], "n3": []})
 
 
 def test_an_active_problem_has_one_row_that_ends_with_the_bundle_and_its_first_step():
@@ -95,7 +96,8 @@ def test_a_restart_of_the_sidecar_ends_what_it_had_detected():
 
 def test_without_a_history_it_is_unknown_whether_writes_worked():
     text = written({"n1": [offline(100.0)]})
-    assert "may have been blocked for 15m00s in which no sidecar saw a working leader." in text
+    assert "may have been blocked for 15m00s" in text
+    assert "No sidecar saw a working leader. That is not proven." in text
     assert "working majority" not in text
     assert "## Problems\n\nNone." in text
 
@@ -150,8 +152,8 @@ def test_the_first_screen_has_the_blocked_and_the_unknown_time_and_each_cause():
         WritePeriod(270.0, 999.0, True),
     ]
     first, rest = report(events, [], 0.0, 1000.0, writes).split("## Interruptions")
-    assert "blocked for at least 50s" in first
-    assert "for up to 1m20s with the 30s in which no sidecar saw" in first
+    assert "- Writes may have been blocked for 1m20s" in first
+    assert "No sidecar saw a working leader. For 50s of that time, it is proven." in first
     causes = [line.split(" | ")[-1] for line in first.splitlines() if line.startswith("| 19")]
     assert causes == ["n2 is sealed. Later: n2 and n3 are sealed. |", "n3 is unreachable. |"]
     assert "| test | A test. |" in rest

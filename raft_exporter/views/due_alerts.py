@@ -1,0 +1,93 @@
+"""Which problems of a report were due to notify a person.
+
+The event log says when each problem began to alert. But Alertmanager inhibits many of these alerts, and
+waits before it sends a ticket. This module applies the shipped routes, because the sidecars can't know what
+was really delivered.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from operator import attrgetter, itemgetter
+from typing import Final, NamedTuple
+
+from raft_exporter.health.alerts.prometheus_series import GROUP_WAIT, OUTAGE_HELD
+from raft_exporter.health.checks import BY_NAME
+from raft_exporter.health.checks.check import HealthCheck, Key, Severity
+from raft_exporter.health.checks.node import NODE_ISOLATED
+from raft_exporter.health.checks.quorum import QUORUM_LOST
+from raft_exporter.health.problems.inhibition import is_covered
+from raft_exporter.health.verdict.write_history import Span, union, without
+from raft_exporter.views.periods import Period, pause_at
+
+_SAME_SCRAPE: Final = 5.0
+"""Seconds by which an alert can precede the one that inhibits it, and still reach Alertmanager with it."""
+
+
+class DueAlert(NamedTuple):
+    """An alert that was due to notify ``at`` a Unix time. It stands for these ``problems``."""
+
+    check: HealthCheck
+    at: float
+    end: float
+    problems: tuple[Period, ...]
+
+    @property
+    def key(self) -> Key:
+        """What identifies it in the table of inhibitions."""
+        return self.check.name, "" if self.check is QUORUM_LOST else self.problems[0].raised.peer or ""
+
+    @property
+    def pages(self) -> bool:
+        """Whether it is a page, and no ticket."""
+        return self.check.severity is Severity.CRITICAL
+
+
+def due_alerts(problems: Sequence[Period], pauses: Sequence[Span], until: float) -> list[DueAlert]:
+    """Return the alerts that no other one has inhibited, oldest first.
+
+    ``pauses`` are the times in which no sidecar saw a working leader, and the report ends at ``until``.
+    """
+    by_key = _joined(_alerts(problems, pauses))
+    due = []
+    for key, alerts in by_key.items():
+        covers = (each for other, same in by_key.items() if is_covered(key, other) for each in same)
+        inhibited = union((each.at - _SAME_SCRAPE, each.end + OUTAGE_HELD) for each in covers)
+        for alert in alerts:
+            free = without([(alert.at, max(alert.end, alert.at + 1))], _near(inhibited, alert))
+            sent = (start for start, end in free if alert.pages or end - start >= GROUP_WAIT or end >= until)
+            if (at := next(sent, None)) is not None:
+                due.append(alert._replace(at=at))
+    return sorted(due, key=attrgetter("at"))
+
+
+def _near(spans: Sequence[Span], alert: DueAlert) -> Sequence[Span]:
+    """Return the sorted spans that can overlap an alert, so that the time stays linear in a long report."""
+    first = bisect_left(spans, alert.at, key=itemgetter(1))
+    return spans[first : bisect_right(spans, alert.end + 1, key=itemgetter(0))]
+
+
+def _alerts(problems: Sequence[Period], pauses: Sequence[Span]) -> Iterator[DueAlert]:
+    """If a node is isolated while no sidecar sees a leader, Prometheus pages with RaftQuorumLost."""
+    for period in problems:
+        check = BY_NAME.get(period.raised.check or "")
+        if check is None or period.alerted is None:
+            continue
+        if check is NODE_ISOLATED and pause_at(pauses, period.raised.at):
+            check = QUORUM_LOST
+        yield DueAlert(check, period.alerted, period.span[1], (period,))
+
+
+def _joined(alerts: Iterator[DueAlert]) -> dict[Key, list[DueAlert]]:
+    """Join the alerts of a problem that returns while Prometheus still gets it. They notify once."""
+    found: dict[Key, list[DueAlert]] = defaultdict(list)
+    for alert in sorted(alerts, key=attrgetter("at")):
+        same = found[alert.key]
+        if same and alert.at <= same[-1].end + OUTAGE_HELD:
+            last = same[-1]
+            same[-1] = last._replace(end=max(last.end, alert.end), problems=last.problems + alert.problems)
+        else:
+            same.append(alert)
+    return found

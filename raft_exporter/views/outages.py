@@ -1,0 +1,72 @@
+"""The outages of a report, each with one start, one duration, and the pages that were due."""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Sequence
+from operator import attrgetter, itemgetter
+from typing import Final, NamedTuple
+
+from raft_exporter.health.verdict.write_history import MAX_GAP, Impact, Span, union
+from raft_exporter.views.due_alerts import DueAlert
+from raft_exporter.views.times import duration, local_time
+
+_EDGES: Final = 2 * MAX_GAP
+"""Seconds at the start and the end of a measured outage for which there is no evidence."""
+
+
+class Outage(NamedTuple):
+    """A time in which no sidecar saw a working leader. Pauses that recur under one page are one outage."""
+
+    pauses: Sequence[Span]
+    proven: Sequence[Span]
+    """The parts of the pauses in which the sidecars have evidence that writes were blocked."""
+    pages: Sequence[DueAlert]
+
+    @property
+    def seconds(self) -> float:
+        """The whole time without a working leader."""
+        return _length(self.pauses)
+
+    @property
+    def span(self) -> Span:
+        """From the start of the first pause to the end of the last one."""
+        return self.pauses[0][0], self.pauses[-1][1]
+
+    def sentence(self, until: float) -> str:
+        """Return its duration in words. The whole time comes first, even if only a part is proven."""
+        proven = _length(self.proven)
+        is_proven = self.seconds - proven <= min(_EDGES, proven)
+        spans = self.proven if is_proven else self.pauses
+        start, end = spans[0][0], spans[-1][1]
+        verb = "were" if is_proven else "may have been"
+        count = f" in {len(self.pauses)} pauses" if len(self.pauses) > 1 else ""
+        to = "the end of this report" if until - end <= MAX_GAP else local_time(end)
+        lead = f"Writes {verb} blocked for {duration(_length(spans))}"
+        text = f"{lead}{count}, from {local_time(start)} to {to}."
+        if is_proven:
+            return text
+        part = f"For {duration(proven)} of that time, it is proven." if proven else "That is not proven."
+        return f"{text} No sidecar saw a working leader. {part}"
+
+
+def outages(found: Impact, alerts: Sequence[DueAlert]) -> list[Outage]:
+    """Return the outages of a report, the longest first. ``alerts`` are sorted by their time."""
+    pauses = union([*found.blocked, *found.unknown])
+    pages = [each for each in alerts if each.pages and each.check.is_about_writes]
+    paged = ((min(period.began for period in each.problems), each.end) for each in pages)
+    groups = []
+    for start, end in union([*pauses, *paged]):
+        first = bisect_left(pages, start, key=attrgetter("at"))
+        due = pages[first : bisect_right(pages, end, key=attrgetter("at"))]
+        if own := _within(pauses, start, end):
+            groups.append(Outage(own, _within(found.blocked, start, end), due))
+    return sorted(groups, key=lambda each: (bool(each.proven or each.pages), each.seconds), reverse=True)
+
+
+def _within(spans: Sequence[Span], start: float, end: float) -> Sequence[Span]:
+    return spans[bisect_left(spans, start, key=itemgetter(0)) : bisect_right(spans, end, key=itemgetter(0))]
+
+
+def _length(spans: Sequence[Span]) -> float:
+    return sum(end - start for start, end in spans)
